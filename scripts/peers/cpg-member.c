@@ -37,7 +37,8 @@ static void deliver(cpg_handle_t, const struct cpg_name *, uint32_t, uint32_t, v
     require(head.from < members && head.number == ++counts[head.from], "a message is out of order");
     first = count++ ? first : last;
     sequence = sequence * 1000003 + head.from + 1;
-    if (head.from != me) latencies[measured++] = last - head.sent_at;
+    /* The first fifth of the run warms it up. */
+    if (head.from != me && last >= start + seconds * 1000000000 / 5) latencies[measured++] = last - head.sent_at;
 }
 
 static void change(cpg_handle_t, const struct cpg_name *, const struct cpg_address *, size_t all,

@@ -5,6 +5,9 @@ use std::ops::{Deref, DerefMut};
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
+/// The number of items for which decoding makes room before they have been read.
+const RESERVED_MAX: usize = 16;
+
 /// At most `N` items, on the heap.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(transparent)]
@@ -88,7 +91,9 @@ impl<'de, T: Deserialize<'de>, const N: usize> Deserialize<'de> for List<T, N> {
             }
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Self::Value, A::Error> {
-                let mut list = List::new();
+                // The decoder gives no hint that exceeds the remaining bytes.
+                let mut list =
+                    List(Vec::with_capacity(items.size_hint().unwrap_or(0).min(N).min(RESERVED_MAX)));
                 while let Some(item) = items.next_element()? {
                     list.try_push(item).map_err(|_| A::Error::custom("too many items"))?;
                 }

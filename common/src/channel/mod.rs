@@ -119,6 +119,7 @@ impl Channel {
     }
 
     /// Opens a datagram that has arrived. It is decrypted in place.
+    #[inline]
     pub fn open<'a>(
         &mut self,
         now: Instant,

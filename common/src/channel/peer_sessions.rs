@@ -107,8 +107,9 @@ impl PeerSessions {
         (session, counter): (u32, u64),
         datagram: &'a mut [u8],
     ) -> Option<&'a mut [u8]> {
-        let readable = |former: &PeerSession| now.since(former.heard_at) < FORMER_KEPT;
-        self.former = self.former.take().filter(readable);
+        if self.former.as_ref().is_some_and(|former| now.since(former.heard_at) >= FORMER_KEPT) {
+            self.former = None;
+        }
         let known = [&mut self.current, &mut self.next, &mut self.former].into_iter().flatten();
         let frames = known.into_iter().find(|one| one.is_named(session))?.open(now, counter, datagram)?;
         if self.next.as_ref().is_some_and(|next| next.is_named(session)) {

@@ -116,6 +116,7 @@ impl Sessions {
     }
 
     /// Opens a sealed datagram in place and returns its frames.
+    #[inline]
     pub(super) fn open<'a>(
         &mut self,
         now: Instant,

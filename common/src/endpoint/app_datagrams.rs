@@ -98,6 +98,6 @@ impl Endpoint {
     ///
     /// Take them after each call that may have received some: only a limited number waits.
     pub fn poll_datagram(&mut self) -> Option<ReceivedDatagram> {
-        self.datagrams.received.pop_front()
+        self.datagrams.quietly().received.pop_front()
     }
 }

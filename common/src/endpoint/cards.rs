@@ -55,7 +55,7 @@ impl Endpoint {
     /// Returns a peer whose card has arrived or changed.
     #[doc(hidden)]
     pub fn poll_card(&mut self) -> Option<Incarnation> {
-        self.cards.news.pop_first()
+        self.cards.quietly().news.pop_first()
     }
 
     pub(super) fn handle_card(&mut self, node: Incarnation, card: &[u8]) {
@@ -68,8 +68,9 @@ impl Endpoint {
     }
 
     pub(super) fn write_card(&mut self, node: Incarnation, is_repeated: bool, packer: &mut Packer) {
-        if let Some(payload) = &self.cards.own
-            && (self.cards.due.remove(&node) || is_repeated)
+        let cards = &mut *self.cards;
+        if let Some(payload) = &cards.own
+            && (cards.due.remove(&node) || is_repeated)
             && self.channel.understands(node, CARDS)
         {
             packer.push(&Frame::Card(AppDatagram { payload }));

@@ -74,7 +74,7 @@ impl Endpoint {
                 is_frozen |= group.handle_frame(now, &self.mesh, received);
             }
         }
-        group.pump(now);
+        self.schedule.handle_traffic();
         self.advance(now, |group| is_frozen && group.id() == section.group);
     }
 }

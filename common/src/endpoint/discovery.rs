@@ -101,7 +101,7 @@ impl Endpoint {
     ///
     /// Drain it like [`Machine::poll_transmit`](crate::machine::Machine::poll_transmit).
     pub fn poll_announcement(&mut self, now: Instant) -> Option<Vec<u8>> {
-        self.gossip.poll_announcement(now)
+        self.gossip.poll(|gossip| gossip.poll_announcement(now))
     }
 
     /// Handles an announcement from the local network. Its sender gets an answer.
@@ -116,7 +116,7 @@ impl Endpoint {
 
     /// Whether a node has come into reach, gone out of reach or changed its groups since the last call.
     pub fn take_peers_changed(&mut self) -> bool {
-        self.gossip.take_peers_changed()
+        self.gossip.quietly().take_peers_changed()
     }
 
     /// Whether there is, or may be, a node that can be asked.

@@ -42,7 +42,7 @@ impl Endpoint {
     /// Returns the next event of the private conversations.
     #[doc(hidden)]
     pub fn poll_private(&mut self) -> Option<Event> {
-        self.conversations.poll_event(&self.names)
+        self.conversations.poll(|conversations| conversations.poll_event(&self.names))
     }
 
     /// Returns how much of a group waits for [`Endpoint::poll_event`], in fragments of 1,100 bytes.
@@ -67,9 +67,12 @@ impl Endpoint {
 
     #[inline]
     fn poll_of(&mut self, id: GroupId, is_whole: bool) -> Option<Delivery> {
-        let group = self.groups.get_mut(&id)?;
+        let group = self.groups.quietly().get_mut(&id)?;
         let mut item = group.poll(is_whole)?;
-        self.names.translate_item(&mut item);
+        match item {
+            Delivery::Batch(_) => self.names.quietly().translate_item(&mut item),
+            _ => self.names.translate_item(&mut item),
+        }
         if group.is_over() {
             self.drop_group(id);
         }

@@ -26,7 +26,7 @@ impl Endpoint {
         group: GroupName,
         payloads: Payloads,
     ) -> Result<MessageId, SendError> {
-        let id = self.group_mut(group).ok_or(SendError::NotAMember)?.send(now, payloads)?;
+        let id = self.group_quietly(group).ok_or(SendError::NotAMember)?.send(now, payloads)?;
         self.schedule.handle_message(now);
         self.now = now;
         Ok(id)
@@ -35,7 +35,7 @@ impl Endpoint {
     /// Shows a group's senders that the application is reading, although that makes no room yet.
     #[doc(hidden)]
     pub fn note_reading(&mut self, group: GroupName) {
-        if let Some(group) = self.group_mut(group) {
+        if let Some(group) = self.group_quietly(group) {
             group.note_reading();
         }
     }
@@ -74,7 +74,7 @@ impl Endpoint {
     /// It holds for the current view.
     #[doc(hidden)]
     pub fn withhold(&mut self, now: Instant, group: GroupName, fragments: usize) {
-        if let Some(group) = self.group_mut(group) {
+        if let Some(group) = self.group_quietly(group) {
             group.withhold(now, fragments);
         }
     }

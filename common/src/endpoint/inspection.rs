@@ -19,7 +19,7 @@ impl Endpoint {
     #[doc(hidden)]
     pub fn audit(&self, last: &mut LastAudit) -> Audited {
         self.mesh.audit(last.mesh.rewind())?;
-        for (id, group) in &self.groups {
+        for (id, group) in self.groups.iter() {
             let (view, trend) = last.groups.entry(*id).or_default();
             if std::mem::replace(view, group.view_id()) != group.view_id() {
                 *trend = Trend::default();

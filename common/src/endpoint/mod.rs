@@ -17,6 +17,7 @@ mod group_rules;
 mod inspection;
 mod opening;
 mod reachability;
+mod receive;
 mod refusals;
 mod relay;
 mod rest;
@@ -26,6 +27,7 @@ mod sender_check;
 mod transmit;
 mod user_names;
 mod versions;
+mod watched;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -46,29 +48,29 @@ pub use inspection::LastAudit;
 pub use opening::{Listing, Opening, founding_delay};
 pub use versions::ForeignDatagram;
 
-use crate::base::address::{Addresses, outside_node};
+use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{GROUPS_MAX, HISTORY_MAX, RECEIVE_BUFFER};
 use crate::base::member::NodeContact;
 use crate::base::payloads::Payloads;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
-use crate::channel::{Channel, OpenError, Opened};
+use crate::channel::Channel;
 use crate::gossip::Gossip;
-use crate::group::{Group, GroupSettings, HistorySettings, Received, Remembered};
+use crate::group::{Group, GroupSettings, HistorySettings, Remembered};
 use crate::identity::Member;
 use crate::machine::{Machine, Transmit, Wakeup};
-use crate::mesh::{Arrival, ClockOffset, Mesh};
+use crate::mesh::{ClockOffset, Mesh};
 use crate::multicast::Counters;
-use crate::wire::membership::{JoinRefused, Refusal};
-use crate::wire::{DatagramKind, Frame, Header, Section, Unpacker};
+use crate::wire::EncodedSection;
 use app_datagrams::AppDatagrams;
-use conversations::{Conversations, FrameFate};
+use conversations::Conversations;
 use former_groups::FormerGroups;
-use refusals::{RefusalQueue, UnsentRefusal};
-use relay::{Relay, RelayedDatagram};
-use schedule::{EventCursor, TransmitScheduler};
+use refusals::RefusalQueue;
+use relay::Relay;
+use schedule::{EventCursor, Sweep, TransmitScheduler};
 use user_names::UserNames;
+use watched::Watched;
 
 /// A node as a state machine: its groups, its peers and its private conversations.
 ///
@@ -126,16 +128,16 @@ pub struct Endpoint {
     me: Incarnation,
     config: Config,
     channel: Channel,
-    mesh: Mesh,
-    gossip: Gossip,
+    mesh: Watched<Mesh>,
+    gossip: Watched<Gossip>,
     /// The views that the gossip knows of.
     announced_views: Vec<(GroupId, ViewId)>,
-    groups: BTreeMap<GroupId, Group>,
-    conversations: Conversations,
-    datagrams: AppDatagrams,
-    cards: cards::Cards,
-    names: UserNames,
-    rules: group_rules::GroupRules,
+    groups: Watched<BTreeMap<GroupId, Group>>,
+    conversations: Watched<Conversations>,
+    datagrams: Watched<AppDatagrams>,
+    cards: Watched<cards::Cards>,
+    names: Watched<UserNames>,
+    rules: Watched<group_rules::GroupRules>,
     former: FormerGroups,
     history: HistorySettings,
     /// Groups that the application has left before any member was found.
@@ -146,10 +148,12 @@ pub struct Endpoint {
     uses_casts: bool,
     rng: Rng,
     joins: u32,
-    refusals: RefusalQueue,
+    refusals: Watched<RefusalQueue>,
     /// Datagrams that other nodes send each other through this one.
     relay: Relay,
     schedule: TransmitScheduler,
+    /// The section of the last frame about messages. The next datagram probably has it too.
+    last_section: Option<EncodedSection>,
     cursor: EventCursor,
     now: Instant,
     stats: Stats,
@@ -170,16 +174,16 @@ impl Endpoint {
         let gossip = Gossip::new(node, config.name, config.addresses.clone(), rng.fork().bits());
         Endpoint {
             me: node,
-            gossip,
+            gossip: Watched::new(gossip),
             announced_views: Vec::new(),
-            conversations: Conversations::new(me, config.suspect_after),
-            datagrams: AppDatagrams::default(),
-            cards: cards::Cards::default(),
-            names: UserNames::default(),
-            rules: group_rules::GroupRules::default(),
+            conversations: Watched::new(Conversations::new(me, config.suspect_after)),
+            datagrams: Watched::new(AppDatagrams::default()),
+            cards: Watched::new(cards::Cards::default()),
+            names: Watched::new(UserNames::default()),
+            rules: Watched::new(group_rules::GroupRules::default()),
             channel: Channel::new(config.protection.clone(), config.limits),
-            mesh: Mesh::new(node, config.suspect_after, rng.fork().bits()),
-            groups: BTreeMap::new(),
+            mesh: Watched::new(Mesh::new(node, config.suspect_after, rng.fork().bits())),
+            groups: Watched::new(BTreeMap::new()),
             former: FormerGroups::default(),
             history: HistorySettings::new(config.history, config.store),
             cancelled: Vec::new(),
@@ -187,9 +191,10 @@ impl Endpoint {
             uses_casts: false,
             rng,
             joins: 0,
-            refusals: RefusalQueue::default(),
+            refusals: Watched::new(RefusalQueue::default()),
             relay: Relay::default(),
             schedule: TransmitScheduler::default(),
+            last_section: None,
             cursor: EventCursor::default(),
             now,
             stats: Stats::default(),
@@ -432,10 +437,10 @@ impl Endpoint {
         self.conversations.counters()
     }
 
-    /// Sends and delivers what the application has queued. Many messages at once cost much less than one at a time.
+    /// Orders, delivers and sends what has arrived or been queued. Many messages at once cost much less than one at a time.
     fn pump_queued(&mut self, now: Instant) {
         if self.schedule.take_queued() {
-            self.groups.values_mut().for_each(|group| group.pump(now));
+            self.groups.quietly().values_mut().for_each(|group| group.pump(now));
         }
     }
 
@@ -454,6 +459,24 @@ impl Endpoint {
 
     fn group_mut(&mut self, name: GroupName) -> Option<&mut Group> {
         self.groups.values_mut().find(|group| group.name() == name)
+    }
+
+    /// Returns a group for a call that concerns only its messages.
+    fn group_quietly(&mut self, name: GroupName) -> Option<&mut Group> {
+        self.groups.quietly().values_mut().find(|group| group.name() == name)
+    }
+
+    /// Returns the next deadline outside of the groups.
+    fn outside_timeout(&self) -> Option<Wakeup> {
+        let others = Wakeup::earliest(self.conversations.poll_timeout(), self.gossip.poll_timeout());
+        Wakeup::earliest(self.mesh.poll_timeout(), others)
+    }
+
+    /// Whether no deadline has passed, except for those of the frames about messages.
+    fn waits_only_for_traffic(&self, now: Instant) -> bool {
+        let Sweep::Done(outside) = self.schedule.sweep else { return false };
+        let mut deadlines = self.groups.values().map(Group::upkeep_timeout).chain([outside]).flatten();
+        !self.has_changes() && deadlines.all(|wakeup| now < wakeup.at)
     }
 
     /// Passes the mesh's events to every group, then evaluates the groups that need it.
@@ -478,146 +501,19 @@ impl Endpoint {
         }
         self.announce_groups(now);
     }
-
-    /// Routes the frames of one datagram.
-    ///
-    /// Returns the groups that must be evaluated again, because they got more than messages.
-    fn route(&mut self, now: Instant, from: Incarnation, arrival: Arrival, datagram: &[u8]) -> Vec<GroupId> {
-        let mut frames = Unpacker::of(datagram);
-        let mut membership_changed: Vec<GroupId> = Vec::new();
-        let mut data_only: Vec<GroupId> = Vec::new();
-        loop {
-            let (section, frame) = match frames.next_frame() {
-                Ok(Some(frame)) => frame,
-                Ok(None) => break,
-                Err(_) => {
-                    self.stats.datagrams_refused += 1;
-                    self.foreign = arrival.address().map(|from| ForeignDatagram { from, version: None });
-                    break;
-                }
-            };
-            if !self.speaks_for_itself(from, &frame) {
-                self.stats.datagrams_refused += 1;
-                continue;
-            }
-            match &frame {
-                Frame::Hello(hello) => {
-                    self.mesh.handle_hello(now, from, arrival, hello);
-                    self.mesh.set_capabilities(from, self.channel.understood_by(from));
-                }
-                // A probe tests one address. Its echo must not prove that of a relay.
-                Frame::Ping(_) if arrival.address().is_none() => break,
-                Frame::Ping(ping) => self.mesh.handle_ping(now, from, *ping),
-                Frame::Links(links) if arrival.may_have_links() => self.mesh.handle_links(now, from, links),
-                Frame::App(datagram) => self.datagrams.handle(from, datagram.payload),
-                Frame::Buffer(bytes) => self.handle_buffer(from, *bytes),
-                Frame::Card(card) => self.handle_card(from, card.payload),
-                Frame::Brief(brief) => self.handle_brief(from, *brief),
-                Frame::Rests => self.mesh.handle_rests(from),
-                _ => {}
-            }
-            if matches!(
-                frame,
-                Frame::Hello(_)
-                    | Frame::Ping(_)
-                    | Frame::Links(_)
-                    | Frame::App(_)
-                    | Frame::Buffer(_)
-                    | Frame::Card(_)
-                    | Frame::Brief(_)
-                    | Frame::Rests
-            ) {
-                continue;
-            }
-            if matches!(frame, Frame::PeerInfo(_) | Frame::GroupInfo(_) | Frame::PeerHint(_)) {
-                self.handle_gossip(now, from, arrival, frame);
-                continue;
-            }
-            let Some(section) = section else {
-                self.stats.datagrams_refused += 1;
-                continue;
-            };
-            let received = Received { from, arrival, section, frame };
-            match self.groups.get_mut(&section.group) {
-                Some(group) if self.rules.shuns(group.name(), &self.channel, from) => {}
-                Some(group) => {
-                    let anew = group.handle_frame(now, &self.mesh, received);
-                    let list = if anew { &mut membership_changed } else { &mut data_only };
-                    if !list.contains(&section.group) {
-                        list.push(section.group);
-                    }
-                }
-                None => self.handle_outside(now, &received),
-            }
-        }
-        for id in data_only {
-            if let Some(group) = self.groups.get_mut(&id) {
-                group.pump(now);
-            }
-        }
-        membership_changed
-    }
-
-    /// Handles a frame of a group that this node is not in.
-    ///
-    /// It belongs to a conversation, or its sender takes this node for a member.
-    fn handle_outside(&mut self, now: Instant, received: &Received<'_>) {
-        let heard = self.conversations.handle_frame(now, &mut self.mesh, received);
-        let Received { from, section, ref frame, .. } = *received;
-        let (section, member) = match (heard, frame) {
-            (FrameFate::Taken, _) => return,
-            (FrameFate::Refused, _) => (section, MemberId { incarnation: from, join: 0 }),
-            (FrameFate::Unknown, Frame::Join(join)) => (Section { view: None, ..section }, join.member.id),
-            (FrameFate::Unknown, Frame::Beacon(beacon)) => (Section { view: None, ..section }, beacon.member),
-            (FrameFate::Unknown, _) => return,
-        };
-        let refusal = JoinRefused { member, reason: Refusal::NotHere };
-        self.refusals.push(&self.mesh, UnsentRefusal { to: from, section, refusal });
-    }
 }
 
 impl Machine for Endpoint {
     fn handle_datagram(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
-        self.now = now;
-        self.schedule.handle_input();
-        self.stats.datagrams_received += 1;
-        self.traffic.bytes_received += bytes.len() as u64;
-        if let Ok((DatagramKind::Cast, header)) = Header::decode(bytes) {
-            return self.handle_cast(now, from, header, bytes);
-        }
-        let version = Header::other_version(bytes);
-        if outside_node(&from).is_some() {
-            // So all parts of this node see that the datagram was relayed.
-            Header::count_hop(bytes);
-        }
-        let (header, frames) = match self.channel.open(now, from, bytes) {
-            Ok(Opened::Mine(header, frames)) => (header, frames),
-            Ok(Opened::Handshake) => return self.meet_opened(now, from),
-            Ok(Opened::ForOther { from: sender, to, hops }) => {
-                let datagram = RelayedDatagram { from: sender, to, hops, came_from: from, bytes };
-                return self.handle_for_other(now, datagram);
-            }
-            Err(error) => {
-                self.stats.datagrams_refused += 1;
-                // Others are late, forged, or were sent by this node to a former one at its address.
-                if matches!(error, OpenError::Decode(_)) && outside_node(&from).is_none() {
-                    self.foreign = Some(ForeignDatagram { from, version });
-                }
-                return;
-            }
-        };
-        let node = header.from;
-        let arrival = if header.hops == 0 { Arrival::Direct(from) } else { Arrival::Relayed(from) };
-        if !self.mesh.handle_heard(now, node, arrival) {
-            return;
-        }
-        let mut membership_changed = self.route(now, node, arrival, frames);
-        self.look_for_members(now, &mut membership_changed);
-        self.advance(now, |group| membership_changed.contains(&group.id()));
+        self.receive(now, from, bytes);
     }
 
     fn handle_timeout(&mut self, now: Instant) {
         self.schedule.handle_input();
+        if self.waits_only_for_traffic(now) {
+            self.now = now;
+            return self.groups.quietly().values_mut().for_each(|group| group.handle_traffic_timeout(now));
+        }
         self.mesh.handle_timeout(now);
         self.advance(now, |_| true);
         self.conversations.advance(now, &mut self.mesh);
@@ -644,8 +540,10 @@ impl Machine for Endpoint {
 
     fn poll_timeout(&self) -> Option<Wakeup> {
         let groups = self.groups.values().filter_map(Group::poll_timeout);
-        let others = Wakeup::earliest(self.mesh.poll_timeout(), self.conversations.poll_timeout());
-        let others = Wakeup::earliest(others, self.gossip.poll_timeout());
+        let others = match self.schedule.sweep {
+            Sweep::Done(wakeup) if !self.has_changes() => wakeup,
+            _ => self.outside_timeout(),
+        };
         let others = Wakeup::earliest(others, self.schedule.poll_timeout());
         groups.map(Some).fold(others, Wakeup::earliest)
     }

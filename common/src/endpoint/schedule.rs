@@ -7,6 +7,17 @@ use crate::base::time::Instant;
 use crate::group::Group;
 use crate::machine::Wakeup;
 
+/// The state of asking all layers, for each peer, what is due.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Sweep {
+    /// A layer has changed since the last sweep began.
+    #[default]
+    Due,
+    Running,
+    /// Only frames about messages can be due, until a layer changes or this deadline outside of the groups passes.
+    Done(Option<Wakeup>),
+}
+
 /// The order of sending. Relayed and own datagrams leave alternately, and peers are served in turn.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TransmitScheduler {
@@ -15,10 +26,15 @@ pub(super) struct TransmitScheduler {
     is_own_sent: bool,
     /// When the application did something that may have to be sent, if nothing has been sent since.
     command_at: Option<Instant>,
-    /// Whether a group has got messages from the application since it was last pumped.
+    /// Whether a group has got frames, or messages from the application, since it was last pumped.
     has_queued: bool,
     /// The peer served last in this round.
     pub(super) served: Option<Incarnation>,
+    pub(super) sweep: Sweep,
+    /// The members that are still to be served in a round without a sweep, the next one last.
+    pub(super) due: Vec<Incarnation>,
+    /// Whether such a round has sent anything.
+    pub(super) has_sent: bool,
 }
 
 impl TransmitScheduler {
@@ -33,9 +49,20 @@ impl TransmitScheduler {
         self.command_at = Some(now);
     }
 
+    /// Handles a change after which anything may be due.
+    pub(super) fn handle_change(&mut self) {
+        self.sweep = Sweep::Due;
+    }
+
     /// Handles a message that the application has given to a group.
     pub(super) fn handle_message(&mut self, now: Instant) {
         self.handle_command(now);
+        self.has_queued = true;
+    }
+
+    /// Handles a frame that a group has got. It orders and delivers once for all datagrams of a turn.
+    #[inline]
+    pub(super) fn handle_traffic(&mut self) {
         self.has_queued = true;
     }
 

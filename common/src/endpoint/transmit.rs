@@ -4,8 +4,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Endpoint;
+use super::schedule::Sweep;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
+use crate::group::Group;
 use crate::machine::Transmit;
 use crate::wire::{BATCHES, Frame, Packer, QUIET};
 
@@ -45,7 +47,8 @@ impl Endpoint {
         }
         self.refusals.write(node, packer);
         // Datagrams of other nodes do not wait for several of this one.
-        while self.write(now, node, packer) && self.relay.is_empty() && packer.begin_next() {}
+        packer.allows_runs = self.relay.is_empty();
+        while self.write(now, node, packer) && packer.allows_runs && packer.begin_next() {}
     }
 
     /// Writes a heartbeat, and lets groups and conversations prepare their parts. Returns whether the card goes with it.
@@ -130,6 +133,68 @@ impl Endpoint {
 
     /// Returns the next datagram of this node's own.
     fn poll_own(&mut self, now: Instant) -> Option<Transmit> {
+        if self.has_changes() {
+            self.schedule.handle_change();
+        }
+        let transmit = match self.schedule.sweep {
+            Sweep::Done(wakeup) if wakeup.is_none_or(|wakeup| now < wakeup.at) => {
+                return self.poll_traffic(now);
+            }
+            _ => self.sweep(now),
+        };
+        self.forget_changes();
+        transmit
+    }
+
+    /// Returns the next frames about messages. All other layers have nothing to send.
+    fn poll_traffic(&mut self, now: Instant) -> Option<Transmit> {
+        // A round that an earlier call has begun knows nothing of the input since.
+        let mut is_fresh = false;
+        loop {
+            while let Some(node) = self.schedule.due.pop() {
+                if let Some(transmit) = self.pack_traffic(now, node) {
+                    self.schedule.has_sent = true;
+                    return Some(transmit);
+                }
+            }
+            if std::mem::replace(&mut is_fresh, true) {
+                break;
+            }
+            for group in self.groups.quietly().values_mut() {
+                group.find_due(now, &mut self.schedule.due);
+            }
+            self.schedule.due.reverse();
+        }
+        // A member delivers by its own decisions only once they have left.
+        let has_sent = std::mem::take(&mut self.schedule.has_sent);
+        for group in self.groups.quietly().values_mut().filter(|group| has_sent || group.is_paused()) {
+            group.pump(now);
+        }
+        None
+    }
+
+    /// Packs datagrams with the frames about messages that are due for a member.
+    fn pack_traffic(&mut self, now: Instant, node: Incarnation) -> Option<Transmit> {
+        let is_shunned = |group: &Group| self.rules.shuns(group.name(), &self.channel, node);
+        let is_plain = !self.mesh.is_heartbeat_due(now, node, true) && !self.groups.values().any(is_shunned);
+        let to = match self.mesh.next_hop(node) {
+            Some(to) if is_plain => to,
+            _ => return self.pack(now, node),
+        };
+        let mut packer = self.channel.packer(node);
+        packer.allows_runs = self.relay.is_empty();
+        while self.groups.quietly().values_mut().any(|group| group.write_traffic(now, node, &mut packer))
+            && packer.allows_runs
+            && packer.begin_next()
+        {}
+        if packer.has_frames() { self.transmit(now, node, to, packer) } else { None }
+    }
+
+    /// Asks all layers for each peer in turn.
+    fn sweep(&mut self, now: Instant) -> Option<Transmit> {
+        if self.schedule.served.is_none() {
+            self.schedule.sweep = Sweep::Running;
+        }
         // What leaves by cast is no longer due for single members.
         if self.uses_casts
             && let Some(transmit) = self.poll_cast(now)
@@ -157,6 +222,11 @@ impl Endpoint {
         self.schedule.served = None;
         for group in self.groups.values_mut() {
             group.pump(now);
+        }
+        // Idle mode and IP multicast look at all peers for each message.
+        let may_end = !self.mesh.rests() && !self.uses_casts && self.groups.values().all(Group::is_steady);
+        if may_end && matches!(self.schedule.sweep, Sweep::Running) {
+            self.schedule.sweep = Sweep::Done(self.outside_timeout());
         }
         None
     }
@@ -225,7 +295,7 @@ mod tests {
                 .datagrams()
                 .for_each(|datagram| ann.handle_datagram(now, address(1), &mut datagram.to_vec()));
         }
-        ann.mesh = Mesh::new(ann.me, ann.config.suspect_after, 0);
+        *ann.mesh = Mesh::new(ann.me, ann.config.suspect_after, 0);
         for _ in 0..5 {
             now += Duration::from_millis(20);
             ann.handle_timeout(now);

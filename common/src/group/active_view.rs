@@ -144,12 +144,27 @@ impl ActiveView {
         let head = Head { count, earlier: payloads.len() as u16 - 1, deps, proposal, sent_at, proof };
         self.multicast.send(now, head, payloads.into_wire());
     }
+
+    /// Whether [`ActiveView::write`] may have something for this member, apart from the frames of IP multicast.
+    #[inline]
+    pub(super) fn is_due(&mut self, now: Instant, to: Rank) -> bool {
+        self.order.is_due(now, to) || self.multicast.is_due(now, to)
+    }
+
     pub(crate) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         if self.casting.as_mut().is_some_and(|casting| casting.write(out)) {
             return true;
         }
+        let must_stay_empty = cfg!(debug_assertions)
+            && self.casting.is_none()
+            && !out.packer.has_frames()
+            && !self.is_due(out.now, out.to);
         // A confirmation of the order rides on the multicast's frames too.
-        self.order.write(out) || self.multicast.write(out) || !out.packer.is_empty() && self.order.write(out)
+        let is_full = self.order.write(out)
+            || self.multicast.write(out)
+            || !out.packer.is_empty() && self.order.write(out);
+        debug_assert!(!must_stay_empty || !out.packer.has_frames(), "is_due has overlooked a frame");
+        is_full
     }
 
     /// Discards what is due for a member while it has no known path. It will be repeated.

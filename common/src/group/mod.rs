@@ -23,6 +23,7 @@ mod received;
 mod signer;
 mod stored_messages;
 mod stuck_view;
+mod traffic;
 mod unread;
 mod vector_clock;
 
@@ -43,7 +44,7 @@ use crate::multicast::Counters;
 pub use crate::multicast::Spread;
 use crate::order::Order;
 use crate::wire::membership::Refusal;
-use crate::wire::{Frame, Outgoing, Packer, Section};
+use crate::wire::{Frame, Packer, Section};
 pub(crate) use active_view::ActiveView;
 pub use batch::Batch;
 use deliveries::Deliveries;
@@ -468,13 +469,7 @@ impl Group {
     pub fn write(&mut self, now: Instant, node: Incarnation, mesh: &Mesh, packer: &mut Packer) -> bool {
         let timeout = mesh.rtt(node).map_or(FIRST_TIMEOUT, |rtt| rtt.timeout().max(SHORTEST_TIMEOUT));
         let timeout = if mesh.rests() { mesh.repeat_after(timeout) } else { timeout };
-        if self.membership.write(now, node, timeout, self.id, packer) {
-            return true;
-        }
-        let rank = self.membership.view().and_then(|view| view.rank_of_node(node));
-        let Some((rank, live)) = rank.zip(self.live.as_mut()) else { return false };
-        let section = Section { group: self.id, view: Some(live.view) };
-        live.write(&mut Outgoing { now, to: rank, section, packer })
+        self.membership.write(now, node, timeout, self.id, packer) || self.write_traffic(now, node, packer)
     }
 
     /// Discards messages that are due for a node without a known path. They will be repeated; all else waits.
@@ -507,20 +502,16 @@ impl Group {
             return None;
         }
         let multicast = self.live.as_ref().and_then(ActiveView::poll_timeout);
-        let ask = self.deliveries.poll_timeout();
         let paused = self.live.as_ref().is_some_and(|live| live.paused && !live.multicast.is_frozen());
         let resume = (paused && self.deliveries.size() < self.deliveries_max.div_ceil(2))
             .then_some(Wakeup { at: self.now, reason: "group: continue deliveries" });
-        [
-            self.membership.poll_timeout(),
-            multicast,
-            self.stage.deadline(),
-            ask,
-            resume,
-            self.notices.poll_timeout(),
-        ]
-        .into_iter()
-        .fold(None, Wakeup::earliest)
+        Wakeup::earliest(Wakeup::earliest(self.upkeep_timeout(), multicast), resume)
+    }
+
+    /// Returns the next deadline of all but the frames about messages.
+    pub(crate) fn upkeep_timeout(&self) -> Option<Wakeup> {
+        let others = [self.stage.deadline(), self.deliveries.poll_timeout(), self.notices.poll_timeout()];
+        others.into_iter().fold(self.membership.poll_timeout(), Wakeup::earliest)
     }
 
     /// Returns the current view.

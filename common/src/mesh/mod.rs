@@ -227,6 +227,16 @@ impl Mesh {
         true
     }
 
+    /// Notes a direct datagram, if that changes nothing but its peer's last time. Otherwise call [`Mesh::handle_heard`].
+    #[inline]
+    pub fn handle_heard_again(&mut self, now: Instant, node: Incarnation, from: SocketAddr) -> bool {
+        let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.is_heard_as_usual(from)) else {
+            return false;
+        };
+        peer.heard_at = Some(now);
+        true
+    }
+
     /// Handles a heartbeat. [`Mesh::handle_heard`] must have seen its datagram.
     pub fn handle_hello(&mut self, now: Instant, node: Incarnation, arrival: Arrival, hello: &Hello) {
         let Some(peer) = self.peers.get_mut(&node) else { return };

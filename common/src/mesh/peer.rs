@@ -274,6 +274,12 @@ impl Peer {
         [self.path, self.source].contains(&Some(address))
     }
 
+    /// Whether a direct datagram from this address is no news.
+    #[inline]
+    pub(super) fn is_heard_as_usual(&self, from: SocketAddr) -> bool {
+        self.wanted && self.is_in_touch() && self.path == Some(from) && self.source == Some(from)
+    }
+
     /// Notes the address that a direct datagram came from. Returns a probe for it, if it may be the better path.
     pub(super) fn handle_direct(
         &mut self,

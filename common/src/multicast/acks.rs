@@ -64,7 +64,9 @@ impl AckSchedule {
     /// Handles a new fragment. `gap` says whether it opens or closes a gap.
     pub(super) fn received(&mut self, now: Instant, from: Rank, sender: Rank, gap: bool) {
         self.soon(now, from);
-        self.soon(now, sender);
+        if sender != from {
+            self.soon(now, sender);
+        }
         let due = &mut self.dues[from];
         due.fragments += 1;
         if gap || due.fragments >= AT_ONCE_AFTER {

@@ -151,12 +151,14 @@ impl Flight {
     }
 
     /// Returns the next fragment to send, if one is due and there is room. `end` is the last existing one.
+    #[inline]
     pub(super) fn next(&self, end: u64) -> Option<u64> {
         let is_new_due = || self.lost == 0 && !self.suspected && self.unsent <= end && self.has_room();
         self.next_lost().or_else(|| is_new_due().then_some(self.unsent))
     }
 
     /// Returns the next fragment to send again: a probe, or a lost one if there is room.
+    #[inline]
     pub(super) fn next_lost(&self) -> Option<u64> {
         if self.probe.is_some() || self.lost == 0 || !self.has_room() {
             return self.probe;
@@ -249,6 +251,7 @@ impl Flight {
     }
 
     /// Inserts a run that is under way. It joins the run before if both were sent alike.
+    #[inline]
     fn add(&mut self, place: usize, run: FragmentRun) {
         self.under_way += run.bytes;
         if let Some(before) = place.checked_sub(1).and_then(|place| self.runs.get_mut(place)) {
@@ -260,7 +263,7 @@ impl Flight {
                 return;
             }
         }
-        self.runs.insert(place, run);
+        if place == self.runs.len() { self.runs.push_back(run) } else { self.runs.insert(place, run) }
     }
 
     fn forget(&mut self, run: FragmentRun) {

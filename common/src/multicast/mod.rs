@@ -15,6 +15,7 @@
 //! [`Multicast::poll_timeout`].
 
 mod acks;
+mod assembly;
 mod blocks;
 mod cast;
 mod congestion;
@@ -48,7 +49,6 @@ use loss_detection::Flight;
 use receive_window::{Accepted, ReceiveWindow};
 use repair_queue::RepairQueue;
 use repair_requests::{Fetch, GapWatch};
-use ring::Slot;
 use send_window::SendWindow;
 use stability::StabilityMatrix;
 
@@ -309,14 +309,7 @@ impl Multicast {
         if self.is_released() || (is_repair && !self.may_repair(sender)) {
             return;
         }
-        let blocks = &mut self.blocks;
-        let slot = || {
-            // The fragments of a longer message are freed early, and must not keep blocks alive that history holds.
-            let is_whole = data.head.is_some() && data.last;
-            let payload = blocks[usize::from(is_whole)].copy(data.payload);
-            Slot { head: data.head.clone().map(Box::new), last: data.last, is_repair, payload }
-        };
-        match self.windows[sender].accept(data.seq, data.payload.len(), slot) {
+        match self.windows[sender].receive(data, is_repair, &mut self.blocks) {
             accepted @ (Accepted::New | Accepted::Gap) => {
                 self.acks.received(now, from, sender, accepted == Accepted::Gap);
                 self.watch(now, sender);
@@ -393,6 +386,7 @@ impl Multicast {
     }
 
     /// Updates the watch over a stream after this member or another one holds more of it.
+    #[inline]
     fn watch(&mut self, now: Instant, sender: Rank) {
         let (contiguous, claimed) = (self.windows[sender].contiguous(), self.stability.claimed(sender));
         let is_suspected = self.is_suspected(sender);
@@ -528,7 +522,7 @@ impl Multicast {
         next
     }
 
-    fn others(&self) -> impl Iterator<Item = Rank> + use<> {
+    pub(crate) fn others(&self) -> impl Iterator<Item = Rank> + use<> {
         let me = self.me;
         (0..self.peers.len()).filter(move |&rank| rank != me)
     }

@@ -5,7 +5,11 @@
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 
+use bytes::Bytes;
+
 use super::Arrived;
+use super::assembly::Assembly;
+use super::blocks::Blocks;
 use super::fragments;
 use super::ranges::Ranges;
 use super::ring::{Ring, Slot};
@@ -14,7 +18,7 @@ use crate::base::id::Rank;
 use crate::base::limits::{FRAGMENT_MAX, FRAGMENTS_MAX, RING_SLOTS};
 use crate::base::payloads::Payloads;
 use crate::wire::membership::Holding;
-use crate::wire::multicast::{Ack, Head};
+use crate::wire::multicast::{Ack, DataFrame, Head};
 
 /// The number of messages whose ends are remembered, if every member holds them.
 const ENDS: usize = 64;
@@ -78,6 +82,9 @@ pub(super) struct ReceiveWindow {
     limit: u64,
     /// Number of fragment sequences that did not form a message.
     malformed: u64,
+    assembly: Assembly,
+    /// The messages of several fragments that are in one piece already, with their fragments, in order. None is a repair.
+    joined: VecDeque<(RangeInclusive<u64>, Bytes)>,
 }
 
 impl ReceiveWindow {
@@ -96,6 +103,8 @@ impl ReceiveWindow {
             ends: VecDeque::new(),
             limit: RING_SLOTS as u64,
             malformed: 0,
+            assembly: Assembly::default(),
+            joined: VecDeque::new(),
         }
     }
 
@@ -131,8 +140,58 @@ impl ReceiveWindow {
         self.malformed
     }
 
+    /// Returns a fragment. Another member's may need [`ReceiveWindow::end_assembly`] first.
     pub(super) fn get(&self, seq: u64) -> Option<&Slot> {
+        debug_assert!(!self.assembly.contains(seq));
         self.ring.get(seq)
+    }
+
+    /// Lets the message that is arriving be joined from its fragments, which have their own payloads from now on.
+    pub(super) fn end_assembly(&mut self) {
+        if self.assembly.is_open() {
+            self.assembly.close(&mut self.ring);
+        }
+    }
+
+    /// Notes that the fragments from `first` on, which end the prefix, are the parts of this payload.
+    pub(super) fn note_joined(&mut self, first: u64, payload: Bytes) {
+        if first < self.contiguous {
+            self.joined.push_back((first..=self.contiguous, payload));
+        }
+    }
+
+    /// Adds a fragment from the network. `blocks` are for the parts of longer messages, and for whole ones.
+    pub(super) fn receive(
+        &mut self,
+        data: &DataFrame<'_>,
+        is_repair: bool,
+        blocks: &mut [Blocks; 2],
+    ) -> Accepted {
+        let (seq, len) = (data.seq, data.payload.len());
+        let slot =
+            |payload| Slot { head: data.head.clone().map(Box::new), last: data.last, is_repair, payload };
+        let is_next = seq == self.contiguous + 1 && self.beyond.is_empty() && seq <= self.limit;
+        if is_next && !is_repair && len <= FRAGMENT_MAX {
+            let is_first = !data.last && self.whole == self.contiguous;
+            if is_first && let Some(head) = &data.head {
+                self.assembly.begin(seq, head);
+            }
+            if (is_first && data.head.is_some()) || self.assembly.takes(data) {
+                self.assembly.push(data.payload);
+                self.ring.insert(seq, || slot(Bytes::new()));
+                self.contiguous = seq;
+                if data.last {
+                    let (first, payload) = self.assembly.close(&mut self.ring);
+                    self.note_joined(first, payload);
+                    self.note_whole(seq);
+                }
+                return Accepted::New;
+            }
+        }
+        self.end_assembly();
+        // The fragments of a longer message are freed early, and must not keep blocks alive that history holds.
+        let is_whole = data.head.is_some() && data.last;
+        self.accept(seq, len, || slot(blocks[usize::from(is_whole)].copy(data.payload)))
     }
 
     /// Returns the parts of `first` to `last` that have not arrived and would be accepted.
@@ -168,12 +227,17 @@ impl ReceiveWindow {
         self.contiguous = self.beyond.take_from(seq + 1).unwrap_or(seq);
         for seq in from..=self.contiguous {
             if self.ends_message(self.whole + 1, seq) {
-                let head = self.ring.get(self.whole + 1).and_then(|slot| slot.head.as_deref());
-                self.prefix.messages += head.map_or(1, Head::messages);
-                self.prefix.count = head.map_or(self.prefix.count, |head| head.count);
-                self.whole = seq;
+                self.note_whole(seq);
             }
         }
+    }
+
+    /// Notes that the message after the last whole one ends with this fragment.
+    fn note_whole(&mut self, last: u64) {
+        let head = self.ring.get(self.whole + 1).and_then(|slot| slot.head.as_deref());
+        self.prefix.messages += head.map_or(1, Head::messages);
+        self.prefix.count = head.map_or(self.prefix.count, |head| head.count);
+        self.whole = last;
     }
 
     /// Whether the message that began with `first` ends with `seq`.
@@ -185,21 +249,35 @@ impl ReceiveWindow {
     }
 
     /// Returns the next whole message that ends at `upto` or before.
+    #[inline]
     pub(super) fn poll(&mut self, upto: u64) -> Option<Arrived> {
+        if self.handed < self.whole { self.hand_out(upto) } else { None }
+    }
+
+    fn hand_out(&mut self, upto: u64) -> Option<Arrived> {
         while self.handed < self.whole {
             let first = self.handed + 1;
-            let last = (first..=self.whole).find(|&seq| self.ends_message(first, seq))?;
+            let joined = self.joined.front().filter(|(fragments, _)| *fragments.start() == first);
+            let last = match joined {
+                Some((fragments, _)) => *fragments.end(),
+                None => (first..=self.whole).find(|&seq| self.ends_message(first, seq))?,
+            };
             if last > upto {
                 return None;
             }
             self.handed = last;
-            let message = fragments::join((first..=last).filter_map(|seq| self.ring.get(seq)));
+            let slots = (first..=last).filter_map(|seq| self.ring.get(seq));
+            let is_repair = joined.is_none() && slots.clone().any(|slot| slot.is_repair);
+            let message = if joined.is_some() {
+                let head = self.ring.get(first).and_then(|slot| slot.head.as_deref().cloned());
+                head.zip(self.joined.pop_front().map(|(_, payload)| payload))
+            } else {
+                fragments::join(slots)
+            };
             if let Some((head, payload)) = message.filter(|(head, payload)| is_sound(head, payload)) {
                 self.index += head.messages();
                 self.waiting.push_back((self.index, last));
                 self.note_end(head.counts(), last);
-                let is_repair = |seq| self.ring.get(seq).is_some_and(|slot| slot.is_repair);
-                let is_repair = (first..=last).any(is_repair);
                 return Some(Arrived { sender: self.sender, index: self.index, head, payload, is_repair });
             }
             self.skip(last);

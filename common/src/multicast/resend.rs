@@ -15,6 +15,7 @@ impl Multicast {
     pub(super) fn resend_requested(&mut self, out: &mut Outgoing<'_>) -> bool {
         let (now, to) = (out.now, out.to);
         while let Some((sender, seq)) = self.peers[to].repairs.next() {
+            self.windows[sender].end_assembly();
             if let Some(slot) = self.windows[sender].get(seq) {
                 if sender == self.me && !number(&mut self.peers[to].flight, out) {
                     return true;

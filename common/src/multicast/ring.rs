@@ -39,11 +39,20 @@ impl Ring {
         self.floor
     }
 
+    #[inline]
     pub(super) fn get(&self, seq: u64) -> Option<&Slot> {
         if !self.spans(seq) {
             return None;
         }
         self.slots[self.place(seq)].as_ref()
+    }
+
+    pub(super) fn get_mut(&mut self, seq: u64) -> Option<&mut Slot> {
+        if !self.spans(seq) {
+            return None;
+        }
+        let place = self.place(seq);
+        self.slots[place].as_mut()
     }
 
     /// Inserts a fragment above the floor unless its slot is taken. Returns whether it was inserted.

@@ -11,7 +11,7 @@ use crate::base::id::Rank;
 use crate::base::limits::PAYLOAD_MAX;
 use crate::base::time::Instant;
 use crate::wire::multicast::{Ack, Acks, DataFrame, Head, Newest};
-use crate::wire::{Frame, Outgoing};
+use crate::wire::{Frame, FurtherFragment, Outgoing};
 
 /// Approximate size of a fragment on the wire, without its payload.
 const FRAME_BYTES: usize = 16;
@@ -38,11 +38,13 @@ impl Multicast {
             return;
         }
         let messages = head.messages();
-        for slot in fragments::split(head, payload) {
+        let first = self.send.last() + 1;
+        for slot in fragments::split(head, payload.clone()) {
             let len = slot.payload.len();
             let seq = self.send.push(len);
             self.windows[self.me].accept(seq, len, || slot);
         }
+        self.windows[self.me].note_joined(first, payload);
         self.send.end_batch(messages);
         self.update_stability(now, self.me);
     }
@@ -52,6 +54,21 @@ impl Multicast {
         if self.is_other(rank) {
             self.acks.piggyback(rank);
         }
+    }
+
+    /// Whether [`Multicast::write`] may have something for this member. If not, this call takes its place.
+    #[inline]
+    pub fn is_due(&mut self, now: Instant, to: Rank) -> bool {
+        let (peer, last) = (&mut self.peers[to], self.send.last());
+        if self.acks.is_due(now, to)
+            || peer.request.is_some()
+            || !peer.repairs.is_empty()
+            || peer.flight.next(last).is_some()
+        {
+            return true;
+        }
+        peer.flight.held_back(last);
+        false
     }
 
     /// Writes the frames that are due for one member.
@@ -138,11 +155,34 @@ impl Multicast {
             return false;
         }
         let last = self.send.last();
-        let is_full = self.write_own(out, |flight| flight.next(last));
-        if !is_full {
-            self.peers[out.to].flight.held_back(last);
+        while self.write_own(out, |flight| flight.next(last)) {
+            if !out.packer.allows_runs || !self.begin_datagram(out) {
+                return true;
+            }
         }
-        is_full
+        self.peers[out.to].flight.held_back(last);
+        false
+    }
+
+    /// Continues a run of fragments in the next datagram. No other layer is asked, as all have just had their turn.
+    fn begin_datagram(&mut self, out: &mut Outgoing<'_>) -> bool {
+        let (flight, last) = (&mut self.peers[out.to].flight, self.send.last());
+        out.packer.expect(flight.sendable(last));
+        if !out.packer.begin_next() {
+            return false;
+        }
+        flight.end_packet();
+        if let Some(seq) = flight.next(last)
+            && let Some(slot @ Slot { head: None, .. }) = self.windows[self.me].get(seq)
+            && let Some(number) = flight.number_packet(out.now)
+        {
+            let fragment = FurtherFragment::new(number, self.me as u8, seq, slot.last, &slot.payload);
+            let fits = out.packer.push_fragment(out.section, &fragment);
+            debug_assert!(fits);
+            let repeated = flight.sent(out.now, seq, wire_bytes(slot));
+            self.count(repeated);
+        }
+        true
     }
 
     /// Writes fragments of this member for as long as `next` names one. Returns true if one did not fit.
@@ -154,7 +194,10 @@ impl Multicast {
         let (now, to) = (out.now, out.to);
         while let Some(seq) = next(&self.peers[to].flight) {
             let Some(slot) = self.windows[self.me].get(seq) else { return false };
-            if !number(&mut self.peers[to].flight, out) || !out.push(&frame(self.me, seq, slot)) {
+            if slot.payload.len() > out.packer.room()
+                || !number(&mut self.peers[to].flight, out)
+                || !out.push(&frame(self.me, seq, slot))
+            {
                 return true;
             }
             let bytes = wire_bytes(slot);

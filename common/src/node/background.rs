@@ -1,4 +1,4 @@
-//! The thread behind a [`Node`](super::Node).
+//! The loop behind a [`Node`](super::Node), and its thread.
 
 use std::any::Any;
 use std::io;
@@ -12,12 +12,13 @@ use mio::Token;
 
 use super::GroupError;
 use super::queues::Queues;
+use super::seat::Turns;
 use super::shared::{SharedNode, State};
 use crate::base::limits::PEERS_MAX;
 use crate::base::time::Instant;
 use crate::endpoint::ForeignDatagram;
 use crate::io::limits::UDP_TRANSMITS_PER_TURN;
-use crate::io::{Driver, LocalNetwork, dialable};
+use crate::io::{Driver, LocalNetwork, Standby, dialable};
 use crate::machine::Wakeup;
 
 /// The poll token of the socket for local discovery.
@@ -29,7 +30,7 @@ const ROUNDS: usize = 4;
 /// The shortest time between two warnings about nodes of another version.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
-/// The sockets of the thread.
+/// The sockets of the loop, and what it keeps between turns.
 pub(super) struct Background {
     driver: Driver,
     bound: SocketAddr,
@@ -38,6 +39,8 @@ pub(super) struct Background {
     warn_at: Instant,
     /// Whether the system chose the port. Otherwise the node may come back there, and its peers must look for it.
     is_ephemeral: bool,
+    wakeup: Wakeup,
+    outcome: Option<Result<(), String>>,
 }
 
 impl Background {
@@ -49,6 +52,8 @@ impl Background {
             bound,
             local: None,
             is_ephemeral,
+            wakeup: Wakeup { at: Instant::ZERO, reason: "node: start" },
+            outcome: None,
         }
     }
 
@@ -59,12 +64,14 @@ impl Background {
     }
 
     /// Starts the thread. However it ends, the node's handles learn of it.
-    pub(super) fn spawn(mut self, shared: Arc<SharedNode>) -> io::Result<JoinHandle<()>> {
+    pub(super) fn spawn(
+        mut self,
+        shared: Arc<SharedNode>,
+        standby: Option<Standby>,
+    ) -> io::Result<JoinHandle<()>> {
+        self.driver.stay_awake();
         thread::Builder::new().name("decury".to_owned()).spawn(move || {
-            let ended = match catch_unwind(AssertUnwindSafe(|| self.run(&shared))) {
-                Ok(ended) => ended.map_err(|error| error.to_string()),
-                Err(panic) => Err(format!("its thread has panicked: {}", panic_text(&*panic))),
-            };
+            let ended = shared.seat.attend(&shared, Box::new(self), standby);
             if let Err(reason) = &ended {
                 log::error!("the node has stopped: {reason}");
             }
@@ -72,28 +79,27 @@ impl Background {
         })
     }
 
-    fn run(&mut self, shared: &SharedNode) -> io::Result<()> {
-        let mut wakeup = None;
-        self.driver.stay_awake();
-        loop {
-            self.driver.wait(wakeup)?;
-            shared.set_coming(true);
-            let mut state = shared.lock();
-            if shared.is_poisoned() {
-                return Err(io::Error::other("a call has panicked"));
-            }
-            self.receive(&mut state);
-            shared.set_coming(false);
-            state = self.exchange(shared, state);
-            if state.queues.is_closed() {
-                self.announce_end(&mut state.queues);
-                return Ok(());
-            }
-            let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
-            let own = Wakeup::earliest(state.peers.poll_timeout(), Some(check));
-            wakeup = Wakeup::earliest(state.queues.poll_timeout(), own);
-            SharedNode::unlock(state);
+    /// Takes one turn. Returns whether the node is closed.
+    fn try_turn(&mut self, shared: &SharedNode, until: Option<Instant>) -> io::Result<bool> {
+        let until = until.map(|at| Wakeup { at, reason: "node: a reader's time limit" });
+        self.driver.wait(Wakeup::earliest(Some(self.wakeup), until))?;
+        shared.set_coming(true);
+        let mut state = shared.lock();
+        if shared.is_poisoned() {
+            return Err(io::Error::other("a call has panicked"));
         }
+        self.receive(&mut state);
+        shared.set_coming(false);
+        state = self.exchange(shared, state);
+        if state.queues.is_closed() {
+            self.announce_end(&mut state.queues);
+            return Ok(true);
+        }
+        let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
+        let others = Wakeup::earliest(state.queues.poll_timeout(), state.peers.poll_timeout());
+        self.wakeup = Wakeup::earliest(others, Some(check)).unwrap_or(check);
+        SharedNode::unlock(state);
+        Ok(false)
     }
 
     /// Handles datagrams, deadlines and lookups.
@@ -154,6 +160,28 @@ impl Background {
                 self.driver.transmit(&mut node.endpoint);
             }
         }
+    }
+}
+
+impl Turns<SharedNode> for Background {
+    fn driver(&mut self) -> &mut Driver {
+        &mut self.driver
+    }
+
+    fn turn(&mut self, shared: &SharedNode, until: Option<Instant>) {
+        self.outcome = match catch_unwind(AssertUnwindSafe(|| self.try_turn(shared, until))) {
+            Ok(Ok(is_closed)) => is_closed.then_some(Ok(())),
+            Ok(Err(error)) => Some(Err(error.to_string())),
+            Err(panic) => Some(Err(format!("its thread has panicked: {}", panic_text(&*panic)))),
+        };
+    }
+
+    fn due(&self) -> Instant {
+        self.wakeup.at
+    }
+
+    fn outcome(&mut self) -> &mut Option<Result<(), String>> {
+        &mut self.outcome
     }
 }
 

@@ -16,6 +16,7 @@ mod limits;
 mod peers;
 mod queues;
 mod replica;
+mod seat;
 mod shared;
 
 use std::future::poll_fn;

@@ -1,15 +1,17 @@
 //! The state that a node's thread shares with its handles, and how they wake each other.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
+use std::time::Duration;
 
-use super::call::wake_all;
+use super::call::{Caller, Errand, offer, wake_all};
 use super::peers::NamedPeers;
 use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared};
+use super::seat::Seat;
 use super::{Error, GivenUp, GroupError};
 use crate::base::time::Instant;
-use crate::io::{Driver, SystemClock, Waker};
+use crate::io::{Driver, StandbySwitch, SystemClock, Waker};
 
 /// The state that the thread and the handles share. Sending and reading never take its lock.
 #[derive(Debug)]
@@ -19,6 +21,7 @@ pub(super) struct SharedNode {
     waker: Waker,
     /// Whether the thread will look at the queues without a further wake-up.
     is_coming: AtomicBool,
+    pub(super) seat: Seat<SharedNode>,
 }
 
 #[derive(Debug)]
@@ -30,12 +33,18 @@ pub(super) struct State {
 }
 
 impl SharedNode {
-    pub(super) fn new(queues: Queues, peers: NamedPeers, driver: &Driver) -> SharedNode {
+    pub(super) fn new(
+        queues: Queues,
+        peers: NamedPeers,
+        driver: &Driver,
+        switch: Option<StandbySwitch>,
+    ) -> SharedNode {
         SharedNode {
             state: Mutex::new(State { queues, peers, ended: None }),
             clock: driver.clock(),
             waker: driver.waker(),
             is_coming: AtomicBool::new(false),
+            seat: Seat::new(switch),
         }
     }
 
@@ -86,7 +95,7 @@ impl SharedNode {
     /// Polls an inbox.
     #[inline]
     pub(super) fn poll_event<T: Readable>(
-        &self,
+        self: &Arc<Self>,
         inbox: &Shared<Inbox>,
         cx: &Context<'_>,
     ) -> Poll<Result<T, GroupError>> {
@@ -95,6 +104,9 @@ impl SharedNode {
         let needs_turn = inbox.take_needs_turn();
         drop(inbox);
         self.wake_if(needs_turn);
+        if event.is_pending() {
+            offer(cx, self);
+        }
         event
     }
 
@@ -136,5 +148,11 @@ impl SharedNode {
             Some(error @ GroupError::Failed(_)) => Err(error.clone().into()),
             _ => Ok(state.queues.given_up()),
         }
+    }
+}
+
+impl Errand for SharedNode {
+    fn run(&self, caller: &Caller, time: Duration) -> bool {
+        self.seat.lead(self, caller, time)
     }
 }

@@ -268,6 +268,15 @@ impl DeliveryOrder {
         }
     }
 
+    /// Whether a call of `write` with an empty datagram may have any effect.
+    #[inline]
+    pub fn is_due(&self, now: Instant, to: Rank) -> bool {
+        match &self.rule {
+            OrderRule::Fifo(_) | OrderRule::Causal(_) => false,
+            OrderRule::Total(total) => total.is_due(now, to),
+        }
+    }
+
     /// Writes the frames that go to all members of which `takes_casts` holds; returns true if some did not fit.
     #[must_use]
     pub fn write_cast(&mut self, out: &mut Outgoing<'_>, takes_casts: &dyn Fn(Rank) -> bool) -> bool {

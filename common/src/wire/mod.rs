@@ -9,6 +9,7 @@
 
 pub mod application;
 pub mod cast;
+mod fragment;
 pub mod gossip;
 pub mod membership;
 pub mod mesh;
@@ -16,6 +17,7 @@ pub mod multicast;
 pub mod order;
 pub mod order_report;
 mod outgoing;
+mod packer;
 mod packet;
 mod section;
 
@@ -24,8 +26,10 @@ use thiserror::Error;
 
 use crate::base::version::Capabilities;
 use crate::identity::KeyProof;
+pub(crate) use fragment::{EncodedSection, FurtherFragment};
 pub use outgoing::Outgoing;
-pub use packet::{DatagramKind, Header, Packer, Unpacker};
+pub use packer::Packer;
+pub use packet::{DatagramKind, Header, Unpacker, check_short_way};
 pub use section::{Beacon, Section};
 
 /// The version of this wire format. Datagrams of other versions are refused.

@@ -1,13 +1,11 @@
 //! A datagram: a header followed by frames.
 
-use std::net::SocketAddr;
-
+use super::fragment::{EncodedSection, PADDING};
 use super::multicast::DataFrame;
 use super::{DecodeError, Frame, Section, VERSION};
 use crate::base::id::Incarnation;
-use crate::base::limits::{BATCH_MESSAGES, CHANNEL_OVERHEAD, DATAGRAM_MAX, HOPS_MAX};
+use crate::base::limits::{BATCH_MESSAGES, HOPS_MAX};
 use crate::base::version::OtherVersion;
-use crate::machine::Transmit;
 
 /// Length of the shortest header of any version. Each begins with the version and the hop count.
 const HEADER_MIN: usize = 18;
@@ -76,6 +74,7 @@ impl Header {
     }
 
     /// Decodes the header, and returns the datagram's kind with it.
+    #[inline]
     pub fn decode(bytes: &[u8]) -> Result<(DatagramKind, Header), DecodeError> {
         let version = *bytes.first().ok_or(DecodeError::Short)?;
         if version != VERSION {
@@ -83,8 +82,7 @@ impl Header {
         }
         let header: &[u8; Header::LEN] = bytes.first_chunk().ok_or(DecodeError::Short)?;
         let kind = DatagramKind::from_byte(header[Header::KIND]).ok_or(DecodeError::Frame)?;
-        let number =
-            |at: usize| (0..8).fold(0, |number, byte| number | u64::from(header[at + byte]) << (8 * byte));
+        let number = |at: usize| header[at..].first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
         let to = number(11);
         let to = (to != 0).then_some(Incarnation(to));
         Ok((kind, Header { from: Incarnation(number(3)), to, hops: header[Header::HOPS] }))
@@ -127,181 +125,6 @@ impl Header {
         if let Some(hops) = datagram.get_mut(Header::HOPS) {
             *hops = hops.saturating_add(1);
         }
-    }
-}
-
-/// Size of a datagram without its seal.
-const SIZE: usize = DATAGRAM_MAX - CHANNEL_OVERHEAD;
-/// Largest number of datagrams that leave together. One system call takes little more.
-const TOGETHER_MAX: usize = 48;
-/// Largest part of a datagram that may be padded, so that further datagrams can leave with it.
-const PADDING_MAX: usize = SIZE / 8;
-/// Size of the cipher's blocks. An incomplete block takes it as long as ten complete ones.
-const CIPHER_BLOCK: usize = 16;
-/// Fills a datagram behind its last frame. No frame begins with this byte.
-const PADDING: u8 = u8::MAX;
-
-/// Fills datagrams for one receiver with frames. The first frame allocates the buffer.
-#[derive(Clone, Debug)]
-pub struct Packer {
-    header: Header,
-    /// The datagrams, each of [`DATAGRAM_MAX`] bytes, with room for its seal.
-    bytes: Vec<u8>,
-    /// Where the current datagram begins.
-    start: usize,
-    /// Length of the current datagram.
-    len: usize,
-    /// Length of the longest datagram before the current one.
-    longest: usize,
-    /// Bytes that are expected to follow, and bytes of padding in datagrams that were far from full.
-    expected: usize,
-    wasted: usize,
-    section: Option<Section>,
-}
-
-impl Packer {
-    /// Creates an empty datagram with this header.
-    pub fn new(header: Header) -> Packer {
-        let (bytes, len) = (Vec::new(), Header::LEN);
-        Packer { header, bytes, start: 0, len, longest: 0, expected: 0, wasted: 0, section: None }
-    }
-
-    /// Number of bytes left for frames in the current datagram.
-    pub fn room(&self) -> usize {
-        SIZE - self.len
-    }
-
-    /// Whether the current datagram has no frame yet.
-    pub fn is_empty(&self) -> bool {
-        self.len == Header::LEN
-    }
-
-    /// Whether any of the datagrams has a frame.
-    pub fn has_frames(&self) -> bool {
-        self.start > 0 || !self.is_empty()
-    }
-
-    /// Notes that about this many bytes follow the current datagram at once.
-    pub fn expect(&mut self, bytes: usize) {
-        self.expected = bytes;
-    }
-
-    /// Begins another datagram that leaves together with the ones before.
-    ///
-    /// The network takes several datagrams at once if only the last one is shorter than the others. So the current one
-    /// is padded. Returns false if that would waste too much of it and of all together, or if there are enough datagrams.
-    #[must_use]
-    pub fn begin_next(&mut self) -> bool {
-        let next = self.start + DATAGRAM_MAX;
-        let all = (next + std::mem::take(&mut self.expected)).min(TOGETHER_MAX * DATAGRAM_MAX);
-        let wasted = self.wasted + if self.room() > PADDING_MAX { self.room() } else { 0 };
-        if self.is_empty() || wasted > all / 8 || next == TOGETHER_MAX * DATAGRAM_MAX {
-            return false;
-        }
-        self.wasted = wasted;
-        self.bytes[self.start + self.len..].fill(PADDING);
-        self.bytes.reserve(all - next);
-        self.longest = self.longest.max(self.len);
-        (self.start, self.len, self.section) = (next, Header::LEN, None);
-        true
-    }
-
-    /// Pads a datagram that has frames to its full size.
-    pub fn fill(&mut self) {
-        if !self.is_empty() {
-            self.bytes[self.start + self.len..].fill(PADDING);
-            self.len = SIZE;
-        }
-    }
-
-    /// Adds a frame that belongs to no group. If it does not fit, adds nothing and returns false.
-    pub fn push(&mut self, frame: &Frame<'_>) -> bool {
-        let before = self.len;
-        let is_announced = match frame {
-            Frame::Data(DataFrame { head: Some(head), .. }) if head.earlier > 0 => {
-                self.encode(&Frame::Batch(head.earlier))
-            }
-            _ => true,
-        };
-        let fits = is_announced && self.encode(frame);
-        if !fits {
-            self.len = before;
-        }
-        fits
-    }
-
-    fn encode(&mut self, frame: &Frame<'_>) -> bool {
-        if self.bytes.len() == self.start {
-            self.bytes.resize(self.start + DATAGRAM_MAX, 0);
-            self.bytes[self.start..][..Header::LEN].copy_from_slice(&self.header.encode(DatagramKind::Plain));
-        }
-        match postcard::to_slice(frame, &mut self.bytes[self.start..][self.len..SIZE]) {
-            Ok(written) => {
-                self.len += written.len();
-                true
-            }
-            Err(_) => false,
-        }
-    }
-
-    /// Adds a group's frame, preceded by its section if necessary.
-    ///
-    /// If they do not fit, adds nothing and returns false.
-    pub fn push_in(&mut self, section: Section, frame: &Frame<'_>) -> bool {
-        let before = self.len;
-        if self.section != Some(section) && !self.push(&Frame::Section(section)) {
-            return false;
-        }
-        if self.push(frame) {
-            self.section = Some(section);
-            return true;
-        }
-        self.len = before;
-        false
-    }
-
-    /// Returns the finished datagram, or several of them behind each other.
-    pub fn finish(self) -> Vec<u8> {
-        self.finish_with(0)
-    }
-
-    /// Returns a transmit of the datagrams to this address.
-    pub fn transmit(self, to: SocketAddr) -> Transmit {
-        Packer::together(to, self.finish(), DATAGRAM_MAX)
-    }
-
-    /// Returns a transmit in which each datagram ends with room for its seal.
-    ///
-    /// Padding costs the cipher as much as frames do. So datagrams that leave together are only as long as the longest
-    /// one needs, rounded up to whole blocks.
-    pub(crate) fn transmit_to_seal(self, to: SocketAddr) -> Transmit {
-        let body = (self.longest.max(self.len) - Header::LEN).next_multiple_of(CIPHER_BLOCK);
-        let segment = DATAGRAM_MAX.min(Header::LEN + body + CHANNEL_OVERHEAD);
-        let mut bytes = self.finish_with(CHANNEL_OVERHEAD);
-        let mut end = segment;
-        for start in (DATAGRAM_MAX..bytes.len()).step_by(DATAGRAM_MAX) {
-            let len = segment.min(bytes.len() - start);
-            bytes.copy_within(start..start + len, end);
-            end += len;
-        }
-        bytes.truncate(end);
-        Packer::together(to, bytes, segment)
-    }
-
-    /// Returns the datagrams. All but the last have [`DATAGRAM_MAX`] bytes, and the last has `room` left at its end.
-    fn finish_with(mut self, room: usize) -> Vec<u8> {
-        if self.bytes.is_empty() {
-            self.bytes = self.header.encode(DatagramKind::Plain).to_vec();
-            self.bytes.resize(Header::LEN + room, 0);
-            return self.bytes;
-        }
-        let is_unused = self.start > 0 && self.is_empty();
-        self.bytes.truncate(self.start + if is_unused { 0 } else { self.len + room });
-        self.bytes
-    }
-
-    fn together(to: SocketAddr, bytes: Vec<u8>, segment: usize) -> Transmit {
-        Transmit { to, segment: (bytes.len() > segment).then_some(segment), bytes }
     }
 }
 
@@ -348,98 +171,12 @@ impl<'a> Unpacker<'a> {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::id::{GroupId, MemberId, ViewId};
-    use crate::base::limits::{BULK_FRAGMENT, FRAGMENT_MAX};
-    use crate::wire::membership::{BulkFragment, BulkKind};
-    use crate::wire::multicast::{DataFrame, PacketNumber};
-
-    #[test]
-    fn the_longest_fragments_fit_a_datagram_that_every_ipv6_path_passes() {
-        let member = MemberId { incarnation: Incarnation(u64::MAX), join: u32::MAX };
-        let view = Some(ViewId { number: u64::MAX, coordinator: member });
-        let section = Section { group: GroupId(u64::MAX), view };
-        let header = Header { from: Incarnation(u64::MAX), to: Some(Incarnation(u64::MAX)), hops: u8::MAX };
-        let payload = [7; FRAGMENT_MAX];
-        let data = DataFrame { sender: u8::MAX, seq: u64::MAX, head: None, last: true, payload: &payload };
-        let (kind, bytes) = (BulkKind::HistoryChunk, &[7; BULK_FRAGMENT][..]);
-        let piece = BulkFragment { kind, number: u64::MAX, fragment: u16::MAX, fragments: u16::MAX, bytes };
-        for frames in [
-            vec![Frame::PacketNumber(PacketNumber(u64::MAX)), Frame::Data(data)],
-            vec![Frame::BulkFragment(piece)],
-        ] {
-            let mut packer = Packer::new(header);
-            assert!(frames.iter().all(|frame| packer.push_in(section, frame)));
-            assert!(packer.finish().len() + CHANNEL_OVERHEAD + 48 <= 1_280);
-        }
-    }
-
-    #[test]
-    fn datagrams_that_leave_together_have_one_size_and_arrive_as_they_were_filled() {
-        let header = Header { from: Incarnation(1), to: Some(Incarnation(2)), hops: 0 };
-        let section = Section { group: GroupId(1), view: None };
-        let (mut packer, mut sent) = (Packer::new(header), 0);
-        assert!(!packer.begin_next(), "an empty one would only be padding");
-        for payload in std::iter::repeat([7; 100]) {
-            let data = DataFrame { sender: 0, seq: sent, head: None, last: true, payload: &payload };
-            if !packer.push_in(section, &Frame::Data(data)) {
-                if !packer.begin_next() {
-                    break;
-                }
-                continue;
-            }
-            sent += 1;
-        }
-        let transmit = packer.transmit(([10, 0, 0, 1], 1).into());
-        assert_eq!(transmit.segment, Some(DATAGRAM_MAX));
-        assert_eq!(transmit.datagrams().count(), TOGETHER_MAX);
-        let mut received = 0;
-        for datagram in transmit.datagrams() {
-            let (_, mut frames) = Unpacker::new(datagram).unwrap();
-            while let Some((found, Frame::Data(data))) = frames.next_frame().unwrap() {
-                assert_eq!((found, data.seq), (Some(section), received));
-                received += 1;
-            }
-        }
-        assert_eq!(received, sent);
-    }
-
-    #[test]
-    fn a_short_datagram_is_padded_only_if_much_follows_it() {
-        let mut packer = Packer::new(Header { from: Incarnation(1), to: Some(Incarnation(2)), hops: 0 });
-        assert!(packer.push(&Frame::Buffer(1)));
-        packer.expect(2 * DATAGRAM_MAX);
-        assert!(!packer.begin_next());
-        packer.expect(8 * DATAGRAM_MAX);
-        assert!(packer.begin_next());
-    }
-
-    #[test]
-    fn datagrams_to_seal_are_padded_to_the_longest_one_and_keep_their_frames() {
-        let header = Header { from: Incarnation(1), to: Some(Incarnation(2)), hops: 0 };
-        for middle in 1_040..1_175 {
-            for lengths in [&[middle][..], &[1_050, middle], &[1_050, middle, 3], &[middle, 1_050, 1_100]] {
-                let (mut packer, mut longest) = (Packer::new(header), 0);
-                for &len in lengths {
-                    let payload = &vec![len as u8; len];
-                    let data = DataFrame { sender: 0, seq: 1, head: None, last: true, payload };
-                    assert!(packer.push(&Frame::Data(data)));
-                    longest = longest.max(DATAGRAM_MAX - packer.room());
-                    _ = packer.begin_next();
-                }
-                let transmit = packer.transmit_to_seal(([10, 0, 0, 1], 1).into());
-                assert_eq!(transmit.datagrams().count(), lengths.len());
-                for (datagram, &len) in transmit.datagrams().zip(lengths) {
-                    assert!(datagram.len() <= DATAGRAM_MAX && datagram.len() < longest + CIPHER_BLOCK);
-                    let (_, mut frames) =
-                        Unpacker::new(&datagram[..datagram.len() - CHANNEL_OVERHEAD]).unwrap();
-                    let Ok(Some((_, Frame::Data(data)))) = frames.next_frame() else { panic!("{lengths:?}") };
-                    assert_eq!(data.payload, vec![len as u8; len]);
-                    assert!(frames.next_frame().unwrap().is_none());
-                }
-            }
-        }
+/// Panics if the short way takes these frames, and reads anything else than the general one.
+pub fn check_short_way(frames: &[u8]) {
+    let Ok((Frame::Section(section), _)) = postcard::take_from_bytes(frames) else { return };
+    let Some(fragment) = EncodedSection::new(section).further_fragment(frames) else { return };
+    let mut general = Unpacker::of(frames);
+    for frame in [Some(Frame::PacketNumber(fragment.number)), Some(Frame::Data(fragment.data())), None] {
+        assert_eq!(general.next_frame(), Ok(frame.map(|frame| (Some(section), frame))));
     }
 }

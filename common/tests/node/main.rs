@@ -6,6 +6,7 @@ mod ending;
 mod flow;
 mod groups;
 mod replicas;
+mod waiting;
 
 use std::net::UdpSocket;
 use std::pin::pin;

@@ -119,6 +119,11 @@ impl Repeated {
         }
     }
 
+    /// Whether a stream that ends with this message has something to send.
+    fn is_due(&self, now: Instant, last: u64) -> bool {
+        self.passed < last || self.repeat_at.is_some_and(|at| at <= now)
+    }
+
     /// Returns the first message number to send now.
     ///
     /// If that number lies beyond the end of the stream, nothing is due.
@@ -235,12 +240,17 @@ impl AnnouncedTo {
         let timeout = self.timeout;
         self.proposals.confirm(theirs.finals.upto());
         let first = self.decisions.next(now);
-        let ranges = mine.finals.from(first).map(|run| run.to_wire());
-        let decisions = |ranges| Frame::Decisions(Decisions { ranges });
-        if !write_ranges(ranges, decisions, out, |upto| self.note_decisions(now, upto)) {
-            return true;
+        if first <= mine.finals.upto() {
+            let ranges = mine.finals.from(first).map(|run| run.to_wire());
+            let decisions = |ranges| Frame::Decisions(Decisions { ranges });
+            if !write_ranges(ranges, decisions, out, |upto| self.note_decisions(now, upto)) {
+                return true;
+            }
         }
         let first = self.proposals.next(now);
+        if first > theirs.mine.upto() {
+            return false;
+        }
         let ranges = theirs.mine.from(first).map(|run| run.to_wire());
         let proposals = |ranges| Frame::Proposals(Proposals { ranges });
         !write_ranges(ranges, proposals, out, |upto| self.proposals.written(now, upto, timeout))
@@ -257,7 +267,7 @@ fn write_ranges(
     mut written: impl FnMut(u64),
 ) -> bool {
     loop {
-        let some: List<Agreed, AGREED_MAX> = ranges.by_ref().take(AGREED_MAX).collect();
+        let some: List<Agreed, AGREED_MAX> = ranges.by_ref().collect();
         let Some(last) = some.last().map(|range| range.first + u64::from(range.len) - 1) else { return true };
         if !out.push(&frame(some)) {
             return false;
@@ -267,6 +277,19 @@ fn write_ranges(
 }
 
 impl Total {
+    /// Whether [`Total::write`] may write something into an empty datagram, or move a deadline.
+    #[inline]
+    pub(in crate::order) fn is_due(&self, now: Instant, to: Rank) -> bool {
+        let (peer, theirs) = (&self.announcer.peers[to], &self.streams[to]);
+        let needs_deadline = peer.delay.is_none() || (peer.is_waiting && peer.decided_at.is_none());
+        self.uniform
+            || peer.decisions.is_due(now, self.streams[self.me].finals.upto())
+            || peer.proposals.is_due(now, theirs.mine.upto())
+            || peer.proposals.confirmed < theirs.finals.upto()
+            || (peer.decided && needs_deadline)
+            || peer.decided_at.is_some_and(|at| at <= now)
+    }
+
     /// Writes the frames that are due for a member; returns true if some did not fit.
     pub(in crate::order) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         let to = out.to;

@@ -82,7 +82,12 @@ impl PriorityRuns {
 
     /// Returns the run that contains `number`.
     pub(super) fn run(&self, number: u64) -> Option<&PriorityRun> {
-        let at = self.runs.partition_point(|run| run.last < number);
+        // The head of the queue asks for each sender's oldest messages, and for those beyond the last run.
+        let at = match self.runs.front() {
+            _ if number > self.upto() => return None,
+            Some(first) if number <= first.last => 0,
+            _ => self.runs.partition_point(|run| run.last < number),
+        };
         self.runs.get(at).filter(|run| run.first <= number)
     }
 

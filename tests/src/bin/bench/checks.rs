@@ -38,6 +38,9 @@ pub(crate) struct DeliveryLog {
     sequence: u64,
     /// The times of the first and the last delivery, in nanoseconds from any origin.
     span: Option<(u64, u64)>,
+    /// The number of deliveries before the first of these, which have warmed the members up.
+    #[serde(default)]
+    unmeasured: u64,
     /// Latencies of other members' messages, in nanoseconds.
     latencies: Vec<u64>,
 }
@@ -45,7 +48,7 @@ pub(crate) struct DeliveryLog {
 impl DeliveryLog {
     pub(crate) fn new(me: usize, run: &BenchRun) -> DeliveryLog {
         let order = match run.via {
-            Via::Nats => BenchOrder::Fifo,
+            Via::Nats | Via::NatsTls => BenchOrder::Fifo,
             Via::Replica => BenchOrder::Safe,
             Via::Json | Via::Lib | Via::Group | Via::Batches | Via::Other => run.order,
         };
@@ -56,6 +59,7 @@ impl DeliveryLog {
             count: 0,
             sequence: 0,
             span: None,
+            unmeasured: 0,
             latencies: Vec::new(),
         }
     }
@@ -75,6 +79,13 @@ impl DeliveryLog {
     pub(crate) fn note_time(&mut self, at: Duration) {
         let at = at.as_nanos() as u64;
         self.span.get_or_insert((at, at)).1 = at;
+    }
+
+    /// Forgets what has been measured before the last delivery.
+    pub(crate) fn end_warm_up(&mut self) {
+        self.unmeasured = self.count.saturating_sub(1);
+        self.span = None;
+        self.latencies.clear();
     }
 
     pub(crate) fn add_latency(&mut self, from: usize, latency: Duration) {
@@ -126,7 +137,7 @@ impl DeliveryLog {
     /// Deliveries per second, from the first one to the last.
     pub(crate) fn per_second(&self) -> f64 {
         let nanos = self.span.map_or(0, |(first, last)| last - first);
-        self.count.saturating_sub(1) as f64 * 1e9 / nanos.max(1) as f64
+        self.count.saturating_sub(self.unmeasured + 1) as f64 * 1e9 / nanos.max(1) as f64
     }
 }
 

@@ -9,7 +9,7 @@ use super::options::BenchRun;
 
 /// The columns' names and widths.
 pub(crate) const HEAD: &str = "via     members order   bytes senders mode   deliveries/s   p50 us   p99 us   max us  \
-    cpu us  datagrams  repeated   MiB  packets   bytes";
+    cpu us  datagrams  repeated   MiB  packets   bytes switches";
 
 /// The figures of a run without errors.
 #[derive(Clone, Debug, Serialize)]
@@ -47,6 +47,8 @@ pub(crate) struct WireCost {
     pub(crate) packets_per_message: f64,
     /// Bytes that the senders send for each byte of text.
     pub(crate) bytes_per_byte: f64,
+    /// Context switches of the members' threads for each message, voluntary or not.
+    pub(crate) switches_per_message: f64,
 }
 
 /// Latencies in microseconds.
@@ -83,8 +85,12 @@ impl fmt::Display for BenchFigures {
         let (cpu, datagrams, repeated) = (self.cpu_us_per_delivery, self.datagrams, self.retransmitted);
         write!(f, " {cpu:7.2} {datagrams:10} {repeated:9} {mib:5.1}")?;
         match self.wire {
-            Some(wire) => write!(f, " {:8.1} {:7.2}", wire.packets_per_message, wire.bytes_per_byte),
-            None => write!(f, " {:>8} {:>7}", "-", "-"),
+            Some(wire) => write!(
+                f,
+                " {:8.1} {:7.2} {:8.1}",
+                wire.packets_per_message, wire.bytes_per_byte, wire.switches_per_message
+            ),
+            None => write!(f, " {0:>8} {0:>7} {0:>8}", "-"),
         }
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::conductor::{PATIENCE, figures};
 use super::figures::{BenchFigures, WireCost};
 use super::hosts::{self, HUB, Host, Link, Sent};
-use super::member::wall_clock;
+use super::member::{CERTIFICATE_VARIABLE, make_certificate, wall_clock};
 use super::options::{BenchRun, Via};
 use super::process::BenchProcess;
 use super::witness::MemberOutput;
@@ -22,14 +22,22 @@ pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, S
     hosts::shape_hub(run.rate)?;
     let mut nats = Command::new("nats-server");
     nats.args(["--addr", HUB]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-    let server = (run.via == Via::Nats).then(|| BenchProcess::start(&mut nats)).transpose()?;
+    let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let mut environment = String::new();
+    if run.via == Via::NatsTls {
+        let [certificate, key] = make_certificate(directory.path())?;
+        environment = format!("env\n{CERTIFICATE_VARIABLE}={}\n", certificate.display());
+        nats.args(["--tls", "--tlscert"]).arg(certificate).arg("--tlskey").arg(key);
+    }
+    let server =
+        matches!(run.via, Via::Nats | Via::NatsTls).then(|| BenchProcess::start(&mut nats)).transpose()?;
     let settings = serde_json::to_string(run).map_err(|error| error.to_string())?;
     let start = |me: usize| {
         let program = match other.filter(|_| run.via == Via::Other) {
             Some(other) => {
                 format!("{other}\n{me}\n{}\n{}\n{}\n{}", run.members, run.size, run.pace, run.seconds)
             }
-            None => format!("{}\nmember\n{me}\n{settings}", hosts::this_program()?),
+            None => format!("{environment}{}\nmember\n{me}\n{settings}", hosts::this_program()?),
         };
         Host::start(
             me,
@@ -47,6 +55,9 @@ pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, S
         hosts::sent_by(&members, Sent::default()),
         hosts::sent_by(&members[..run.senders()], Sent::default()),
     );
+    let switches_of =
+        |members: &[Host]| -> u64 { members.iter().map(|it| it.process.context_switches()).sum() };
+    let switches = switches_of(&members);
     let (cpu, start) = (cpu_of(&members), (wall_clock() + LEAD).as_micros().to_string());
     members.iter_mut().try_for_each(|member| member.say(&start))?;
     let output = |member: &Host| {
@@ -58,6 +69,7 @@ pub(crate) fn run(run: &BenchRun, other: Option<&str>) -> Result<BenchFigures, S
     let peak_kib = members.iter().map(|member| member.process.peak_kib()).max().unwrap_or(0);
     let messages = sent.iter().sum::<u64>().max(1) as f64;
     let wire = WireCost {
+        switches_per_message: switches_of(&members).saturating_sub(switches) as f64 / messages,
         packets_per_message: hosts::sent_by(&members, before).packets as f64 / messages,
         bytes_per_byte: hosts::sent_by(&members[..run.senders()], senders_before).bytes as f64
             / messages

@@ -4,6 +4,7 @@
 
 mod checks;
 mod conductor;
+mod count;
 mod durable;
 mod etcd_start;
 mod event;
@@ -60,6 +61,8 @@ fn main() -> ExitCode {
         Some(Measure::Wire(options)) => {
             Programs::find().and_then(|programs| wire::measure(&programs, options)).map(|()| 0)
         }
+        Some(Measure::Count { check }) => count::measure(check.as_deref()).map_err(|it| it.to_string()),
+        &Some(Measure::Counted { load }) => count::run_load(load).map(|()| 0).map_err(|it| it.to_string()),
         Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
         &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),
         &Some(Measure::Durable(what)) => durable::measure(what).map(|()| 0),

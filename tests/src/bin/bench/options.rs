@@ -81,6 +81,15 @@ pub(crate) enum Measure {
     File(FileBench),
     /// What `decury` sends in silence, and how its lines arrive on thin links
     Wire(WireBench),
+    /// Instructions, allocations and calls for a delivery and for a lone message among ten; needs valgrind
+    Count {
+        /// Fail if a count is more than 5 % above that in this file, which has an earlier output
+        #[arg(long, value_name = "FILE")]
+        check: Option<PathBuf>,
+    },
+    /// One load of those
+    #[command(hide = true)]
+    Counted { load: usize },
     /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
     Flood,
     /// The bytes with which two stores compare themselves, and the speed of sync beside that of live delivery
@@ -248,6 +257,8 @@ pub(crate) enum Via {
     Replica,
     /// Clients of one `nats-server`, whatever the order
     Nats,
+    /// The same with TLS
+    NatsTls,
     /// The program of --other
     Other,
 }

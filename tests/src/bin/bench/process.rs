@@ -142,6 +142,17 @@ impl BenchProcess {
         cpu(&self.child.id().to_string())
     }
 
+    /// Context switches so far, of all threads that still exist.
+    pub(crate) fn context_switches(&self) -> u64 {
+        let threads = fs::read_dir(format!("/proc/{}/task", self.child.id())).into_iter().flatten().flatten();
+        let status: String =
+            threads.filter_map(|thread| fs::read_to_string(thread.path().join("status")).ok()).collect();
+        status
+            .lines()
+            .filter_map(|line| line.split_once("_ctxt_switches:")?.1.trim().parse::<u64>().ok())
+            .sum()
+    }
+
     /// Peak resident memory, in KiB.
     pub(crate) fn peak_kib(&self) -> u64 {
         peak_kib(&self.child.id().to_string())

@@ -3,12 +3,15 @@
 mod decury;
 mod nats;
 mod replica;
+mod tls;
 
 use std::error::Error;
+use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 use std::{io, thread};
 
 pub(crate) use self::decury::start_node;
+pub(crate) use self::tls::make_certificate;
 use super::checks::{DeliveredMessage, DeliveryLog};
 use super::event::Counts;
 use super::options::{BenchRun, Mode, Via};
@@ -17,11 +20,16 @@ use super::workload::due;
 
 pub(crate) type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
+/// The environment variable with the path of the NATS server's certificate.
+pub(crate) const CERTIFICATE_VARIABLE: &str = "BENCH_CERTIFICATE";
 /// A message has its sender, whether it is the last one, its number (6 bytes) and its time (8 bytes). The rest is padding.
 const HEAD: usize = 16;
 const PADDING: u8 = b'x';
 /// Messages of a burst between two looks at the clock.
 const STRIDE: u64 = 64;
+
+/// One part in this many of a run warms it up. `scripts/peers/cpg-member.c` has the same number.
+const WARM_UP_ONE_IN: u32 = 5;
 
 /// Returns the time on the clock that all processes share.
 pub(crate) fn wall_clock() -> Duration {
@@ -35,7 +43,7 @@ pub(crate) fn live(me: usize, run: &BenchRun) {
         Via::Group => decury::in_a_group(me, run),
         Via::Batches => decury::in_batches(me, run),
         Via::Replica => replica::live(me, run),
-        Via::Nats => nats::live(me, run),
+        Via::Nats | Via::NatsTls => nats::live(me, run),
         Via::Json | Via::Other => Err("that is another program".into()),
     };
     if let Err(error) = lived {
@@ -51,7 +59,7 @@ fn begin(me: usize, run: &BenchRun) -> Outcome<(Source, Sink)> {
     let mut message = vec![PADDING; run.size];
     message[0] = me as u8;
     let source = Source { run: *run, me, start, sent: 0, is_over: me >= run.senders(), message };
-    Ok((source, Sink::new(me, run)))
+    Ok((source, Sink::new(me, run, start)))
 }
 
 /// Reports, and keeps the member running for the others.
@@ -98,14 +106,19 @@ impl Source {
         send: impl FnOnce(&mut Source) -> Outcome<()> + Send + 'static,
         read: impl FnOnce() -> Outcome<()>,
     ) -> Outcome<u64> {
-        let sender = thread::spawn(move || {
+        let (report, sent) = mpsc::channel();
+        thread::spawn(move || {
             if let Err(error) = send(&mut self) {
                 println!("m{}: {error}", self.me);
             }
-            self.sent
+            _ = report.send(self.sent);
+            // The system counts the context switches only of threads that still exist.
+            loop {
+                thread::park();
+            }
         });
         read()?;
-        Ok(sender.join().map_err(|_| "the sender has panicked")?)
+        Ok(sent.recv().map_err(|_| "the sender has panicked")?)
     }
 }
 
@@ -116,15 +129,18 @@ struct Sink {
     padding: Vec<u8>,
     /// The number of senders whose last message has not come.
     open: usize,
+    /// The end of the warm-up, until that has come.
+    warm_at: Option<Duration>,
 }
 
 impl Sink {
-    fn new(me: usize, run: &BenchRun) -> Sink {
+    fn new(me: usize, run: &BenchRun, start: Duration) -> Sink {
         Sink {
             run: *run,
             log: DeliveryLog::new(me, run),
             padding: vec![PADDING; run.size - HEAD],
             open: run.senders(),
+            warm_at: Some(start + run.duration() / WARM_UP_ONE_IN),
         }
     }
 
@@ -144,6 +160,11 @@ impl Sink {
             (from.into(), seq.unwrap_or(number), (padding == self.padding).then_some(number));
         self.log.add(&DeliveredMessage { from, seq, number, order })?;
         self.open -= usize::from(is_last);
+        let is_time = self.run.mode == Mode::Paced || self.log.count().is_multiple_of(STRIDE);
+        if is_time && self.open > 0 && self.warm_at.take_if(|at| wall_clock() >= *at).is_some() {
+            self.log.end_warm_up();
+            self.log.note_time(wall_clock());
+        }
         if self.run.mode == Mode::Paced {
             self.log.add_latency(
                 from,

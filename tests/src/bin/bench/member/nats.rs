@@ -1,15 +1,15 @@
 //! A member that uses NATS core as its own clients do: it publishes without waiting, through a buffer, and reads in blocks.
 
-use std::io::{BufRead as _, BufReader, BufWriter, Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, BufWriter, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
 use std::time::Duration;
+use std::{env, thread};
 
-use super::{Outcome, Source, begin, end};
+use super::{CERTIFICATE_VARIABLE, Outcome, Source, begin, end, tls};
 use crate::hosts::HUB;
-use crate::options::{BenchRun, Mode};
+use crate::options::{BenchRun, Mode, Via};
 use crate::witness::Bye;
 
 const BUFFER: usize = 64 * 1024;
@@ -21,8 +21,18 @@ pub(super) fn live(me: usize, run: &BenchRun) -> Outcome<()> {
         |_| TcpStream::connect((HUB, 4222)).inspect_err(|_| thread::sleep(Duration::from_millis(50))).ok();
     let stream = (0..200).find_map(connect).ok_or("nats-server does not answer")?;
     stream.set_nodelay(true)?;
-    let (mut output, mut line) = (BufWriter::with_capacity(BUFFER, stream.try_clone()?), Vec::new());
-    let mut input = BufReader::with_capacity(BUFFER, stream);
+    // The server's greeting is never encrypted, and nothing follows it unasked.
+    let mut line = Vec::new();
+    BufReader::new(&stream).read_until(b'\n', &mut line)?;
+    let (input, output): (Box<dyn Read>, Box<dyn Write + Send>) = match run.via {
+        Via::NatsTls => {
+            let (input, output) = tls::connect(stream, env::var(CERTIFICATE_VARIABLE)?.as_ref())?;
+            (Box::new(input), Box::new(output))
+        }
+        _ => (Box::new(stream.try_clone()?), Box::new(stream)),
+    };
+    let (mut input, mut output) =
+        (BufReader::with_capacity(2 * BUFFER, input), BufWriter::with_capacity(BUFFER, output));
     output.write_all(b"CONNECT {\"verbose\":false}\r\nSUB b 1\r\nPING\r\n")?;
     output.flush()?;
     while !line.ends_with(b"PONG\r\n") && input.read_until(b'\n', &mut line)? > 0 {}

@@ -7,7 +7,7 @@ use std::sync::{Condvar, Mutex};
 use decury::{Replica, ReplicaOptions, StateMachine};
 
 use super::decury::{bye, start_node};
-use super::{HEAD, Outcome, Sink, begin, end};
+use super::{HEAD, Outcome, Sink, begin, end, wall_clock};
 use crate::options::BenchRun;
 
 /// The deliveries belong to the member, and not to the state that members pass to each other.
@@ -46,7 +46,7 @@ impl StateMachine for Checker {
 
 pub(super) fn live(me: usize, run: &BenchRun) -> Outcome<()> {
     let lock = || SINK.lock().map_err(|error| error.to_string());
-    *lock()? = Some(Ok(Sink::new(me, run)));
+    *lock()? = Some(Ok(Sink::new(me, run, wall_clock())));
     let (node, voters) =
         (start_node(me, run.multicast)?, (0..run.members).map(|member| format!("m{member}")));
     let replica = Replica::start(&node, "bench", ReplicaOptions::new(voters), Checker(Vec::new()))?;

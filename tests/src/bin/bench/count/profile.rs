@@ -1,0 +1,57 @@
+//! Reads the totals from callgrind's output.
+
+/// Parts of the names of the functions that encrypt, hash and sign.
+const CRYPTOGRAPHY: [&str; 7] = ["ring_core", "ring::", "aesni", "gcm", "sha2::", "25519", "subtle::"];
+const ALLOCATING: [&str; 4] = ["malloc", "calloc", "realloc", "posix_memalign"];
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Profile {
+    pub(super) instructions: u64,
+    pub(super) in_cryptography: u64,
+    pub(super) allocations: u64,
+    pub(super) calls: u64,
+}
+
+impl Profile {
+    /// Reads a file that was written without compressed names.
+    pub(super) fn read(text: &str) -> Profile {
+        let mut profile = Profile::default();
+        let (mut function, mut callee, mut lines) = ("", "", text.lines());
+        let number = |word: Option<&str>| word.and_then(|word| word.parse::<u64>().ok()).unwrap_or(0);
+        while let Some(line) = lines.next() {
+            if let Some(name) = line.strip_prefix("fn=") {
+                function = name;
+            } else if let Some(name) = line.strip_prefix("cfn=") {
+                callee = name;
+            } else if let Some(calls) = line.strip_prefix("calls=") {
+                let calls = number(calls.split(' ').next());
+                profile.calls += calls;
+                if ALLOCATING.contains(&callee) && !ALLOCATING.contains(&function) {
+                    profile.allocations += calls;
+                }
+                // The next line has the cost of the callees, which is counted where it arises.
+                lines.next();
+            } else if line.starts_with(|first: char| first.is_ascii_digit() || "+-*".contains(first)) {
+                let cost = number(line.split(' ').nth(1));
+                profile.instructions += cost;
+                if CRYPTOGRAPHY.iter().any(|part| function.contains(part)) && !function.contains("decury") {
+                    profile.in_cryptography += cost;
+                }
+            }
+        }
+        profile
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_instruction_counts_once() {
+        let text = "events: Ir\nfn=decury::multicast::ring::Ring::grow\n0 10\ncfn=malloc\ncalls=2 0\n* 40\n+1 5\n\
+                    fn=malloc\n7 40\nfn=sha2::compress\n0 100\ntotals: 155\n";
+        let expected = Profile { instructions: 155, in_cryptography: 100, allocations: 2, calls: 2 };
+        assert_eq!(Profile::read(text), expected);
+    }
+}
