@@ -172,7 +172,13 @@ impl Source<'_> {
         let (incarnation, joined, count) = id_columns(id);
         let sql = "SELECT 1 FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
         let is_on_its_way = self.talk.db.prepare_cached(sql)?.exists(params![incarnation, joined, count])?;
-        Ok((is_on_its_way && !self.is_own) || self.talk.receipts(id)?.get(&user) == Some(&Receipt::Failed))
+        if self.talk.receipts(id)?.get(&user) == Some(&Receipt::Failed) {
+            // The user's other computers show that it was deleted. They could pass nothing else on.
+            let is_deleted =
+                self.talk.amendments(id)?.iter().any(|one| one.amendment.change == Change::Unsend);
+            return Ok(!(self.is_own && is_deleted));
+        }
+        Ok(is_on_its_way && !self.is_own)
     }
 
     /// Returns the messages that one signature covers with this one. Otherwise returns some for which there is none.

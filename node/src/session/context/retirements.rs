@@ -86,6 +86,12 @@ impl Core {
         self.known_users.key(user).is_some_and(|key| self.retirements.is_retired(key))
     }
 
+    /// Whether a marked name stands for a retired key, or for one that has claimed its place. Either may be a thief's.
+    pub(crate) fn is_rejected(&self, marked: UserName) -> bool {
+        let is_doubtful = |key| self.retirements.is_retired(key) || self.retirements.is_successor(key);
+        self.known_users.key(marked).is_some_and(is_doubtful)
+    }
+
     pub(crate) fn is_retired_node(&self, node: Incarnation) -> bool {
         !self.retirements.0.is_empty()
             && self.endpoint.certificate(node).is_some_and(|its| self.retirements.is_retired(its.user))

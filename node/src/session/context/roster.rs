@@ -53,6 +53,8 @@ struct CurrentView {
     users: BTreeMap<UserKey, MemberId>,
     /// Whether its users have their floors.
     is_settled: bool,
+    /// Whether some messages from before it are missing.
+    has_gap: bool,
     seen_at: Instant,
 }
 
@@ -241,7 +243,8 @@ impl Core {
             others.iter().map(|(key, member)| (*key, member.id)).collect();
         let (mut before, seen_at) =
             known.view.take().map_or((BTreeMap::new(), self.now), |view| (view.users, view.seen_at));
-        known.view = view.map(|view| CurrentView { id: view.id, users, is_settled: false, seen_at });
+        known.view =
+            view.map(|view| CurrentView { id: view.id, users, is_settled: false, has_gap: false, seen_at });
         for (key, member) in others {
             if before.remove(&key) != Some(member.id) {
                 let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(member.name, today));
@@ -287,12 +290,22 @@ impl Core {
             self.rosters.view(*group).is_some_and(is_open) && self.endpoint.is_caught_up(*group)
         };
         for group in Vec::from_iter(self.rosters.0.keys().copied().filter(is_due)) {
-            self.settle_roster(group, 0);
+            match self.rosters.view(group) {
+                Some(view) if view.has_gap => self.settle_by_clock(group),
+                _ => self.settle_roster(group, 0),
+            }
+        }
+    }
+
+    /// Notes that catching up leaves a gap. The floors still wait for the messages behind it, whose clocks may be ahead.
+    pub(crate) fn note_gap(&mut self, group: GroupName) {
+        if let Some(view) = self.rosters.0.get_mut(&group).and_then(|known| known.view.as_mut()) {
+            view.has_gap = true;
         }
     }
 
     /// Gives floors although the store may lack years, and so cannot say who has joined when. Other members lower them.
-    pub(crate) fn settle_by_clock(&mut self, group: GroupName) {
+    fn settle_by_clock(&mut self, group: GroupName) {
         self.settle_roster(group, self.time_of_day());
     }
 

@@ -16,7 +16,11 @@ impl KnownGroup {
         };
         let decided = &self.entitled() | &self.with_visitors(charter.gone());
         let others = core.rosters.entries(group).filter(|(key, it)| !it.has_left && !decided.contains(key));
-        others.map(|(key, entry)| (key, entry.name)).collect()
+        // The user has decided about such a key, which gets the group's next.
+        others
+            .filter(|(key, _)| !core.is_trusted_successor(*key))
+            .map(|(key, entry)| (key, entry.name))
+            .collect()
     }
 }
 

@@ -229,6 +229,11 @@ impl Facts {
         }
     }
 
+    /// Returns the groups that a member continues elsewhere.
+    pub(crate) fn offered(&self) -> impl Iterator<Item = GroupName> {
+        self.groups.iter().filter(|(_, known)| known.offers().next().is_some()).map(|(group, _)| *group)
+    }
+
     /// Returns the group and the member whose continuation has this key.
     pub(crate) fn find_offer(&self, key: GroupKey) -> Option<(GroupName, UserKey)> {
         self.groups.iter().find_map(|(&group, known)| Some((group, known.offers().find(|it| it.1 == key)?.0)))
@@ -321,7 +326,10 @@ impl Facts {
     ) {
         let known = self.groups.entry(group).or_default();
         known.stored.predecessor = core.conversation(group).map(|former| former.identity);
-        known.stored.continuations.clear();
+        // The user may have trusted a thief's key, and can then still follow the founder's.
+        let is_rival =
+            |by: &UserKey| core.retirements.is_successor(founder) && core.retirements.is_successor(*by);
+        known.stored.continuations.retain(|by, _| *by != founder && is_rival(by));
         known.stored.unposted.clear();
         known.has_overflowed = false;
         let facts = &mut known.stored.facts;

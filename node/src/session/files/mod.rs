@@ -181,7 +181,7 @@ impl Files {
         }
     }
 
-    /// Accepts a file, by default the last one that this computer has not offered.
+    /// Accepts a file, by default the last one that another user has offered, or else the user's last that is elsewhere.
     pub(crate) fn accept(
         &mut self,
         core: &mut Core,
@@ -190,7 +190,9 @@ impl Files {
         path: Option<PathBuf>,
     ) {
         let me = core.config.name;
-        let last = self.known.iter().rev().find(|file| !file.is_sent_by(me)).map(|file| file.number);
+        let last = self.known.iter().rfind(|file| file.from != me);
+        let last =
+            last.or_else(|| self.known.iter().rfind(|file| file.is_elsewhere())).map(|file| file.number);
         let Some(file) = number.or(last).and_then(|number| self.known.get_mut(number)) else {
             return no_such_file(core, re, number);
         };
@@ -198,7 +200,10 @@ impl Files {
             FileState::Offered if file.is_sent_by(me) => "this is your own file".to_owned(),
             FileState::Running => "this file is on its way already".to_owned(),
             FileState::Complete => {
-                format!("this file has arrived already; to get it again, type !cancel {} first", file.number)
+                format!(
+                    "{} has arrived already; to get it again, type !cancel {} first",
+                    file.offer.name, file.number
+                )
             }
             FileState::Offered | FileState::Cancelled | FileState::Failed => {
                 // The path of the user's own file is no part of a download.

@@ -64,6 +64,9 @@ impl PrivateMessages {
         }
         core.note_key(to, key);
         if core.known_users.key(to).is_some_and(|known| known != key) {
+            if core.is_rejected(to.marked(key.mark())) {
+                return self.hold(core, to);
+            }
             let text = format!(
                 "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
                  !verify {to}"

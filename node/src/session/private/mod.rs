@@ -102,6 +102,9 @@ impl PrivateMessages {
         } else if to == core.config.name {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
+        } else if core.retirements.is_retired(core.me) && re.is_some() {
+            let text = "this computer's key is retired, so others drop what it writes; type !newkey first";
+            core.error(re, ErrorCode::NotAllowed, text);
         } else if core.config.host.is_some() && core.known_users.key(to).is_none() {
             core.error(
                 re,
@@ -170,7 +173,7 @@ impl PrivateMessages {
         };
         if let Some(until) = sought.filter(|&until| until > core.now) {
             self.queues.set_stage(to, QueueStage::Seeking { until });
-        } else if let Some(other) = core.other_with_name(to) {
+        } else if let Some(other) = core.other_with_name(to).filter(|other| !core.is_rejected(*other)) {
             self.refuse_unsent(core, to, other_key(to, other));
         } else if core.known_users.key(to).is_some() {
             self.hold(core, to);
@@ -245,6 +248,7 @@ impl PrivateMessages {
             Whereabouts::Unknown(QuestionFailure::Unavailable) if core.keeps_unsent() => {
                 return self.hold(core, to);
             }
+            Whereabouts::Namesake(other) if core.is_rejected(other) => return self.hold(core, to),
             Whereabouts::Namesake(other) => other_key(to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
                 (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}"))

@@ -9,7 +9,7 @@ use crate::model::journal_record::StoreTrouble;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::parcel::ParcelContent;
 use crate::model::retirement::Retirement;
-use crate::model::{Command, ErrorCode, KeyNotice, Notice, Restored};
+use crate::model::{Command, ErrorCode, KeyNotice, Restored};
 use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
 use crate::session::{Session, keys};
 
@@ -55,7 +55,6 @@ impl Session {
             _ => return self.verify(re, user, None),
         };
         if !core.retirements.successors(old).contains(&new) {
-            core.notice(re, Notice::VerifyCode { user, code: core.me.safety_code(&new) });
             core.retire(Retirement {
                 name,
                 old,

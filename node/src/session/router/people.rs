@@ -26,6 +26,11 @@ impl Session {
             PeopleCommand::Nick(name) => self.core.set_nick(re, name),
             PeopleCommand::Block(user, is_on) => self.core.block(re, user, is_on),
             PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
+            PeopleCommand::Manage(None, what @ Management::Follow(_)) => {
+                let offered = Vec::from_iter(self.facts.offered());
+                let only = if let [group] = offered[..] { Some(group) } else { None };
+                self.act_on(re, only, GroupAction::Manage(what));
+            }
             PeopleCommand::Manage(group, what) => self.act_on(re, group, GroupAction::Manage(what)),
             PeopleCommand::Door(request) => self.answer_door(re, request),
         }

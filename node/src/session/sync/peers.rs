@@ -142,7 +142,8 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
             let is_member = core.groups.joined().any(|group| core.rosters.get(group, key).is_some());
             peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
             // The other user may have asked before, and was not told what has come from another computer since.
-            if core.devices.has_met_any() {
+            // Or the user was refused, for a new key that was not trusted yet.
+            if core.devices.has_met_any() || core.retirements.is_successor(key) {
                 schedule(&mut peer.news, core.now + PAUSE, News::since(0));
             }
             peers.insert(id, peer);

@@ -33,6 +33,9 @@ fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() 
         run(&mut world, ANN, "meanwhile");
         run(&mut world, ANN, "!p bob are you there?");
         run(&mut world, BOB, "waiting");
+        assert_eq!(code(&run(&mut world, laptop, "!p ann help")), Some(ErrorCode::NotAllowed));
+        // A thief's program ignores the news.
+        world.nodes[laptop].session.core.retirements.0.clear();
         run(&mut world, laptop, "forged");
         run(&mut world, laptop, "!p ann forged");
         assert_eq!(typed(&mut world, BOB, "#camp"), ["before", "waiting"]);
@@ -93,6 +96,27 @@ fn a_thief_who_is_first_causes_a_conflict_and_gets_nothing() {
     for (node, count) in [(BOB, 1), (laptop, 0)] {
         assert_eq!(["#camp", "@ann"].map(|chat| typed(&mut world, node, chat).len()), [count; 2]);
     }
+
+    // The tracker's account is the thief's.
+    stop(&mut world, BOB);
+    assert_eq!(code(&run(&mut world, ANN, "!p bob later")), None);
+    let bob = come_back(&mut world, BOB, None);
+    assert_eq!(typed(&mut world, bob, "@ann"), ["psst", "later"]);
+}
+
+#[test]
+fn trust_in_a_thiefs_key_can_be_corrected() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    run(&mut world, laptop, "!newkey");
+    run(&mut world, ANN, "!newkey");
+    for node in [laptop, ANN] {
+        let name = marked(&world, node);
+        run(&mut world, BOB, &format!("!trust {name}"));
+        assert_eq!(key(&world, BOB), key(&world, node));
+    }
+    run(&mut world, BOB, "sorry");
+    assert_eq!([ANN, laptop].map(|node| typed(&mut world, node, "#camp").len()), [1, 0]);
 }
 
 #[test]
@@ -128,6 +152,7 @@ fn a_user_without_any_key_starts_afresh_and_is_trusted_by_the_mark() {
     run(&mut world, ANN, "!p bob hello");
     assert_eq!(typed(&mut world, fresh, "#camp"), ["before", "after"]);
     assert_eq!(typed(&mut world, fresh, "@ann"), ["hello"]);
+    assert!(!has_notice(&world, ANN, "left_out"));
     assert_eq!(typed(&mut world, laptop, "#camp"), ["before"]);
     assert_eq!(typed(&mut world, laptop, "@ann"), [""; 0]);
 }

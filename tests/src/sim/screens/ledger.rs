@@ -33,13 +33,21 @@ fn copies_in(user: UserName, task: &StoreTask) -> Vec<MessageCopy> {
 
 /// Returns the copy that a receiver would have of an author's.
 fn copy_at(receiver: UserName, (author, chat, id): MessageCopy) -> MessageCopy {
-    (receiver, if chat == Chat::User(receiver) { Chat::User(author) } else { without_suffix(chat) }, id)
+    (
+        receiver.unmarked(),
+        if chat == Chat::User(receiver) { Chat::User(author) } else { without_suffix(chat) },
+        id,
+    )
 }
 
-/// Returns the name that a group has at all its members. One of them may call it `party-2`.
+/// Returns the name that all have for a conversation. One of them may call it `party-2`, or `bob~7f3a91c2`.
 fn without_suffix(chat: Chat) -> Chat {
-    let name = chat.group().and_then(|group| group.as_str().strip_suffix("-2")?.parse().ok());
-    name.map_or(chat, Chat::Group)
+    match chat {
+        Chat::User(user) => Chat::User(user.unmarked()),
+        Chat::Group(group) => {
+            group.as_str().strip_suffix("-2").and_then(|name| name.parse().ok()).map_or(chat, Chat::Group)
+        }
+    }
 }
 
 impl Ledger {

@@ -16,6 +16,7 @@ use crate::sim::node_disk::NodeDisk;
 
 /// The longest pause of the timeline.
 const PAUSE: Duration = Duration::from_millis(500);
+const STARTS_WITHIN: Duration = Duration::from_secs(2);
 /// The number of refreshes within which screens come to rest.
 const ROUNDS: usize = 10;
 
@@ -30,6 +31,8 @@ pub(super) struct Probe {
 
 impl Probe {
     pub(super) fn check(mut self, config: &SessionConfig, ledger: &mut Ledger) -> Verdict {
+        // A session that waits for its tracker must not start between the two readings.
+        self.now += STARTS_WITHIN;
         let followed = self.settle()?;
         if self.session.is_over() {
             return Ok(());
