@@ -11,6 +11,7 @@ mod waiting;
 use std::net::UdpSocket;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Wake};
 use std::time::{Duration, Instant};
 
@@ -171,12 +172,13 @@ fn extreme_arguments_work() {
     [ann, bob, cid].into_iter().for_each(|node| assert_eq!(node.shutdown().unwrap(), []));
 }
 
-/// A waker that panics on the thread that wakes it.
-struct Bomb;
+/// A waker that panics on whichever thread runs the node's loop, once it is armed.
+#[derive(Default)]
+struct Bomb(AtomicBool);
 
 impl Wake for Bomb {
     fn wake(self: Arc<Self>) {
-        assert_ne!(std::thread::current().name(), Some("decury"), "a bomb");
+        assert!(!self.0.load(Ordering::SeqCst), "a bomb");
     }
 }
 
@@ -187,9 +189,11 @@ fn a_panic_of_the_nodes_thread_ends_all_waits() {
     let node = Node::builder("ann").bind("127.0.0.1:0").peer(&silent.local_addr().unwrap().to_string());
     let node = node.start().unwrap();
     let mined = node.open("mined", Order::Causal).unwrap();
-    assert!(pin!(mined.next()).poll(&mut Context::from_waker(&Arc::new(Bomb).into())).is_pending());
+    let bomb = Arc::new(Bomb::default());
+    assert!(pin!(mined.next()).poll(&mut Context::from_waker(&bomb.clone().into())).is_pending());
     let group = node.join("lobby", Order::Causal).unwrap();
     let events = node.clone().into_channel(10).unwrap();
+    bomb.0.store(true, Ordering::SeqCst);
     let errors = std::thread::scope(|scope| {
         let sender = scope.spawn(|| std::iter::repeat_with(|| node.send(group, "x")).find_map(Result::err));
         [
