@@ -20,8 +20,15 @@ pub(super) struct Cards {
     due: BTreeSet<Incarnation>,
     /// The peers whose new cards the application has not noticed.
     news: BTreeSet<Incarnation>,
-    /// The user whose nodes' cards are wanted without a group or a conversation.
-    pub(super) user: Option<UserKey>,
+    /// The users whose nodes' cards are wanted without a group or a conversation: this node's own, and others.
+    user: Option<UserKey>,
+    others: BTreeSet<UserKey>,
+}
+
+impl Cards {
+    pub(super) fn watches(&self, user: UserKey) -> bool {
+        self.user == Some(user) || self.others.contains(&user)
+    }
 }
 
 impl Endpoint {
@@ -38,6 +45,19 @@ impl Endpoint {
     #[doc(hidden)]
     pub fn watch_own_nodes(&mut self, now: Instant, user: UserKey) {
         self.cards.user = Some(user);
+        self.want_nodes_of(now, user);
+    }
+
+    /// Does the same for the nodes of these users, and no longer for those of the last call.
+    #[doc(hidden)]
+    pub fn watch_users(&mut self, now: Instant, users: BTreeSet<UserKey>) {
+        for &user in &users {
+            self.want_nodes_of(now, user);
+        }
+        self.cards.quietly().others = users;
+    }
+
+    fn want_nodes_of(&mut self, now: Instant, user: UserKey) {
         for node in self.nodes_of(user) {
             if !self.mesh.wants(node.incarnation) {
                 self.mesh.want(now, node.incarnation, &node.addresses);

@@ -519,11 +519,11 @@ impl Machine for Endpoint {
         self.conversations.advance(now, &mut self.mesh);
         self.datagrams.handle_timeout(now);
         let (groups, conversations, datagrams) = (&self.groups, &self.conversations, &self.datagrams);
-        let is_own = |node| {
-            self.channel.certificate(node).is_some_and(|its| Some(its.user) == self.cards.user)
+        let is_watched = |node| {
+            self.channel.certificate(node).is_some_and(|its| self.cards.watches(its.user))
                 && self.gossip.peers().any(|(peer, _)| peer == node)
         };
-        let is_needed = |node| conversations.knows(node) || datagrams.knows(node) || is_own(node);
+        let is_needed = |node| conversations.knows(node) || datagrams.knows(node) || is_watched(node);
         self.mesh.retain(now, |node| is_needed(node) || groups.values().any(|group| group.knows(node)));
         self.discard_for_unknown(now);
         self.gossip.handle_timeout(now, |node| self.mesh.next_hop(node).is_some());

@@ -77,6 +77,8 @@ pub enum JournalRecord {
         /// The new one.
         to: GroupName,
     },
+    /// What a user has written in a group under a marked name now counts for the name without its mark.
+    Trusted(GroupName, UserName),
     /// A user's key is retired.
     Retired(Box<Retirement>),
     /// The user's own key is retired, and the next session has this one.
@@ -253,9 +255,10 @@ impl JournalRecord {
     /// Returns the conversation that looks different after this record.
     pub(crate) fn changed_chat(&self) -> Option<Chat> {
         match *self {
-            Self::Line { group, .. } | Self::Synced { group } | Self::Renamed { from: group, .. } => {
-                Some(Chat::Group(group))
-            }
+            Self::Line { group, .. }
+            | Self::Synced { group }
+            | Self::Renamed { from: group, .. }
+            | Self::Trusted(group, _) => Some(Chat::Group(group)),
             Self::Accepted(Accepted { chat, .. })
             | Self::Moved(chat, _)
             | Self::Receipt { chat, .. }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use decury::base::id::MessageId;
+use decury::base::id::{MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::batch::Batch;
-use super::row::{BACKFILLED, BY_ID, bytes, id_columns, proof_column, time_column};
+use super::row::{BACKFILLED, BY_ID, bytes, id_columns, message_id, proof_column, time_column};
 use super::trimming::MESSAGE_COST;
 use crate::model::payload::{self, extra::Extra, group_codec};
 use crate::model::times::{self, Times};
@@ -159,6 +159,25 @@ impl Batch<'_> {
             let stored = self.stored(chat)?;
             stored.bytes = stored.bytes.saturating_add_signed(growth);
             self.answers.push(StoreReply::Reviewed(Box::new(review)));
+        }
+        Ok(())
+    }
+
+    /// Takes the mark from an author's name. Its amendments of messages under the plain name have been void so far.
+    pub(super) fn unmark(&mut self, chat: Chat, marked: UserName) -> Result<(), Error> {
+        let talk = self.created(chat)?;
+        let sql = "SELECT incarnation, joined, count, number, text FROM messages \
+            WHERE number >> 40 = ? AND sender = ? AND amends = '' ORDER BY number";
+        let read = |row: &rusqlite::Row<'_>| Ok((message_id(row)?, row.get::<_, i64>(3)?, bytes(row, 4)?));
+        let mut select = talk.db.prepare(sql)?;
+        let void: Vec<_> = select.query_map(params![talk.number, marked.as_str()], read)?.collect::<Result<_, _>>()?;
+        let sql = "UPDATE messages SET sender = ? WHERE number >> 40 = ? AND sender = ?";
+        talk.execute(sql, params![marked.unmarked().as_str(), talk.number, marked.as_str()])?;
+        for (id, number, text) in void {
+            if let Some(Extra::Amendment(amendment)) = payload::hidden(chat, &text) {
+                talk.execute("UPDATE messages SET amends = ? WHERE number = ?", params![amendment.target.to_string(), number])?;
+                self.review(chat, amendment.target, id)?;
+            }
         }
         Ok(())
     }

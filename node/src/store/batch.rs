@@ -162,6 +162,7 @@ impl<'a> Batch<'a> {
             JournalRecord::Facts { group, facts } => self.set_of_group("facts", *group, facts.encode()),
             JournalRecord::Named { group, name } => self.set_of_group("public_name", *group, name.as_str()),
             JournalRecord::Renamed { from, to } => self.renamed(*from, *to),
+            JournalRecord::Trusted(group, marked) => self.unmark(Chat::Group(*group), *marked),
             JournalRecord::Retired(retirement) => self.retired(retirement),
             JournalRecord::NewKey(new) => {
                 let (secret, retirement) = &**new;

@@ -188,7 +188,7 @@ fn a_new_key_keeps_name_and_history_and_the_lost_computer_gets_nothing() {
     bob.types("back again");
     assert_eq!(gets(&cid, "back again")["from"], "bob");
     let hello = history(&mut cid, "camp").into_iter().find(|line| line["from"] == "bob").unwrap();
-    assert_eq!((&hello["text"], &hello["proven"]), (&"hello".into(), &true.into()));
+    assert_eq!((&hello["text"], hello.get("proven")), (&"hello".into(), None));
     laptop.notice("own_key_retired");
     never_got(laptop, "after the loss");
 }

@@ -137,6 +137,8 @@ impl Carrier {
         if core.config.host.is_some() || core.phase.is_over() {
             return;
         }
+        // A receiver may share no group with this node any more. Its profile must come all the same.
+        core.endpoint.watch_users(core.now, self.bag.receivers());
         for key in self.bag.receivers() {
             if let Some(node) = node_of(core, key) {
                 self.deliver(core, &node, key);

@@ -45,6 +45,11 @@ impl Retirements {
         self.0.iter().map(|retirement| retirement.old).collect()
     }
 
+    /// Returns the first statement that retires this key.
+    pub(crate) fn statement_about(&self, key: UserKey) -> Option<KeyChange> {
+        self.0.iter().filter(|retirement| retirement.old == key).find_map(|retirement| retirement.statement)
+    }
+
     /// Whether a key claims the place of another.
     pub(crate) fn is_successor(&self, key: UserKey) -> bool {
         self.0.iter().any(|retirement| retirement.new == key)

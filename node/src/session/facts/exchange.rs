@@ -104,7 +104,13 @@ impl Facts {
         for (&group, known) in &self.groups {
             let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
             let entitled = known.entitled();
+            let gone = known.stored.facts.charter.iter().flat_map(|charter| charter.gone());
+            let statements = Vec::from_iter(gone.filter_map(|key| core.retirements.statement_about(key)));
             for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
+                // Whoever found the new key first would take a retirement for a removal.
+                for &statement in &statements {
+                    outbox.post_note(core, (name, key), None, &Note::KeyChange(Box::new(statement)));
+                }
                 self.posting.insert((group, key));
                 let note = known.note(core, group, id);
                 outbox.post_note(core, (name, key), Some(group), &note);

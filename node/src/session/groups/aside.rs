@@ -9,7 +9,7 @@ use super::Groups;
 use crate::session::context::{Core, GroupState, JoinIntent, Leave, select};
 
 /// The time in which the members merge with the other computer, before they can find this one again.
-const ASIDE_FOR: Duration = Duration::from_secs(3);
+pub(super) const ASIDE_FOR: Duration = Duration::from_secs(3);
 
 /// Whether another computer of the user is in the group that this node wants to join.
 pub(super) fn is_elsewhere(core: &Core, group: GroupName, intent: JoinIntent) -> bool {

@@ -21,7 +21,7 @@ use decury::wire::membership;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
 use super::Groups;
-use super::aside::is_elsewhere;
+use super::aside::{ASIDE_FOR, is_elsewhere};
 use crate::model::rows::SystemLine;
 use crate::model::{ErrorCode, JournalRecord, SessionEvent};
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Refusal, select};
@@ -48,8 +48,12 @@ impl Groups {
     /// Starts to join a group.
     pub(crate) fn join(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
         let intent = JoinIntent { order: core.secrets.order(group).or(intent.order), ..intent };
-        core.groups.0.insert(group, GroupState::Asking(intent));
-        if self.aside_until.contains_key(&group) {
+        let former = core.groups.0.insert(group, GroupState::Asking(intent));
+        if let Some(until) = self.aside_until.get_mut(&group) {
+            // The members can merge only from now on, however long it has taken to leave.
+            if !matches!(former, Some(GroupState::Asking(_))) {
+                *until = core.now + ASIDE_FOR;
+            }
             return;
         }
         if is_elsewhere(core, group, intent) {

@@ -9,7 +9,7 @@ use crate::model::journal_record::StoreTrouble;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::parcel::ParcelContent;
 use crate::model::retirement::Retirement;
-use crate::model::{Command, ErrorCode, KeyNotice, Restored};
+use crate::model::{Command, ErrorCode, JournalRecord, KeyNotice, Restored};
 use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
 use crate::session::{Session, keys};
 
@@ -72,6 +72,9 @@ impl Session {
     /// Passes on that a name has lost its mark.
     pub(super) fn rename(&mut self, from: UserName) {
         let (core, to) = (&mut self.core, from.unmarked());
+        for group in core.groups.joined() {
+            core.append(JournalRecord::Trusted(group, from));
+        }
         self.private.queues.rename(from, to);
         self.private.look_again(core, |user, _| user == to);
         self.carrier.renew(core, to);

@@ -258,6 +258,11 @@ impl StoreSync {
             let from = self.unsure.get(&chat).map_or(from, |(_, known)| from.min(*known));
             self.unsure.insert(chat, (core.now + QUIET_FOR, from));
         }
+        while let Some((chat, from)) = core.sort_times.poll_guessed() {
+            for (_, peer) in self.peers.iter_mut().filter(|((its, _), _)| *its == chat) {
+                schedule(&mut peer.news, core.now + QUIET_FOR, News::since(from));
+            }
+        }
         self.send_news(core);
         for node in Vec::from_iter(self.pulls.keys().copied()) {
             if self.continue_pull(core, node) {

@@ -206,3 +206,16 @@ fn forged_repeated_foreign_and_surplus_statements_change_nothing() {
     let chain = (102..200).take_while(|&n| core.take_statement(signed("bob", &secret(n), n + 1)).is_ok());
     assert_eq!(chain.count(), 14);
 }
+
+#[test]
+fn a_deletion_by_a_new_key_takes_effect_once_that_is_trusted() {
+    let mut world = camp();
+    run(&mut world, BOB, "before");
+    run(&mut world, BOB, "!newkey");
+    run(&mut world, ANN, "!trust bob");
+    run(&mut world, BOB, "!unsend");
+    run(&mut world, BOB, "after");
+    assert!(is_proven(&mut world, CID, "before") && !is_proven(&mut world, CID, "after"));
+    run(&mut world, CID, "!trust bob");
+    assert!(!is_proven(&mut world, CID, "before") && is_proven(&mut world, CID, "after"));
+}

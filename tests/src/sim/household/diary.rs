@@ -110,6 +110,8 @@ pub(super) struct Diary {
     pub(super) untimed: BTreeSet<MessageId>,
     /// For each message, what all those had who delivered it in its view.
     pub(super) all_had: BTreeMap<MessageId, BTreeSet<MessageId>>,
+    /// The texts that their authors have deleted.
+    pub(super) deleted: BTreeSet<u64>,
     /// The only users who may get each of these texts.
     pub(super) audiences: BTreeMap<u64, BTreeSet<HostId>>,
     /// The computer that a thief has, and the texts whose writers knew that its key is retired.

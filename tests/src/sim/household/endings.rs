@@ -226,7 +226,8 @@ impl HouseholdRun<'_> {
             let name = self.setup.name(owner).marked(key.map_or(0, |key| key.mark()));
             self.type_line(host, format!("!trust {name}"));
         }
-        for text in texts {
+        let deleted = self.diary.borrow().deleted.clone();
+        for text in texts.into_iter().filter(|text| !deleted.contains(text)) {
             self.wait(|_, diary| checks::has_text(diary, owner, text, "a new key"))?;
         }
         self.meet(&[])?;

@@ -293,6 +293,7 @@ impl HouseholdRun<'_> {
                 format!("!edit {} {text}", target.id)
             }
             (2 | 3, Some(target), _) if target.from == self.setup.name(host) => {
+                self.diary.borrow_mut().deleted.extend(diary::serial(&target.text));
                 format!("!unsend {}", target.id)
             }
             (_, _, Chat::User(user)) if user != self.setup.name(host) => format!("!p {user} {text}"),
