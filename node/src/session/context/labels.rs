@@ -101,6 +101,7 @@ impl Core {
             None => self.sort_times.of_last(Chat::Group(group), written, today),
         };
         self.sort_times.note_past(Chat::Group(group), sort_time);
+        self.sort_times.note_caught_up(group, sort_time);
         Times { written, sort_time: Some(sort_time) }
     }
 

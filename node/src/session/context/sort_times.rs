@@ -17,8 +17,8 @@ pub(crate) struct SortTimes {
     chats: BTreeMap<Chat, ChatTimes>,
     /// The conversations in which other nodes may have found lower times, and from which time on.
     unsure: BTreeMap<Chat, u64>,
-    /// The same for the groups in which this node may have found a lower time than others that are sure of theirs.
-    guessed: BTreeMap<Chat, u64>,
+    /// The groups in which messages have come by catching up, and the lowest time among those.
+    caught_up: BTreeMap<GroupName, u64>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -56,7 +56,7 @@ impl SortTimes {
     pub(super) fn new(highest: &BTreeMap<Chat, u64>) -> SortTimes {
         let times = |highest| ChatTimes { highest, past: highest, members: BTreeMap::new() };
         let chats = highest.iter().map(|(&chat, &highest)| (chat, times(highest))).collect();
-        SortTimes { chats, unsure: BTreeMap::new(), guessed: BTreeMap::new() }
+        SortTimes { chats, unsure: BTreeMap::new(), caught_up: BTreeMap::new() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -121,9 +121,6 @@ impl SortTimes {
         let time = times::after(highest, written.unwrap_or(today));
         self.note_past(chat, time);
         self.note_doubt(chat, written, time);
-        if chat.group().is_some() {
-            self.guessed.entry(chat).or_insert(time);
-        }
         time
     }
 
@@ -147,8 +144,12 @@ impl SortTimes {
         self.unsure.pop_first()
     }
 
-    /// Returns a group whose other members should compare their times with these, and the lowest one concerned.
-    pub(crate) fn poll_guessed(&mut self) -> Option<(Chat, u64)> {
-        self.guessed.pop_first()
+    pub(super) fn note_caught_up(&mut self, group: GroupName, time: u64) {
+        let from = self.caught_up.entry(group).or_insert(time);
+        *from = time.min(*from);
+    }
+
+    pub(crate) fn poll_caught_up(&mut self) -> Option<(GroupName, u64)> {
+        self.caught_up.pop_first()
     }
 }

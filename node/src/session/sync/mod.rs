@@ -258,10 +258,8 @@ impl StoreSync {
             let from = self.unsure.get(&chat).map_or(from, |(_, known)| from.min(*known));
             self.unsure.insert(chat, (core.now + QUIET_FOR, from));
         }
-        while let Some((chat, from)) = core.sort_times.poll_guessed() {
-            for (_, peer) in self.peers.iter_mut().filter(|((its, _), _)| *its == chat) {
-                schedule(&mut peer.news, core.now + QUIET_FOR, News::since(from));
-            }
+        while let Some((group, from)) = core.sort_times.poll_caught_up() {
+            self.share_foreign_times(core, group, from);
         }
         self.send_news(core);
         for node in Vec::from_iter(self.pulls.keys().copied()) {
@@ -270,6 +268,18 @@ impl StoreSync {
             }
         }
         self.pulls.len() < PULLS_MAX && self.pulls.values().all(Pull::is_stalled) && self.begin_pull(core)
+    }
+
+    /// Asks the others to compare again if times may have come from a member who does not sync. They may be lower than theirs.
+    fn share_foreign_times(&mut self, core: &Core, group: GroupName, from: u64) {
+        let Some(view) = core.view(group) else { return };
+        let mut others = view.members.iter().filter(|member| member.key != Some(core.me));
+        if others.all(|member| core.is_capable(member.id.incarnation)) {
+            return;
+        }
+        for (_, peer) in self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group)) {
+            schedule(&mut peer.news, core.now + QUIET_FOR, News::since(from));
+        }
     }
 
     /// Returns whether the pull from this node has done anything.

@@ -213,7 +213,7 @@ fn a_deletion_by_a_new_key_takes_effect_once_that_is_trusted() {
     run(&mut world, BOB, "before");
     run(&mut world, BOB, "!newkey");
     run(&mut world, ANN, "!trust bob");
-    run(&mut world, BOB, "!unsend");
+    run(&mut world, BOB, "!unsend last");
     run(&mut world, BOB, "after");
     assert!(is_proven(&mut world, CID, "before") && !is_proven(&mut world, CID, "after"));
     run(&mut world, CID, "!trust bob");
