@@ -1,9 +1,9 @@
 //! The short way for the most frequent datagram: a section, a packet number, and a fragment without a head.
 //!
-//! The bytes are those of the three frames. But the section is copied or compared as a whole, and the rest is one flat value.
+//! The bytes are those of the three frames. But the section is copied or compared as a whole, and the rest has a fixed layout.
 
 use arrayvec::ArrayVec;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::multicast::{DataFrame, PacketNumber};
 use super::{Frame, Section};
@@ -13,6 +13,7 @@ const SECTION_MAX: usize = 40;
 /// The numbers of [`Frame::Data`] and [`Frame::PacketNumber`].
 const DATA: u8 = 5;
 const PACKET_NUMBER: u8 = 6;
+const NO_HEAD: u8 = 0;
 /// Fills a datagram behind its last frame. No frame begins with this byte.
 pub(super) const PADDING: u8 = u8::MAX;
 
@@ -24,7 +25,7 @@ pub(crate) struct EncodedSection {
 }
 
 /// A packet number and a fragment that continues a message.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize)]
 pub(crate) struct FurtherFragment<'a> {
     number_kind: u8,
     pub(crate) number: PacketNumber,
@@ -33,7 +34,7 @@ pub(crate) struct FurtherFragment<'a> {
     seq: u64,
     has_head: bool,
     last: bool,
-    #[serde(borrow, serialize_with = "super::as_bytes")]
+    #[serde(serialize_with = "super::as_bytes")]
     payload: &'a [u8],
 }
 
@@ -49,11 +50,28 @@ impl EncodedSection {
     /// Reads the frames of a datagram, if they are only this section and a further fragment.
     #[inline]
     pub(crate) fn further_fragment<'a>(&self, frames: &'a [u8]) -> Option<FurtherFragment<'a>> {
-        let rest @ [PACKET_NUMBER, ..] = frames.strip_prefix(&self.bytes[..])? else { return None };
-        let (fragment, rest): (FurtherFragment<'a>, _) = postcard::take_from_bytes(rest).ok()?;
-        let is_alone = rest.first().is_none_or(|next| *next == PADDING);
-        (fragment.data_kind == DATA && !fragment.has_head && is_alone).then_some(fragment)
+        let [PACKET_NUMBER, rest @ ..] = frames.strip_prefix(&self.bytes[..])? else { return None };
+        let (number, [DATA, sender, rest @ ..]) = varint(rest)? else { return None };
+        let (seq, [NO_HEAD, last @ (0 | 1), rest @ ..]) = varint(rest)? else { return None };
+        let (len, rest) = varint(rest)?;
+        let (payload, [] | [PADDING, ..]) = rest.split_at_checked(usize::try_from(len).ok()?)? else {
+            return None;
+        };
+        Some(FurtherFragment::new(PacketNumber(number), *sender, seq, *last == 1, payload))
     }
+}
+
+/// Splits off a number as postcard writes it. One of more than four bytes is left to the general way.
+#[inline(always)]
+fn varint(bytes: &[u8]) -> Option<(u64, &[u8])> {
+    let mut number = 0;
+    for (index, byte) in bytes.first_chunk::<4>()?.iter().enumerate() {
+        number |= u64::from(byte & 0x7f) << (7 * index);
+        if byte & 0x80 == 0 {
+            return Some((number, &bytes[index + 1..]));
+        }
+    }
+    None
 }
 
 impl<'a> FurtherFragment<'a> {
@@ -104,10 +122,10 @@ mod tests {
             assert_eq!(bytes, general.finish());
 
             let frames = &mut bytes[Header::LEN..];
-            assert_eq!(
-                EncodedSection::new(section).further_fragment(frames).unwrap().data(),
-                fragment.data()
-            );
+            match EncodedSection::new(section).further_fragment(frames) {
+                Some(read) => assert_eq!((read.number, read.data()), (fragment.number, fragment.data())),
+                None => assert!(fragment.number.0.max(fragment.seq) >= 1 << 28 || payload.len() < 3),
+            }
             frames[rng.below(frames.len().min(60) as u64) as usize] = rng.below(8) as u8;
             check_short_way(frames);
         }
