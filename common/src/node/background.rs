@@ -40,6 +40,9 @@ pub(super) struct Background {
     /// Whether the system chose the port. Otherwise the node may come back there, and its peers must look for it.
     is_ephemeral: bool,
     wakeup: Wakeup,
+    /// Whether a reader runs the present turn, and whether one has left tasks for the node's thread to wake.
+    is_borrowed: bool,
+    has_tasks: bool,
     outcome: Option<Result<(), String>>,
 }
 
@@ -53,6 +56,8 @@ impl Background {
             local: None,
             is_ephemeral,
             wakeup: Wakeup { at: Instant::ZERO, reason: "node: start" },
+            is_borrowed: false,
+            has_tasks: false,
             outcome: None,
         }
     }
@@ -81,6 +86,7 @@ impl Background {
 
     /// Takes one turn. Returns whether the node is closed.
     fn try_turn(&mut self, shared: &SharedNode, until: Option<Instant>) -> io::Result<bool> {
+        self.is_borrowed = until.is_some();
         let until = until.map(|at| Wakeup { at, reason: "node: a reader's time limit" });
         self.driver.wait(Wakeup::earliest(Some(self.wakeup), until))?;
         shared.set_coming(true);
@@ -98,8 +104,18 @@ impl Background {
         let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
         let others = Wakeup::earliest(state.queues.poll_timeout(), state.peers.poll_timeout());
         self.wakeup = Wakeup::earliest(others, Some(check)).unwrap_or(check);
-        SharedNode::unlock(state);
+        self.unlock(state);
         Ok(false)
+    }
+
+    /// A task's waker is the application's code. It may be slow, or need a lock that the reader holds.
+    fn unlock(&mut self, state: MutexGuard<'_, State>) {
+        if self.is_borrowed {
+            self.has_tasks = SharedNode::unlock_without_tasks(state);
+        } else {
+            self.has_tasks = false;
+            SharedNode::unlock(state);
+        }
     }
 
     /// Handles datagrams, deadlines and lookups.
@@ -145,7 +161,7 @@ impl Background {
             if !node.collect(now) {
                 return state;
             }
-            SharedNode::unlock(state);
+            self.unlock(state);
             state = shared.lock();
         }
         self.driver.stay_awake();
@@ -178,6 +194,10 @@ impl Turns<SharedNode> for Background {
 
     fn due(&self) -> Instant {
         self.wakeup.at
+    }
+
+    fn needs_own_thread(&self) -> bool {
+        self.has_tasks || self.outcome.is_some()
     }
 
     fn outcome(&mut self) -> &mut Option<Result<(), String>> {

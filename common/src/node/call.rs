@@ -154,6 +154,11 @@ pub(super) fn offer(cx: &Context<'_>, errand: &Arc<impl Errand + 'static>) {
     });
 }
 
+/// Whether a waker belongs to a blocking call of any thread, and so runs none of the application's code.
+pub(super) fn is_blocking(waker: &Waker) -> bool {
+    BLOCKING.try_with(|blocking| blocking.waker.vtable() == waker.vtable()).unwrap_or(false)
+}
+
 /// Wakes all. If a waker panics, the others are still woken, or their calls would wait for ever.
 pub(super) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {
     let panics = wakers.into_iter().filter_map(|waker| catch_unwind(AssertUnwindSafe(|| waker.wake())).err());

@@ -214,7 +214,8 @@ impl Node {
         })
     }
 
-    /// Leaves a group, once all members hold the messages sent to it. [`Event::Left`] follows.
+    /// Leaves a group, once all members hold the messages sent to it. [`Event::Left`] follows. A group from
+    /// [`Node::open`] is left with [`Group::shutdown`] instead.
     ///
     /// That takes as long as a slow member needs. If the group makes no progress for the node's [patience](Node#limits),
     /// the remaining messages are given up, and the event is not `clean`.

@@ -17,11 +17,14 @@ use crate::io::{Driver, Standby, StandbySwitch};
 pub(super) trait Turns<S>: Send {
     fn driver(&mut self) -> &mut Driver;
 
-    /// Waits, but not beyond this time, and then does all that is due.
+    /// Waits, and then does all that is due. A reader says until when it waits, and the node's thread does not.
     fn turn(&mut self, shared: &S, until: Option<Instant>);
 
     /// Returns when the next turn is due.
     fn due(&self) -> Instant;
+
+    /// Whether only the node's thread can continue.
+    fn needs_own_thread(&self) -> bool;
 
     /// Returns how the loop has ended, if it has.
     fn outcome(&mut self) -> &mut Option<Result<(), String>>;
@@ -82,16 +85,15 @@ impl<S> Seat<S> {
             return true;
         }
         let mut vacancy = self.lock();
-        let Some(mut turns) = vacancy.take() else {
+        let is_free = vacancy.turns.as_ref().is_some_and(|turns| !turns.needs_own_thread());
+        let Some(mut turns) = is_free.then(|| vacancy.take()).flatten() else {
             vacancy.candidate = Some(caller.thread().clone());
             return false;
         };
         drop(vacancy);
-        // The node's thread then ends all calls soon.
-        let has_ended = turns.outcome().is_some();
         let until = turns.driver().renew_now() + time;
         caller.wait_in(Some(turns.driver().waker()));
-        while turns.outcome().is_none() && !caller.take_woken() && turns.driver().now() < until {
+        while !turns.needs_own_thread() && !caller.take_woken() && turns.driver().now() < until {
             turns.turn(shared, Some(until));
         }
         caller.wait_in(None);
@@ -100,12 +102,12 @@ impl<S> Seat<S> {
                 "the node's thread cannot take over, so the node runs only while it is read: {error}"
             );
         }
-        !has_ended
+        true
     }
 
     /// Leaves the loop to whoever comes first.
     fn put_back(&self, mut turns: Box<dyn Turns<S>>) -> io::Result<()> {
-        let due = if turns.outcome().is_some() { Instant::ZERO } else { turns.due() };
+        let due = if turns.needs_own_thread() { Instant::ZERO } else { turns.due() };
         let rings = turns.driver().ring_by(due);
         let mut vacancy = self.lock();
         let is_watched = vacancy.switch(turns.driver(), true);

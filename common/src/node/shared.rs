@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use super::call::{Caller, Errand, offer, wake_all};
+use super::call::{Caller, Errand, is_blocking, offer, wake_all};
 use super::peers::NamedPeers;
 use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared};
 use super::seat::Seat;
@@ -57,6 +57,15 @@ impl SharedNode {
         let woken = std::mem::take(&mut state.queues.woken);
         drop(state);
         wake_all(woken);
+    }
+
+    /// Does the same for blocking calls only. Returns whether tasks remain to be woken.
+    pub(super) fn unlock_without_tasks(mut state: MutexGuard<'_, State>) -> bool {
+        let woken = Vec::from_iter(state.queues.woken.extract_if(.., |waker| is_blocking(waker)));
+        let has_tasks = !state.queues.woken.is_empty();
+        drop(state);
+        wake_all(woken);
+        has_tasks
     }
 
     /// Whether a thread has panicked in the middle of a change.

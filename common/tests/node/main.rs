@@ -172,7 +172,7 @@ fn extreme_arguments_work() {
     [ann, bob, cid].into_iter().for_each(|node| assert_eq!(node.shutdown().unwrap(), []));
 }
 
-/// A waker that panics on whichever thread runs the node's loop, once it is armed.
+/// A waker that panics on the node's thread, once it is armed.
 #[derive(Default)]
 struct Bomb(AtomicBool);
 

@@ -1,6 +1,8 @@
 //! A reader that waits runs its node's loop, and nothing else may notice.
 
-use std::sync::mpsc;
+use std::pin::pin;
+use std::sync::{Arc, mpsc};
+use std::task::{Context, Wake, Waker};
 use std::thread;
 use std::time::Duration;
 
@@ -42,5 +44,33 @@ fn readers_of_several_groups_all_get_their_messages_and_the_end() {
             assert_eq!(reports.recv_timeout(PATIENCE).unwrap(), number.to_string());
         }
         node.shutdown().unwrap();
+    });
+}
+
+/// A waker that reports the thread on which it is called.
+struct Witness(mpsc::Sender<thread::ThreadId>);
+
+impl Wake for Witness {
+    fn wake(self: Arc<Self>) {
+        _ = self.0.send(thread::current().id());
+    }
+}
+
+#[test]
+fn a_reader_never_calls_the_waker_of_a_task() {
+    let node = Node::builder("ann").bind("127.0.0.1:0").start().unwrap();
+    let [quiet, busy] = ["quiet", "busy"].map(|name| node.open(name, Order::Total).unwrap());
+    thread::scope(|scope| {
+        let reader = scope.spawn(|| while quiet.next().wait().is_ok() {});
+        let mut wakers = Vec::new();
+        for number in 0..200 {
+            let (report, reports) = mpsc::channel();
+            let waker = Waker::from(Arc::new(Witness(report)));
+            while pin!(busy.next()).poll(&mut Context::from_waker(&waker)).is_ready() {}
+            busy.send(number.to_string()).within(PATIENCE).unwrap();
+            wakers.push(reports.recv_timeout(PATIENCE));
+        }
+        node.shutdown().unwrap();
+        assert!(wakers.iter().all(|woken| woken.is_ok_and(|id| id != reader.thread().id())));
     });
 }
