@@ -170,12 +170,16 @@ impl Batch<'_> {
             WHERE number >> 40 = ? AND sender = ? AND amends = '' ORDER BY number";
         let read = |row: &rusqlite::Row<'_>| Ok((message_id(row)?, row.get::<_, i64>(3)?, bytes(row, 4)?));
         let mut select = talk.db.prepare(sql)?;
-        let void: Vec<_> = select.query_map(params![talk.number, marked.as_str()], read)?.collect::<Result<_, _>>()?;
+        let void: Vec<_> =
+            select.query_map(params![talk.number, marked.as_str()], read)?.collect::<Result<_, _>>()?;
         let sql = "UPDATE messages SET sender = ? WHERE number >> 40 = ? AND sender = ?";
         talk.execute(sql, params![marked.unmarked().as_str(), talk.number, marked.as_str()])?;
         for (id, number, text) in void {
             if let Some(Extra::Amendment(amendment)) = payload::hidden(chat, &text) {
-                talk.execute("UPDATE messages SET amends = ? WHERE number = ?", params![amendment.target.to_string(), number])?;
+                talk.execute(
+                    "UPDATE messages SET amends = ? WHERE number = ?",
+                    params![amendment.target.to_string(), number],
+                )?;
                 self.review(chat, amendment.target, id)?;
             }
         }

@@ -352,7 +352,8 @@ fn ask(core: &mut Core, group: GroupName, by: UserKey, moved: Continuation) {
     let Some(entry) = core.rosters.get(group, by).filter(|_| moved.key.is_some()) else { return };
     let user = core.name_of(entry.name, by);
     // The question about a new key comes first.
-    if !core.is_blocked(user, Some(by)) && !(user.is_marked() && core.retirements.is_successor(by)) {
+    let is_untrusted_successor = user.is_marked() && core.retirements.is_successor(by);
+    if !core.is_blocked(user, Some(by)) && !is_untrusted_successor {
         core.notice(None, MembershipNotice::Continued(group, user));
     }
 }
