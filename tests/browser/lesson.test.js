@@ -1,126 +1,190 @@
-// Tests of `decury lesson`.
+// Tests of `decury lesson`: its steps, its exercises and the playground.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync } from 'node:fs';
-import { createInterface } from 'node:readline';
+import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { column, handle, logs, overtake, packets, press, settle, shows, startLesson, write } from './lesson-steps.js';
 import { isAccessible, world } from './steps.js';
 
-const DECURY = fileURLToPath(new URL(`../../target/${process.env.PROFILE ?? 'debug'}/decury`, import.meta.url));
 const NAMES = ['ann', 'bob', 'cid'];
 const [QUESTION, ANSWER, TEA, COFFEE] = ['Is anybody hungry?', 'Yes, me!', 'Tea is ready.', 'Coffee is ready.'];
 
 /** Starts the lesson for one test, with an empty home directory. */
 async function start(context) {
-  const home = world.path('home');
-  mkdirSync(home);
-  const program = spawn(DECURY, ['lesson', '--stay'], { cwd: home, env: { HOME: home }, stdio: ['ignore', 'ignore', 'pipe'] });
-  context.after(() => program.kill('SIGKILL'));
-  await once(program, 'spawn');
-  for await (const line of createInterface(program.stderr)) {
-    const [, url] = line.match(/^open (http:\/\/127\.0\.0\.1:\S+) in your browser/) ?? [];
-    if (url) return { url, program, home };
-  }
-  throw new Error('the lesson has printed no address');
+  const home = mkdtempSync(world.path('home'));
+  const lesson = await startLesson(home);
+  context.after(() => lesson.program.kill('SIGKILL'));
+  return { ...lesson, home };
 }
 
-const column = (page, name) => page.getByRole('region', { name });
-const logs = (page) => Promise.all(NAMES.map((name) => column(page, name).getByRole('log').locator('.text').allTextContents()));
-
-/** Presses a button, and waits for a text. The page shows a whole state at once, so all else is there too. */
-async function press(page, name, text) {
-  await page.getByRole('button', { name }).click();
-  await page.getByText(text).waitFor();
+async function open(context, hash, options) {
+  const page = await world.page({ url: (await start(context)).url + hash }, options);
+  await column(page, 'ann').waitFor();
+  return page;
 }
 
-async function write(page, name, text) {
-  await page.getByLabel(`Write as ${name}`).fill(text);
-  await page.keyboard.press('Enter');
-  await column(page, name).getByText(text, { exact: true }).waitFor();
+async function next(page, position) {
+  await page.getByRole('button', { name: 'Next' }).click();
+  await page.getByText(position).waitFor();
 }
+
+const text = (page, selector) => page.locator(selector).allTextContents();
 
 test('the lesson shows a late question, two orders, one order, and a partition that ends', async (context) => {
-  const page = await world.page(await start(context));
-  await column(page, 'cid').getByText('waits for a message from ann').waitFor();
+  const page = await open(context, '');
+  await column(page, 'cid').getByText('needs [1, 0, 0], has [0, 0, 0]').waitFor();
   assert.deepEqual(await logs(page), [[QUESTION, ANSWER], [QUESTION, ANSWER], []]);
-  assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'all is above the fold');
   await isAccessible(page);
-  await press(page, 'Let the question go', 'This is causal order');
-  assert.deepEqual((await logs(page))[2], [QUESTION, ANSWER]);
-  await page.getByRole('img', { name: /2 waits at cid.*The links open. Message 1 is shown at cid. Message 2 is shown at cid.$/ }).waitFor();
+  await page.getByRole('button', { name: 'Let the question go' }).click();
+  await page.getByText('This is causal order').waitFor();
+  await page.getByRole('img', { name: /cid receives 2\. cid receives 1\. cid delivers 1\. cid delivers 2\.$/ }).waitFor();
 
-  await press(page, 'Next', 'step 2 of 4');
-  assert.deepEqual(await logs(page), [[TEA], [TEA, COFFEE], [COFFEE]]);
-  await press(page, 'Let both messages go', 'Ann sees tea first');
+  await next(page, 'step 2 of 4');
+  await page.getByRole('button', { name: 'Let both messages go' }).click();
+  await page.getByText('Ann sees tea first').waitFor();
   assert.deepEqual(await logs(page), [[TEA, COFFEE], [TEA, COFFEE], [COFFEE, TEA]]);
 
-  await press(page, 'Next', 'step 3 of 4');
-  await column(page, 'ann').getByText(/waits for cid.s proposal/).waitFor();
-  assert.deepEqual(await logs(page), [[], [], []]);
-  await press(page, 'Let both messages go', 'This is total order');
+  await next(page, 'step 3 of 4');
+  assert.deepEqual(await text(page, '.reason'), ['cid’s proposal', 'ann’s decision', 'cid’s decision', 'ann’s proposal'].map((it) => `waits for ${it}`));
+  await page.getByRole('button', { name: 'Let both messages go' }).click();
+  await page.getByText('This is total order').waitFor();
   const [sequence, ...others] = await logs(page);
   assert.deepEqual([sequence.toSorted(), ...others], [[COFFEE, TEA], sequence, sequence]);
 
-  await press(page, 'Next', 'step 4 of 4');
-  assert.deepEqual(await page.locator('.members').allTextContents(), ['group: ann, bob', 'group: ann, bob', 'group: cid']);
-  await press(page, 'Mend the links', 'merged into one group');
-  assert.deepEqual(await page.locator('.members').allTextContents(), NAMES.map(() => 'group: ann, bob, cid'));
+  await next(page, 'step 4 of 4');
+  assert.deepEqual(await text(page, '.members'), ['view: ann, bob', 'view: ann, bob', 'view: cid']);
+  await page.getByRole('button', { name: 'Mend the links' }).click();
+  await page.getByText('merged into one view').waitFor();
+  assert.deepEqual(await text(page, '.members'), NAMES.map(() => 'view: ann, bob, cid'));
   assert.deepEqual((await logs(page)).map((log) => log.toSorted()), NAMES.map(() => ['Is anybody there?', 'Where is Cid?']));
-  await column(page, 'cid').getByText('caught up').waitFor();
   await isAccessible(page);
 });
 
-test('on a dark phone, what a student writes stays text, survives a reload, and goes with Replay', async (context) => {
-  const page = await world.page(await start(context), { viewport: { width: 375, height: 667 }, colorScheme: 'dark' });
-  const texts = ['<b>me too</b>', '!q'];
-  await write(page, 'bob', texts[0]);
-  await write(page, 'ann', texts[1]);
-  await page.reload();
-  await column(page, 'cid').locator('.row.waits', { hasText: texts[0] }).waitFor();
-  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page fits');
+test('each exercise rejects a wrong solution, and accepts a right one', async (context) => {
+  const page = await open(context, '#exercise/1');
+  const cross = async () => {
+    await write(page, 'ann', 'Tea?');
+    await write(page, 'bob', 'Coffee?');
+    await settle(page);
+  };
+  const inTurn = async () => {
+    for (const name of ['ann', 'bob']) {
+      await write(page, name, 'Hello');
+      await settle(page);
+    }
+  };
+  const crash = (toCid) => async () => {
+    await write(page, 'ann', 'Last words');
+    await handle(page, 'ann → bob');
+    await handle(page, 'ann → cid', toCid);
+    await press(page, 'Crash', column(page, 'ann'));
+    await settle(page);
+  };
+  const guess = (number) => () => page.getByLabel('The counter').fill(number);
+  const solutions = [
+    [inTurn, () => overtake(page)],
+    [inTurn, () => overtake(page).then(() => settle(page))],
+    [inTurn, cross],
+    [inTurn, cross],
+    [guess('2'), guess('3')],
+    [inTurn, () => write(page, 'ann', 'Hello').then(() => handle(page, 'ann → cid', 'Drop')).then(() => settle(page))],
+    [crash('Deliver'), crash('Drop')],
+  ];
+  for (const [index, [wrong, right]] of solutions.entries()) {
+    if (index > 0) await next(page, `exercise ${index + 1} of 7`);
+    for (const [solve, verdict] of [[wrong, /^Not yet\./], [right, /^Solved\./]]) {
+      if (await page.getByRole('button', { name: 'Start again' }).isEnabled()) await press(page, 'Start again');
+      await solve();
+      await page.getByRole('button', { name: 'Check' }).click();
+      await page.getByRole('status').getByText(verdict).waitFor();
+    }
+  }
   await isAccessible(page);
-  await press(page, 'Let the question go', 'This is causal order');
-  assert.deepEqual(await logs(page), NAMES.map(() => [QUESTION, ANSWER, ...texts]));
-  await press(page, 'Replay', 'held on the link from ann');
-  assert.deepEqual(await logs(page), [[QUESTION, ANSWER], [QUESTION, ANSWER], []]);
 });
 
-test('held messages stay away however much is written, and then all arrive', async (context) => {
-  const page = await world.page(await start(context));
-  for (const [step, writers] of [[1, ['ann']], [2, NAMES], [3, NAMES], [4, NAMES]]) {
-    if (step > 1) await press(page, 'Next', `step ${step} of 4`);
-    for (let number = 3; number <= 20; number++) await write(page, writers[number % writers.length], `message ${number}`);
-    await page.getByRole('status').getByText('no room for more messages').waitFor();
-    assert.equal(await column(page, 'cid').locator('.row.node-0:not(.missing)').count(), 0);
-    assert.equal(await page.getByText('group: ann, bob, cid').count(), step < 4 ? 3 : 0);
-    await page.getByRole('button', { name: /^(Let|Mend) / }).click();
-    await page.locator('#release').waitFor({ state: 'hidden' });
-    assert.deepEqual((await logs(page)).map((log) => log.length), [20, 20, 20]);
+test('one schedule shows in four orders, and can be undone, shared and saved', async (context) => {
+  const page = await open(context, '');
+  await page.getByRole('link', { name: 'Playground' }).click();
+  await page.getByRole('heading', { name: 'Playground' }).waitFor();
+  await overtake(page);
+  assert.deepEqual(await text(page, '.clock'), ['[1, 0, 0]', '[1, 1, 0]', '[0, 0, 0]']);
+  await handle(page, 'ann → cid message 1', 'Duplicate');
+  await settle(page);
+  assert.deepEqual((await logs(page))[2], ['Who is hungry?', 'Me!']);
+  assert.deepEqual(await text(page, '.outcome.fifo .violated b'), ['Causal order is violated: ', 'Total order is violated: ']);
+  assert.deepEqual(await text(page, '.outcome.fifo .sequence:nth-of-type(3) .marked'), ['2', '1']);
+  assert.equal(await page.locator('.outcome:not(.fifo) .violated').count(), 0);
+
+  const whole = await page.locator('#lesson').innerText();
+  const other = await open(context, new URL(page.url()).hash);
+  assert.equal(await other.locator('#lesson').innerText(), whole);
+  await press(page, 'Undo');
+  await shows(page, () => page.getByRole('slider').fill('4'));
+  await column(page, 'cid').getByText('needs [1, 0, 0], has [0, 0, 0]').waitFor();
+  await shows(page, () => page.getByRole('slider').press('End'));
+  assert.equal(await page.locator('#lesson').innerText(), whole);
+
+  const saved = async (name) => {
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name }).click()]);
+    return readFileSync(await download.path(), 'utf8');
+  };
+  assert.match(await saved('Save as SVG'), /^<svg xmlns="http:\/\/www.w3.org\/2000\/svg".*>ann<\/text>/);
+  const [pattern, , ...events] = (await saved('Save for ShiViz')).trimEnd().split('\n');
+  const parsed = events.map((line) => line.match(new RegExp(pattern)).groups);
+  assert.deepEqual({ ...parsed[0] }, { host: 'ann', clock: '{"ann":1}', event: 'writes 1: Who is hungry?' });
+  for (const name of NAMES) {
+    const own = parsed.filter(({ host }) => host === name).map(({ clock }) => JSON.parse(clock)[name]);
+    assert.deepEqual(own, own.map((_, index) => index + 1));
   }
 });
 
-test('invalid requests change nothing', async (context) => {
-  const page = await world.page(await start(context));
-  const writes = [[3, 'no such node'], [0, ' '], [0, 'x'.repeat(201)], [0, 'valid']];
-  await page.evaluate((requests) => {
-    const socket = new WebSocket(`ws://${location.host}/socket`);
-    socket.onopen = () => [location.hash.slice(1), ...requests].forEach((request) => socket.send(request));
-  }, [...writes.map(([node, text]) => JSON.stringify({ write: { node, text } })), 'nonsense']);
-  await column(page, 'ann').getByText('valid').waitFor();
-  assert.deepEqual((await logs(page))[0], [QUESTION, ANSWER, 'valid']);
+test('the keyboard alone plays total order among five', async (context) => {
+  const page = await open(context, '#playground/5/total');
+  await write(page, 'eve', 'Hello');
+  while (await page.evaluate(() => document.activeElement.textContent) !== 'Deliver') await page.keyboard.press('Tab');
+  while (await packets(page).count()) await shows(page, () => page.keyboard.press('Enter'));
+  assert.deepEqual(await logs(page, [...NAMES, 'dee', 'eve']), Array(5).fill(['Hello']));
+  assert.equal(await page.evaluate(() => document.activeElement.textContent), 'In flight');
+  await write(page, 'ann', 'Again');
+  await press(page, 'Cut off', column(page, 'bob'));
+  await press(page, 'Heal the network');
+  await page.getByRole('button', { name: 'Play' }).press('Enter');
+  await column(page, 'bob').getByText('Again').waitFor();
 });
 
-test('the lesson needs its secret, ends with Ctrl-C, and leaves no file', async (context) => {
+test('on a dark phone, texts stay text, and bad links get a clear message', async (context) => {
+  const page = await open(context, '#playground/2/fifo', { viewport: { width: 375, height: 667 }, colorScheme: 'dark' });
+  const words = '<img src=x onerror=alert(1)> שלום 🙂';
+  await write(page, 'bob', words);
+  await page.reload();
+  await handle(page, 'bob → ann');
+  assert.deepEqual(await logs(page, ['ann', 'bob']), [[words], [words]]);
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page fits');
+  await isAccessible(page);
+  const good = new URL(page.url());
+  const encoded = (actions) => `#playground/2/fifo/${Buffer.from(JSON.stringify(actions)).toString('base64url')}`;
+  for (const [hash, message] of [
+    [good.hash.slice(0, -5), 'damaged'],
+    [`#playground/2/fifo/${'A'.repeat(70_000)}`, 'too long'],
+    ['#playground/9/fifo', 'two to five members'],
+    [encoded([{ crash: 7 }]), 'not running'],
+    [encoded(Array(501).fill('heal')), 'at most 500 actions'],
+    ['#<b>', 'damaged'],
+  ]) {
+    await page.goto(`${good.origin}/${hash}`);
+    await page.getByRole('status').getByText(message).waitFor();
+  }
+  assert.deepEqual(await logs(page, ['ann', 'bob']), [[words], [words]]);
+});
+
+test('the lesson ends with Ctrl-C, and leaves no file', async (context) => {
   const { url, program, home } = await start(context);
-  const [page, stranger] = await Promise.all([world.page({ url }), world.page({ url: url.replace(/#.*/, '#wrong') })]);
-  await stranger.getByRole('status').getByText('lacks the lesson’s secret').waitFor();
-  assert.equal(await stranger.getByRole('region').count(), 0);
+  const page = await world.page({ url });
   await column(page, 'ann').waitFor();
   program.kill('SIGINT');
   assert.deepEqual(await once(program, 'exit'), [0, null]);
+  await page.getByRole('button', { name: 'Let the question go' }).click();
   await page.getByRole('status').getByText('The lesson has ended.').waitFor();
   assert.deepEqual(readdirSync(home), []);
 });

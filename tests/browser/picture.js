@@ -1,6 +1,8 @@
-// Takes the README's picture of the page, from real nodes: `node picture.js`.
+// Takes the README's pictures of the page and of the playground, from real nodes: `node picture.js`.
 
+import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { handle, overtake, startLesson } from './lesson-steps.js';
 import { World, startBrowser } from './world.js';
 
 const TALK = [
@@ -13,6 +15,7 @@ const TALK = [
 
 const browser = await startBrowser();
 const world = new World(browser);
+const lesson = await startLesson(tmpdir());
 try {
   const nodes = {};
   for (const name of ['ann', 'bob', 'cleo']) {
@@ -30,7 +33,13 @@ try {
   nodes.cleo.types('!react bob +1');
   await page.locator('.reactions').waitFor();
   await page.screenshot({ path: fileURLToPath(new URL('../../docs/page.png', import.meta.url)) });
+
+  const playground = await world.page({ url: `${lesson.url}#playground/3/causal` }, { viewport: { width: 1280, height: 700 } });
+  await overtake(playground);
+  await handle(playground, 'bob → ann message 2');
+  await playground.screenshot({ path: fileURLToPath(new URL('../../docs/playground.png', import.meta.url)) });
 } finally {
+  lesson.program.kill();
   await world.end();
   await browser.close();
 }

@@ -36,8 +36,9 @@ use bytes::Bytes;
 
 pub use crate::channel::Protection;
 pub use crate::group::{
-    Batch, Cause, Delivery, Event, Former, HeldMessage, Known, MemberStatus, Message, MissingNumber, Reached,
-    SendError, Spread, StoredMessage, VectorClock, ViewInfo, ViewMember, WaitsFor,
+    Batch, Cause, Delivery, Event, Former, HeldMessage, Known, MemberStatus, Message, MissingNumber,
+    OrderState, Priority, QueuedMessage, Reached, SendError, Spread, StoredMessage, VectorClock, ViewInfo,
+    ViewMember, WaitsFor,
 };
 pub use crate::mesh::Latency;
 pub use api::{

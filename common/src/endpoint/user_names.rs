@@ -6,7 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Delivery, Endpoint, Event, HeldMessage, Message, VectorClock, ViewInfo, ViewMember, WaitsFor};
+use super::{
+    Delivery, Endpoint, Event, HeldMessage, Message, OrderState, VectorClock, ViewInfo, ViewMember, WaitsFor,
+};
 use crate::base::id::{GroupName, Incarnation, MessageId, UserName};
 use crate::identity::{Member, UserKey};
 
@@ -153,6 +155,11 @@ impl Endpoint {
     /// Returns what the application calls the user behind a node.
     pub(super) fn translated(&self, node: Incarnation, name: UserName) -> UserName {
         self.names.of(name, self.channel.certificate(node).map(|known| known.user))
+    }
+
+    /// Returns this node's vector clock and hold-back queue in a group, or `None` without a view.
+    pub fn order_state(&self, group: GroupName) -> Option<OrderState> {
+        self.group(group)?.order_state(self.view(group)?.names().collect())
     }
 
     /// Returns the messages that are received but not delivered, and what they wait for.

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use super::rank_clock::{self, RankClock};
-use super::{Awaited, Ordered, OrderedLater};
+use super::{Awaited, InQueue, Ordered, OrderedLater};
 use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
@@ -124,6 +124,16 @@ impl Causal {
             Some(last.with_earlier(pending.earlier))
         });
         held.flatten()
+    }
+
+    pub(super) fn state(&self) -> (RankClock, Vec<InQueue>) {
+        let mut queue = Vec::new();
+        for (rank, sender) in self.senders.iter().enumerate() {
+            queue.extend(
+                sender.queue.iter().flat_map(|it| InQueue::batch(rank, it.earlier, it.count, &it.clock)),
+            );
+        }
+        (self.delivered.clone(), queue)
     }
 
     pub(super) fn refused(&self) -> u64 {

@@ -11,6 +11,7 @@
 mod causal;
 mod fifo;
 mod rank_clock;
+mod state;
 #[cfg(test)]
 mod tests;
 mod total;
@@ -18,6 +19,7 @@ mod total;
 pub use crate::base::order::{BadOrder, Order};
 pub use crate::wire::order_report::{OrderReport, OrderTable};
 pub use rank_clock::RankClock;
+pub(crate) use state::{InQueue, RankPriority};
 
 use std::time::Duration;
 
@@ -229,6 +231,15 @@ impl DeliveryOrder {
             OrderRule::Fifo(_) => Vec::new(),
             OrderRule::Causal(causal) => causal.held().collect(),
             OrderRule::Total(total) => total.held(),
+        }
+    }
+
+    /// Returns this member's vector clock, and its hold-back queue. `fifo` has neither.
+    pub(crate) fn state(&self) -> (RankClock, Vec<InQueue>) {
+        match &self.rule {
+            OrderRule::Fifo(_) => Default::default(),
+            OrderRule::Causal(causal) => causal.state(),
+            OrderRule::Total(total) => total.state(),
         }
     }
 

@@ -277,7 +277,7 @@ pub enum NodeCommand {
         #[command(subcommand)]
         command: IdentityCommand,
     },
-    /// See in your browser how three nodes put messages in order
+    /// See in your browser how messages are put in order, and try to break that order
     Lesson {
         /// Only print the page's address, and open no browser
         #[arg(long)]

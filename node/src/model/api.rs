@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury::endpoint::{Cause, HeldMessage, Reached, Spread, ViewInfo};
+use decury::endpoint::{Cause, HeldMessage, OrderState, Reached, Spread, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_tracker::protocol::figures::Figures;
@@ -241,6 +241,8 @@ pub enum SessionEvent {
         group: GroupName,
         /// The messages by sender, each sender's in order.
         waiting: Vec<HeldMessage>,
+        /// The vector clocks and priorities by which they wait.
+        state: OrderState,
     },
     /// How far a message has come.
     Info {

@@ -158,10 +158,16 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
                 object.field("name", away.name).field("last_seen", away.last_seen);
             });
         }
-        SessionEvent::Held { group, waiting, .. } => {
+        SessionEvent::Held { group, waiting, state, .. } => {
             object.field("group", group).list("waiting", waiting, |object, held| {
                 object.string("id", held.id).field("from", held.from).string("for", held.waits_for);
+                if let Some(queued) = state.queue.iter().find(|queued| queued.id == held.id) {
+                    clock(object, &queued.clock);
+                    object.optional("proposed", queued.proposed.map(|priority| priority.to_string()));
+                    object.optional("agreed", queued.agreed.map(|priority| priority.to_string()));
+                }
             });
+            clock(object, &state.clock);
         }
         SessionEvent::Info { id, members, .. } => {
             object.string("id", id).list("members", members, |object, &(name, spread)| {

@@ -1,7 +1,7 @@
 //! Formats the lists with which line mode answers commands.
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::{HeldMessage, Reached, Spread};
+use decury::endpoint::{HeldMessage, OrderState, Reached, Spread, VectorClock};
 
 use super::model::Model;
 use crate::model::rows::Receipt;
@@ -58,13 +58,39 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
 }
 
 /// Formats the held messages of a group. Messages from one sender that wait for the same input share a line.
-pub(super) fn held_listed(group: GroupName, waiting: &[HeldMessage], model: &Model) -> String {
+pub(super) fn held_listed(
+    group: GroupName,
+    waiting: &[HeldMessage],
+    state: &OrderState,
+    model: &Model,
+) -> String {
     if waiting.is_empty() {
         return format!("no messages are waiting in #{group}");
     }
-    let runs = waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for));
-    let lines: Vec<String> = runs.map(|run| lines::held(run, model.names())).collect();
-    lines.join("\n")
+    let mut listed = Vec::new();
+    for run in waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)) {
+        listed.push(lines::held(run, model.names()));
+        listed.extend(numbers(&run[0], state, model));
+    }
+    listed.join("\n")
+}
+
+/// Formats the priority or the vector clock by which a message waits. One that is not in the queue yet has neither.
+fn numbers(held: &HeldMessage, state: &OrderState, model: &Model) -> Option<String> {
+    let queued = state.queue.iter().find(|queued| queued.id == held.id)?;
+    let counts = |clock: &VectorClock| Vec::from_iter(clock.iter().map(|(_, count)| count));
+    Some(match (queued.agreed, queued.proposed) {
+        (Some(agreed), _) => format!("  agreed priority {agreed}"),
+        (None, Some(proposed)) => format!("  proposed priority {proposed}"),
+        (None, None) => {
+            let names = Vec::from_iter(state.clock.iter().map(|(name, _)| model.short_name(name))).join(", ");
+            format!(
+                "  needs {:?}, has {:?}: the counts of {names}",
+                counts(&queued.needs),
+                counts(&state.clock)
+            )
+        }
+    })
 }
 
 pub(super) fn spread_listed(members: &[(UserName, Spread)], model: &Model) -> String {

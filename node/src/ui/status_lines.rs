@@ -167,7 +167,7 @@ impl StatusLines {
                 }
                 text
             }
-            SessionEvent::Held { group, waiting, .. } => held_listed(*group, waiting, model),
+            SessionEvent::Held { group, waiting, state, .. } => held_listed(*group, waiting, state, model),
             SessionEvent::Info { members, .. } => spread_listed(members, model),
             SessionEvent::Invite { group, text, .. } => {
                 self.with_code(text, format!("{}\n{text}", self.invitation(*group, text)))

@@ -34,7 +34,7 @@ const LAYERS: [Layers; 3] = [
     },
     Layers {
         krate: "node",
-        rows: &[&["model"], &["timeline"], &["session", "store", "ui"], &["web", "local"]],
+        rows: &[&["model"], &["timeline"], &["session", "store", "ui", "playground"], &["web", "local"]],
         complete: false,
     },
     Layers {

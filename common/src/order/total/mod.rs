@@ -11,7 +11,7 @@
 //! other datagrams. A sender never waits for one decision before it sends the next message.
 //!
 //! Files: `priorities` (ranges), `stream` (state of one sender's messages), `announce` (sending and repeating), `flush`
-//! (report, decide, adopt), `safe` (rules that the order `safe` adds).
+//! (report, decide, adopt), `safe` (rules that the order `safe` adds), `waits` (what the queue waits for).
 
 mod announce;
 mod audit;
@@ -21,6 +21,7 @@ mod safe;
 mod stream;
 #[cfg(test)]
 mod tests;
+mod waits;
 
 pub(super) use flush::decide;
 
@@ -29,7 +30,7 @@ use std::collections::VecDeque;
 use arrayvec::ArrayVec;
 
 use super::rank_clock::{self, RankClock};
-use super::{Awaited, OrderStamp, Ordered, OrderedLater, Placed};
+use super::{OrderStamp, Ordered, Placed};
 use crate::base::id::Rank;
 use crate::base::limits::{MEMBERS_MAX, WINDOW_SLOTS};
 use crate::multicast::Arrived;
@@ -367,43 +368,6 @@ impl Total {
 
     pub(super) fn is_holding(&self) -> bool {
         self.streams.iter().any(|stream| stream.front().is_some())
-    }
-
-    /// Lists the held messages: the head waits for its priority, the others wait for the head.
-    pub(super) fn held(&self) -> Vec<OrderedLater> {
-        let Some(((_, rank, index), false)) = self.head() else {
-            return Vec::new();
-        };
-        let all = self.streams.iter().enumerate();
-        let all = all.flat_map(|(rank, stream)| stream.pending().map(move |pending| (rank, pending)));
-        let held = all.flat_map(|(sender, pending)| {
-            let waits_for = match (sender, pending.index) == (rank, index) {
-                true => self.lacks(rank, index),
-                false => Awaited::Message(rank, index),
-            };
-            OrderedLater { sender, index: pending.index, count: pending.count, waits_for }
-                .with_earlier(pending.earlier)
-        });
-        held.collect()
-    }
-
-    /// Returns the head of the queue, if the message is here and waits for its priority.
-    pub(super) fn first_held(&self) -> Option<OrderedLater> {
-        let ((_, sender, index), false) = self.head()? else { return None };
-        let first = self.streams[sender].front().filter(|pending| pending.index == index)?;
-        Some(OrderedLater { sender, index, count: first.count, waits_for: self.lacks(sender, index) })
-    }
-
-    /// Returns the input that the head of the queue is waiting for.
-    ///
-    /// The sender decides when all members have proposed. In `safe`, all members must then acknowledge the decision.
-    fn lacks(&self, sender: Rank, index: u64) -> Awaited {
-        if let Some(silent) = self.lacks_acknowledgement(sender, index) {
-            return Awaited::Acknowledgement(silent);
-        }
-        let mut others = self.proposed.iter().enumerate().filter(|&(rank, _)| rank != self.me);
-        let silent = others.find(|(_, runs)| runs.upto() < index).filter(|_| sender == self.me);
-        silent.map_or(Awaited::Decision(sender), |(rank, _)| Awaited::Proposal(rank))
     }
 
     /// Whether the order is `safe`.

@@ -107,7 +107,8 @@ impl Session {
                 core.emit(SessionEvent::Members { re, group, members, away: core.away(group) });
             }
             GroupAction::Why => {
-                core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group) })
+                let state = core.endpoint.order_state(group).unwrap_or_default();
+                core.emit(SessionEvent::Held { re, group, waiting: core.endpoint.held(group), state });
             }
             GroupAction::Leave => self.depart(re, group),
         }

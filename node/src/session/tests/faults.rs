@@ -116,7 +116,9 @@ fn an_answer_that_arrives_before_its_question_is_held_with_the_reason() {
     world.wait(bob, |event| matches!(event, in_group!()));
     let SessionEvent::Sent { id, .. } = world.answer(bob, "yes, me") else { panic!() };
     world.pass(Duration::from_millis(50));
-    let SessionEvent::Held { waiting, .. } = world.answer(cid, "!why lobby") else { panic!() };
+    let SessionEvent::Held { waiting, state, .. } = world.answer(cid, "!why lobby") else { panic!() };
+    let sum = |clock: &decury::endpoint::VectorClock| clock.iter().map(|(_, count)| count).sum::<u64>();
+    assert_eq!((sum(&state.queue[0].clock), sum(&state.queue[0].needs), sum(&state.clock)), (2, 1, 0));
     let words: Vec<_> = waiting.iter().map(|held| (held.id, held.waits_for.to_string())).collect();
     assert_eq!(words, [(id, "ann-1".to_owned())]);
     world.wait(cid, |event| matches!(event, in_group!(message) if message.from.as_str() == "bob"));

@@ -226,7 +226,7 @@ fn answers_have_exactly_their_fields() {
     let code = ErrorCode::NoSuchGroup;
     for (event, fields) in [
         (
-            SessionEvent::Held { re: Some(3), group, waiting: vec![waits] },
+            SessionEvent::Held { re: Some(3), group, waiting: vec![waits], state: Default::default() },
             r#""held","at":7,"re":3,"group":"lobby","waiting":[{"id":"000000000000000a.0-5","from":"ann","for":"bob-7"}]"#,
         ),
         (

@@ -339,7 +339,8 @@ fn held_messages_are_shown_in_one_line_for_each_cause() {
             "2 messages from bob are waiting for the members to agree who is in the group\n",
         ),
     ] {
-        assert_eq!(shown(true, &[SessionEvent::Held { re: None, group, waiting }]).1, words);
+        let event = SessionEvent::Held { re: None, group, waiting, state: Default::default() };
+        assert_eq!(shown(true, &[event]).1, words);
     }
 }
 

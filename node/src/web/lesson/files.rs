@@ -10,7 +10,14 @@ static FILES: &[(&str, &[u8])] = &[
     ("icon.svg", include_bytes!("page/icon.svg")),
     ("main.js", include_bytes!("page/main.js")),
     ("columns.js", include_bytes!("page/columns.js")),
+    ("compare.js", include_bytes!("page/compare.js")),
     ("diagram.js", include_bytes!("page/diagram.js")),
+    ("dom.js", include_bytes!("page/dom.js")),
+    ("flight.js", include_bytes!("page/flight.js")),
+    ("link.js", include_bytes!("page/link.js")),
+    ("program.js", include_bytes!("page/program.js")),
+    ("share.js", include_bytes!("page/share.js")),
+    ("task.js", include_bytes!("page/task.js")),
     ("supported.js", include_bytes!("../page/supported.js")),
 ];
 

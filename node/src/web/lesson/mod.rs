@@ -1,7 +1,7 @@
 //! Serves the page of `decury lesson`, which is in `page/`.
 //!
-//! Hosts, origins and the secret are checked as for a user's page. After the secret, a page sends [`Request`]s, and gets
-//! the whole state of the lesson at once and after each change. So it remembers nothing, and a reload loses nothing.
+//! A page sends its whole run over a WebSocket, and gets what to show. Hosts and origins are checked as for a user's page.
+//! There is no secret, because an answer contains nothing that was not in the question.
 
 mod files;
 
@@ -12,29 +12,15 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
-use serde::Deserialize;
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::access::Access;
 use super::page_socket::{Heard, PageSocket};
 use super::request::{self, HttpAnswer};
+use crate::playground::Playground;
 
-/// Time for a request, and for the secret.
-const ADMIT_WITHIN: Duration = Duration::from_secs(5);
-/// The number of requests that may wait for the lesson.
-const REQUESTS_MAX: usize = 64;
-
-/// What the student asks for.
-#[derive(Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Request {
-    /// Begins the step with this index anew.
-    Step(usize),
-    /// Opens the links that are held or cut.
-    Release,
-    /// Types a text at the node with this index.
-    Write { node: usize, text: String },
-}
+/// Time for an HTTP request.
+const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 
 /// The server of the lesson's page, without I/O.
 #[derive(Debug)]
@@ -42,8 +28,7 @@ pub(crate) struct LessonServer {
     access: Access,
     connections: BTreeMap<StreamId, Connection>,
     actions: VecDeque<StreamAction>,
-    requests: VecDeque<Request>,
-    state: String,
+    playground: Playground,
     /// The time in microseconds since 1970.
     unix_us: u64,
 }
@@ -53,40 +38,24 @@ struct Connection {
     /// The start of the HTTP request, until there is a socket.
     request: Vec<u8>,
     socket: Option<PageSocket>,
-    /// The latest time for the secret, or `None` once it has come.
+    /// The latest time for the request, or `None` once there is a socket.
     until: Option<Instant>,
 }
 
 impl LessonServer {
-    pub(crate) fn new(bound: SocketAddr, secret: &[u8; 32], state: String) -> LessonServer {
-        let (access, (connections, actions, requests)) =
-            (Access::new(bound, None, secret, false), Default::default());
-        LessonServer { access, connections, actions, requests, state, unix_us: 0 }
-    }
-
-    /// Returns the page's address with its secret.
-    pub(crate) fn url(&self) -> String {
-        self.access.url()
+    pub(crate) fn new(bound: SocketAddr) -> LessonServer {
+        LessonServer {
+            access: Access::new(bound, None, &[0; 32], false),
+            connections: BTreeMap::new(),
+            actions: VecDeque::new(),
+            playground: Playground::default(),
+            unix_us: 0,
+        }
     }
 
     /// Sets the time that answers carry, in microseconds since 1970.
     pub(crate) fn set_time(&mut self, unix_us: u64) {
         self.unix_us = unix_us;
-    }
-
-    pub(crate) fn poll_request(&mut self) -> Option<Request> {
-        self.requests.pop_front()
-    }
-
-    /// Sends a new state to all pages, and keeps it for later ones.
-    pub(crate) fn show(&mut self, state: String) {
-        for (&stream, connection) in self.connections.iter_mut().filter(|(_, it)| it.until.is_none()) {
-            if let Some(socket) = &mut connection.socket {
-                socket.send(state.clone());
-                self.actions.push_back(StreamAction::Write { stream, bytes: socket.take_bytes() });
-            }
-        }
-        self.state = state;
     }
 
     /// Handles bytes, and adds the answer to `out`. Returns whether the connection stays open.
@@ -109,6 +78,7 @@ impl LessonServer {
                 HttpAnswer::Socket { response, request_len, .. } => {
                     out.extend(response);
                     connection.socket = Some(PageSocket::new());
+                    connection.until = None;
                     let request = std::mem::take(&mut connection.request);
                     self.read(connection, &request[request_len..], out)
                 }
@@ -118,16 +88,7 @@ impl LessonServer {
         let refusal = loop {
             match socket.poll() {
                 Heard::Nothing => break None,
-                Heard::Text(text) if connection.until.is_none() => match serde_json::from_str(&text) {
-                    Ok(request) if self.requests.len() < REQUESTS_MAX => self.requests.push_back(request),
-                    Ok(_) => break Some((CloseCode::Again, "too many requests at once")),
-                    Err(_) => break Some((CloseCode::Invalid, "expected a request")),
-                },
-                Heard::Text(text) if self.access.opens(&text) => {
-                    connection.until = None;
-                    socket.send(self.state.clone());
-                }
-                Heard::Text(_) => break Some((CloseCode::Policy, "wrong secret")),
+                Heard::Text(text) => socket.send(self.playground.answer(&text)),
                 Heard::Bytes(_) => break Some((CloseCode::Unsupported, "expected text")),
                 Heard::End => break Some((CloseCode::Normal, "")),
             }
@@ -142,7 +103,7 @@ impl LessonServer {
 
 impl StreamMachine for LessonServer {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, _peer: SocketAddr) {
-        let connection = Connection { request: Vec::new(), socket: None, until: Some(now + ADMIT_WITHIN) };
+        let connection = Connection { request: Vec::new(), socket: None, until: Some(now + REQUEST_WITHIN) };
         self.connections.insert(stream, connection);
     }
 

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::*;
 use crate::base::id::{GroupId, Incarnation};
 use crate::base::time::Instant;
+use crate::order::Awaited;
 use crate::wire::multicast::Head;
 use crate::wire::{Frame, Header, Outgoing, Packer, Section, Unpacker};
 

@@ -1,119 +1,101 @@
-// A column for each node: what it shows, what waits there, and what has not reached it.
+// A column for each member: its vector clock, what it has delivered, and its hold-back queue.
 
-/** @import { State } from './main.js' */
+import { badge, byId, element, fromTemplate, part, say, update } from './dom.js';
 
 /**
- * Returns an element that the page is known to have.
- * @template {Element} T
- * @param {ParentNode} parent
- * @param {string} selector
- * @param {new () => T} type
+ * @import { Action, Scene, Shown, Waiting } from './types.js'
+ * @typedef {(action: Action) => Promise<boolean>} Act
  */
-export function part(parent, selector, type) {
-  const found = parent.querySelector(selector);
-  if (found instanceof type) return found;
-  throw new Error(`the page lacks ${selector}`);
-}
 
 /**
- * Returns the messages that have not reached a node.
- * @param {State} state
- * @param {number} node
- */
-export function missingAt(state, node) {
-  const known = state.events.flatMap((event) => ('message' in event && event.node === node ? [event.message] : []));
-  return [...state.messages.keys()].filter((message) => !known.includes(message));
-}
-
-/**
- * @param {string} tag
- * @param {string} className
- * @param {(Node | string)[]} children
- */
-function element(tag, className, ...children) {
-  const made = Object.assign(document.createElement(tag), { className });
-  made.append(...children);
-  return made;
-}
-
-/**
- * @param {State} state
+ * @param {Scene} scene
  * @param {number} message
- * @param {'delivered' | 'waits' | 'missing'} kind
- * @param {string} note
+ * @param {'delivered' | 'waits'} kind
+ * @param {(string | null | false)[]} numbers
+ * @param {Element[]} more
  */
-function row(state, message, kind, note) {
-  const { from, text } = state.messages[message];
-  const words = [element('b', '', state.nodes[from].name), ' ', element('bdi', 'text', text), element('small', '', note)];
-  return element('div', `row ${kind} node-${from}`, element('span', `badge ${kind}`, `${message + 1}`), element('p', '', ...words));
+function row(scene, message, kind, numbers, ...more) {
+  const { from, text } = scene.messages[message];
+  const author = element('b', `member-${from}`, scene.members[from].name);
+  const words = element('p', '', author, ' ', element('bdi', 'text', text), ' ', element('small', 'numbers', numbers.filter(Boolean).join(' · ')), ...more);
+  return element('div', `row ${kind}`, badge(scene, message, kind), words);
 }
 
 /**
- * Returns why a message has not reached a node.
- * @param {State} state
- * @param {number} message
- * @param {number} node
+ * @param {Scene} scene
+ * @param {Waiting} waiting
  */
-function obstacle(state, message, node) {
-  const { from } = state.messages[message];
-  const has = (/** @type {[number, number][]} */ links) => links.some((link) => link[0] === from && link[1] === node);
-  if (has(state.held)) return `held on the link from ${state.nodes[from].name}`;
-  return has(state.cut) ? 'not here: the link is cut' : 'not sent yet';
+function waitingRow(scene, { message, clock, proposed, agreed, proposals, reason }) {
+  const numbers = [
+    scene.order === 'causal' && clock,
+    proposed && `proposed ${proposed}`,
+    agreed && `agreed ${agreed}`,
+    proposals.length > 1 && `has the proposals ${proposals.join(', ')}`,
+  ];
+  return row(scene, message, 'waits', numbers, element('small', 'reason', reason));
 }
 
 /**
- * Replaces only the rows that differ, so that a screen reader announces only those.
- * @param {Element} list
- * @param {Element[]} rows
+ * @param {Scene} scene
+ * @param {number} member
  */
-function update(list, rows) {
-  const differs = rows.findIndex((it, index) => !it.isEqualNode(list.children.item(index)));
-  const kept = differs < 0 ? rows.length : differs;
-  [...list.children].slice(kept).forEach((it) => it.remove());
-  list.append(...rows.slice(kept));
+function deliveredRows(scene, member) {
+  return scene.marks.flatMap((mark) => {
+    if (mark.member !== member || mark.kind !== 'delivered') return [];
+    const { clock, agreed } = scene.messages[mark.message];
+    const priority = agreed ? `agreed ${agreed}` : ['total', 'safe'].includes(scene.order) && 'placed by the view change';
+    const numbers = mark.caught_up ? ['caught up'] : [scene.order === 'causal' && clock, priority];
+    return [row(scene, mark.message, 'delivered', numbers)];
+  });
 }
 
 /**
- * @param {State} state
- * @param {number} node
- * @param {(node: number, text: string) => void} write
+ * @param {Shown} shown
+ * @param {number} member
+ * @param {Act} act
  */
-function newColumn(state, node, write) {
-  const { name } = state.nodes[node];
-  const template = part(document, '#column', HTMLTemplateElement);
-  const column = part(document.importNode(template.content, true), 'section', HTMLElement);
+function newColumn({ scene, text_max }, member, act) {
+  const { name } = scene.members[member];
+  const column = fromTemplate('column');
   const input = part(column, 'input', HTMLInputElement);
-  Object.assign(column, { className: `node-${node}`, ariaLabel: name });
-  Object.assign(input, { placeholder: `Write as ${name}`, ariaLabel: `Write as ${name}`, maxLength: state.text_max });
+  column.className = `member-${member}`;
+  column.setAttribute('aria-label', name);
+  Object.assign(input, { placeholder: `Write as ${name}`, maxLength: text_max });
+  input.setAttribute('aria-label', input.placeholder);
   part(column, 'h2', HTMLElement).textContent = name;
-  part(column, '.rows', HTMLElement).ariaLabel = `Messages at ${name}`;
-  column.addEventListener('submit', (event) => {
+  part(column, '.rows', HTMLElement).setAttribute('aria-label', `Messages at ${name}`);
+  part(column, '.crash', HTMLElement).addEventListener('click', () => act({ crash: member }));
+  part(column, '.cut', HTMLElement).addEventListener('click', () => act({ cut: member }));
+  column.addEventListener('submit', async (event) => {
     event.preventDefault();
-    if (input.value.trim()) write(node, input.value);
+    const text = input.value;
+    if (!text.trim()) return;
     input.value = '';
+    if (!await act({ write: [member, text] })) input.value ||= text;
   });
   return column;
 }
 
 /**
- * @param {State} state
- * @param {boolean} mayWrite
- * @param {(node: number, text: string) => void} write
+ * @param {Shown} shown
+ * @param {Act} act
  */
-export function showColumns(state, mayWrite, write) {
-  const columns = part(document, '#columns', HTMLElement);
-  state.nodes.forEach(({ members, waiting }, node) => {
-    const column = columns.children.item(node) ?? columns.appendChild(newColumn(state, node, write));
-    part(column, '.members', HTMLElement).textContent = `group: ${members.join(', ')}`;
-    update(part(column, '.shown', HTMLElement), state.events.flatMap((event) => (
-      event.kind === 'delivered' && event.node === node ? [row(state, event.message, 'delivered', event.caught_up ? 'caught up' : '')] : []
-    )));
-    update(part(column, '.pending', HTMLElement), [
-      ...waiting.map(({ message, reason }) => row(state, message, 'waits', `waits for ${reason}`)),
-      ...missingAt(state, node).map((message) => row(state, message, 'missing', obstacle(state, message, node))),
-    ]);
-    part(column, 'input', HTMLInputElement).disabled = part(column, 'button', HTMLButtonElement).disabled = !mayWrite;
-    const rows = part(column, '.rows', HTMLElement);
-    rows.scrollTop = rows.scrollHeight;
-  });
+export function showColumns(shown, act) {
+  const [{ scene }, columns] = [shown, byId('columns')];
+  for (const extra of [...columns.children].slice(scene.members.length)) extra.remove();
+  for (const [member, { is_running, is_cut_off, view, clock, queue }] of scene.members.entries()) {
+    const column = columns.children.item(member) ?? columns.appendChild(newColumn(shown, member, act));
+    const field = (/** @type {string} */ selector) => part(column, selector, HTMLElement);
+    const members = `view: ${view.map((it) => scene.members[it].name).join(', ')}`;
+    column.classList.toggle('crashed', !is_running);
+    say(field('.members'), is_running ? members : 'crashed');
+    field('.apart').hidden = !is_running || !is_cut_off;
+    say(field('.clock'), clock ?? '');
+    say(field('.cut'), is_cut_off ? 'Reconnect' : 'Cut off');
+    for (const control of column.querySelectorAll('input, button')) control.toggleAttribute('disabled', !is_running);
+    update(field('.delivered-rows'), deliveredRows(scene, member));
+    field('.queue-title').hidden = !is_running || !queue.length;
+    update(field('.queue'), is_running ? queue.map((waiting) => waitingRow(scene, waiting)) : []);
+  }
+  for (const rows of columns.querySelectorAll('.rows')) rows.scrollTop = rows.scrollHeight;
 }

@@ -1,165 +1,185 @@
-// The space-time diagram: a lane for each node, and an arrow for each way of a message. Its time is logical: an event stands
-// to the right of its causes.
+// The space-time diagram: a lane for each member, and an arrow for each packet. An event stands to the right of its causes.
+// Colours and fonts are attributes, so that a saved diagram looks the same in other programs.
 
-import { missingAt, part } from './columns.js';
+import { isMarked } from './compare.js';
+import { byId } from './dom.js';
 
 /**
- * @import { State, TraceEvent } from './main.js'
- * @typedef {TraceEvent & { time: number }} Placed
+ * @import { Arrow, Mark, Scene } from './types.js'
  * @typedef {{ x: number, y: number }} Point
+ * @typedef {Record<string, string | number>} Attributes
+ * @typedef {{ scene: Scene, colour: (name: string) => string, at: (tick: number, member: number) => Point, step: number }} Sheet
  */
 
-const [LEFT, TOP, LANE, HEIGHT, RADIUS] = [44, 42, 72, 224, 10];
-/** The distance between two times: the least, the least at which texts fit, and the largest. */
-const [TICK_MIN, TICK_FOR_TEXT, TICK_MAX] = [24, 80, 170];
+const [LEFT, NAMES_WIDTH, TOP, LANE, RADIUS] = [52, 46, 38, 64, 10];
+/** The distance between two columns: the least at which labels fit, and the largest. */
+const [STEP_MIN, STEP_MAX] = [46, 120];
+/** The size of the page's text for which these lengths hold. */
+const FONT_SIZE = 15;
 
 /**
  * @param {string} tag
- * @param {Record<string, string | number>} attributes
+ * @param {Attributes} attributes
  * @param {(Node | string)[]} children
  */
 function shape(tag, attributes, ...children) {
   const made = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  Object.entries(attributes).forEach(([name, value]) => made.setAttribute(name, `${value}`));
+  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, `${value}`);
   made.append(...children);
   return made;
 }
 
 /**
- * @param {string} kind
  * @param {Point} from
  * @param {Point} to
+ * @param {Attributes} style
  */
-const line = (kind, from, to) => shape('line', { class: kind, x1: from.x, y1: from.y, x2: to.x, y2: to.y });
+const line = (from, to, style) => shape('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, ...style });
 
 /**
- * Returns an arrow that ends at the edge of a mark.
- * @param {string} kind
- * @param {Point} from
- * @param {Point} to
- * @param {boolean} arrives
+ * @param {Point} centre
+ * @param {string} fill
  */
-function arrow(kind, from, to, arrives) {
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+const cross = ({ x, y }, fill) => shape('path', { d: `M${x - 6} ${y - 6}l12 12m0 -12l-12 12`, stroke: fill, 'stroke-width': 3 });
+
+/**
+ * Returns a text above or below a point, with a halo against the arrows behind it.
+ * @param {Sheet} sheet
+ * @param {Point} point
+ * @param {-1 | 1} side
+ * @param {string | null} text
+ */
+function label({ colour }, { x, y }, side, text) {
+  if (!text) return [];
+  const halo = { stroke: colour('bg'), 'stroke-width': 4, 'stroke-linejoin': 'round', 'paint-order': 'stroke' };
+  return [shape('text', { x, y: y + side * 21 + 4, fill: colour('text'), ...halo }, text)];
+}
+
+/**
+ * @param {Sheet} sheet
+ * @param {Arrow} arrow
+ */
+function drawArrow({ scene, colour, at }, { name: [from, to, kind, message], sent_at, arrived_at, lost_at }) {
+  const stroke = colour(`member-${scene.messages[message ?? 0].from}`);
+  const start = at(sent_at, from);
+  // A packet that has not arrived ends before the lane.
+  const end = arrived_at === null ? at(lost_at ?? scene.ticks + 1, to + Math.sign(from - to) * 0.3) : at(arrived_at, to);
+  const [dx, dy] = [end.x - start.x, end.y - start.y];
   // A straight arrow across a lane would often hit a mark there, and look like a relay.
   const bend = Math.abs(dy) > LANE ? { x: 0.8 * dx, y: 0.3 * dy } : { x: dx / 2, y: dy / 2 };
   const angle = Math.atan2(dy - bend.y, dx - bend.x);
-  const gap = arrives ? RADIUS + 3 : 0;
-  const end = `${dx - gap * Math.cos(angle)} ${dy - gap * Math.sin(angle)}`;
-  return shape('g', { class: kind, transform: `translate(${from.x} ${from.y})` },
-    shape('path', { class: arrives ? 'arrow' : 'arrow missing', d: `M0 0Q${bend.x} ${bend.y} ${end}` }),
-    shape('path', { class: 'arrow', d: arrives ? 'M-8 -4l8 4l-8 4' : 'M0 -7v14', transform: `translate(${end}) rotate(${(angle * 180) / Math.PI})` }));
+  const gap = arrived_at === null ? 0 : RADIUS + 2;
+  const tip = `${(dx - gap * Math.cos(angle)).toFixed(1)} ${(dy - gap * Math.sin(angle)).toFixed(1)}`;
+  const style = { stroke, 'stroke-width': kind === 'message' ? 2.5 : 1, transform: `translate(${start.x} ${start.y})` };
+  const way = shape('path', { d: `M0 0Q${bend.x} ${bend.y} ${tip}`, 'stroke-dasharray': arrived_at === null ? '6 5' : 'none' });
+  if (lost_at !== null) return [shape('g', style, way), cross(end, stroke)];
+  const head = shape('path', { d: 'M-8 -4l8 4l-8 4', transform: `translate(${tip}) rotate(${Math.round((angle * 180) / Math.PI)})` });
+  return [shape('g', style, way, head)];
 }
 
 /**
- * Gives each event its time, as a Lamport clock does.
- * @param {State} state
+ * Returns the bars along which messages have waited in hold-back queues.
+ * @param {Sheet} sheet
  */
-function place(state) {
-  /** @type {Placed[]} */
-  const placed = [];
-  for (const event of state.events) {
-    const ofMessage = placed.filter((it) => 'message' in it && 'message' in event && it.message === event.message);
-    const onLane = placed.filter((it) => !('node' in it) || !('node' in event) || it.node === event.node);
-    const isHere = ofMessage.some((it) => onLane.includes(it));
-    // A message that waits at its author has been there since it was written.
-    if (event.kind === 'waits' && isHere) continue;
-    // The end of a wait may follow from the message's arrival anywhere.
-    const causes = ofMessage.filter((it) => it.kind === 'wrote' || (isHere && it.kind === 'waits'));
-    placed.push({ ...event, time: Math.max(0, ...[...onLane, ...causes].map((it) => it.time)) + 1 });
+function drawWaits({ scene, colour, at }) {
+  return scene.members.flatMap(({ queue, is_running }, member) => {
+    const marks = scene.marks.filter((mark) => mark.member === member);
+    return scene.messages.flatMap((_, message) => {
+      const own = marks.filter((mark) => 'message' in mark && mark.message === message);
+      const isQueued = is_running && queue.some((it) => it.message === message);
+      const until = own.find((mark) => mark.kind === 'delivered')?.tick ?? (isQueued ? scene.ticks + 1 : 0);
+      if (!own.length || until <= own[0].tick) return [];
+      return [line(at(own[0].tick, member), at(until, member), { stroke: colour('wait'), 'stroke-width': 7 })];
+    });
+  });
+}
+
+/**
+ * @param {Sheet} sheet
+ * @param {Mark} mark
+ */
+function drawMark(sheet, mark) {
+  const { scene, colour, at, step } = sheet;
+  const point = at(mark.tick, mark.member);
+  const { x, y } = point;
+  if (mark.kind === 'crashed') return [cross(point, colour('bad')), ...label(sheet, point, -1, 'crash')];
+  if (mark.kind === 'view') {
+    const diamond = shape('path', { d: `M${x} ${y - 8}l8 8l-8 8l-8 -8z`, fill: colour('soft') });
+    return [diamond, ...label(sheet, point, 1, mark.members.map((it) => scene.members[it].name).join(', '))];
   }
-  return placed;
-}
-
-/**
- * Returns the diagram in words.
- * @param {State} state
- */
-function describe({ events, nodes }) {
-  const sentences = events.map((event) => {
-    if (event.kind === 'released') return 'The links open.';
-    const { name } = nodes[event.node];
-    if (event.kind === 'view') return `The group at ${name} becomes ${event.members.join(', ')}.`;
-    return `Message ${event.message + 1} ${{ wrote: 'is written', waits: 'waits', delivered: 'is shown' }[event.kind]} at ${name}.`;
-  });
-  return sentences.join(' ');
-}
-
-/**
- * Returns the ways of a message to all nodes, and its waits there.
- * @param {State} state
- * @param {Placed[]} placed
- * @param {number} message
- * @param {(time: number, node: number) => Point} at
- * @param {number} now
- */
-function ways(state, placed, message, at, now) {
-  const { from } = state.messages[message];
-  const stages = placed.filter((it) => 'message' in it && it.message === message);
-  if (!stages.length) return [];
-  const start = at(stages[0].time, from);
-  return state.nodes.flatMap((_, node) => {
-    // A way that is blocked ends before the lane.
-    if (missingAt(state, node).includes(message)) return [arrow(`node-${from}`, start, at(now, node + Math.sign(from - node) * 0.3), false)];
-    const here = stages.filter((it) => 'node' in it && it.node === node);
-    const end = here.find((it) => it.kind === 'delivered')?.time ?? now;
-    const hasWaited = state.events.some((it) => it.kind === 'waits' && it.node === node && it.message === message);
-    return [
-      ...(hasWaited ? [line('wait', at(here[0].time, node), at(end, node))] : []),
-      ...(node === from ? [] : [arrow(`node-${from}`, start, at(here[0].time, node), true)]),
-    ];
-  });
-}
-
-/**
- * @param {State} state
- * @param {Placed} event
- * @param {(time: number, node: number) => Point} at
- * @param {number} tick
- */
-function mark(state, event, at, tick) {
-  if (event.kind === 'released') {
-    const { x } = at(event.time, 0);
-    return [line('released', { x, y: 22 }, { x, y: HEIGHT - 12 }), shape('text', { class: 'label', x, y: 12 }, 'links open')];
+  const { from, text, clock } = scene.messages[mark.message];
+  const own = colour(`member-${from}`);
+  if (mark.kind === 'arrived' && mark.packet !== 'message') {
+    const dot = shape('circle', { cx: x, cy: y, r: 4, stroke: own, fill: mark.packet === 'decision' ? own : colour('bg') });
+    return [dot, ...label(sheet, point, -1, mark.priority)];
   }
-  const { x, y } = at(event.time, event.node);
-  const label = (/** @type {string} */ kind, /** @type {string} */ text) => (
-    tick < TICK_FOR_TEXT ? [] : [shape('text', { class: `label ${kind}`, x, y: y + (event.node === state.nodes.length - 1 ? 23 : -22) }, text)]
-  );
-  if (event.kind === 'view') return [shape('path', { class: 'view', d: `M${x} ${y - 7}l7 7l-7 7l-7 -7z` }), ...label('', event.members.join(', '))];
-  const { from, text } = state.messages[event.message];
-  const outline = event.kind === 'wrote'
-    ? shape('rect', { x: x - RADIUS, y: y - RADIUS, width: 2 * RADIUS, height: 2 * RADIUS, rx: 3 })
-    : shape('circle', { cx: x, cy: y, r: RADIUS });
-  const [characters, room] = [[...text], Math.floor(tick / 5)];
-  return [
-    shape('g', { class: `mark ${event.kind} node-${from}` }, outline, shape('text', { x, y }, `${event.message + 1}`)),
-    ...(event.kind === 'wrote' ? label(`node-${from}`, characters.length > room ? `${characters.slice(0, room).join('')}…` : text) : []),
-  ];
+  const isDelivered = scene.marks.some((it) => it.kind === 'delivered' && it.member === mark.member && it.tick === mark.tick);
+  const style = { stroke: own, fill: isDelivered ? own : colour('bg') };
+  const number = shape('text', { x, y: y + 4, fill: isDelivered ? colour('bg') : own, 'font-weight': 700 }, `${mark.message + 1}`);
+  if (mark.kind === 'wrote') {
+    const [characters, room] = [[...text], Math.floor(step / 5)];
+    const short = characters.length > room ? `${characters.slice(0, room).join('')}…` : text;
+    const square = shape('rect', { x: x - RADIUS, y: y - RADIUS, width: 2 * RADIUS, height: 2 * RADIUS, rx: 3, ...style });
+    return [square, number, ...label(sheet, point, -1, short), ...label(sheet, point, 1, scene.order === 'causal' ? clock : null)];
+  }
+  const violates = mark.kind === 'delivered' && scene.outcomes.some((it) => it.order === scene.order && isMarked(it, mark.member, mark.message));
+  const ring = violates ? [shape('circle', { class: 'marked', cx: x, cy: y, r: RADIUS + 6, stroke: colour('bad'), 'stroke-width': 3 })] : [];
+  // An author who delivers at once has drawn its square here.
+  if (scene.marks.some((it) => it.kind === 'wrote' && it.tick === mark.tick)) return ring;
+  return [shape('circle', { cx: x, cy: y, r: RADIUS, ...style }), number, ...ring];
+}
+
+/** @param {Sheet} sheet */
+function drawNames({ scene, colour, at }) {
+  const style = { x: LEFT / 2, 'font-size': FONT_SIZE, 'font-weight': 700 };
+  return scene.members.map(({ name }, member) => shape('text', { ...style, y: at(0, member).y + 5, fill: colour(`member-${member}`) }, name));
 }
 
 /**
- * @param {State} state
- * @param {HTMLElement} frame Contains the diagram, and scrolls if that is too long.
+ * Returns an event in words.
+ * @param {Scene} scene
+ * @param {Mark} mark
  */
-export function drawDiagram(state, frame) {
-  const placed = place(state);
-  const now = Math.max(0, ...placed.map((it) => it.time)) + (state.release ? 1.6 : 1);
-  const tick = Math.min(Math.max((frame.clientWidth - LEFT - 12) / now, TICK_MIN), TICK_MAX);
-  const width = Math.max(frame.clientWidth, Math.floor(LEFT + now * tick + 12));
-  const at = (/** @type {number} */ time, /** @type {number} */ node) => ({ x: LEFT + (time - 0.25) * tick, y: TOP + node * LANE });
-  const lanes = state.nodes.flatMap(({ name }, node) => {
-    const { y } = at(0, node);
-    return [line('lane', { x: LEFT + 2, y }, { x: width - 12, y }), shape('text', { class: `name node-${node}`, x: 10, y }, name)];
+function describe({ members }, mark) {
+  const { name } = members[mark.member];
+  if (mark.kind === 'crashed') return `${name} crashes.`;
+  if (mark.kind === 'view') return `The view at ${name} becomes ${mark.members.map((it) => members[it].name).join(', ')}.`;
+  if (mark.kind === 'arrived' && mark.packet !== 'message') return `${name} gets the ${mark.packet} ${mark.priority} for ${mark.message + 1}.`;
+  return `${name} ${{ wrote: 'writes', arrived: 'receives', delivered: 'delivers' }[mark.kind]} ${mark.message + 1}.`;
+}
+
+/** @param {Scene} scene */
+export function drawDiagram(scene) {
+  const [frame, styles] = [byId('drawing'), getComputedStyle(document.documentElement)];
+  const scale = parseFloat(styles.fontSize) / FONT_SIZE;
+  const room = Math.floor(frame.clientWidth / scale);
+  const step = Math.floor(Math.min(Math.max((room - LEFT - 16) / (scene.ticks + 1), STEP_MIN), STEP_MAX));
+  const [width, height] = [Math.max(room, LEFT + (scene.ticks + 1) * step + 16), 2 * TOP + (scene.members.length - 1) * LANE];
+  /** @type {Map<string, string>} */
+  const colours = new Map();
+  const colour = (/** @type {string} */ name) => {
+    if (!colours.has(name)) colours.set(name, styles.getPropertyValue(`--${name}`).trim());
+    return colours.get(name) ?? '';
+  };
+  /** @type {Sheet} */
+  const sheet = { scene, colour, step, at: (tick, member) => ({ x: LEFT + tick * step, y: TOP + member * LANE }) };
+  const lanes = scene.members.map((_, member) => {
+    const start = sheet.at(0, member);
+    const crash = scene.marks.find((mark) => mark.member === member && mark.kind === 'crashed');
+    return line(start, crash ? sheet.at(crash.tick, member) : { x: width - 12, y: start.y }, { stroke: colour('line') });
   });
-  const diagram = part(frame, 'svg', SVGSVGElement);
-  diagram.setAttribute('width', `${width}`);
-  diagram.setAttribute('height', `${HEIGHT}`);
-  diagram.setAttribute('aria-label', describe(state));
-  diagram.replaceChildren(
+  const description = scene.marks.map((mark) => describe(scene, mark)).join(' ') || 'Nothing has happened yet.';
+  const size = { width: Math.floor(width * scale), height: Math.ceil(height * scale), viewBox: `0 0 ${width} ${height}` };
+  const style = { fill: 'none', 'stroke-width': 2, 'font-family': 'system-ui, sans-serif', 'font-size': 12, 'text-anchor': 'middle' };
+  const diagram = shape('svg', { role: 'img', 'aria-label': description, ...size, ...style },
+    shape('rect', { width, height, fill: colour('bg') }),
     ...lanes,
-    ...[...state.messages.keys()].flatMap((message) => ways(state, placed, message, at, now)),
-    ...placed.flatMap((event) => mark(state, event, at, tick)),
-  );
-  frame.scrollLeft = width;
+    ...drawNames(sheet),
+    ...drawWaits(sheet),
+    ...scene.arrows.flatMap((arrow) => drawArrow(sheet, arrow)),
+    ...scene.marks.flatMap((mark) => drawMark(sheet, mark)));
+  // A copy of the names stays in sight while the diagram scrolls.
+  const margin = { class: 'names', 'aria-hidden': 'true', width: NAMES_WIDTH * scale, height: size.height, viewBox: `0 0 ${NAMES_WIDTH} ${height}` };
+  frame.replaceChildren(diagram, shape('svg', { ...margin, ...style }, ...drawNames(sheet)));
+  frame.scrollLeft = size.width;
 }

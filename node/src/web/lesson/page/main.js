@@ -1,101 +1,159 @@
-// The lesson's page. The program sends its whole state after each change, and this shows it.
+// The lesson's page. Its state is a list of actions. The program plays that list, and this shows the result.
 
-import { part, showColumns } from './columns.js';
+import { showColumns } from './columns.js';
+import { showOutcomes } from './compare.js';
 import { drawDiagram } from './diagram.js';
+import { button, byId, part, say } from './dom.js';
+import { isReceipt, showFlight } from './flight.js';
+import { fromLink, toLink } from './link.js';
+import { ask } from './program.js';
+import { offerRun } from './share.js';
+import { forgetGuess, guessed, showTask } from './task.js';
 
 /**
- * Nodes and messages are named by their index.
- * @typedef {{ kind: 'wrote' | 'waits' | 'delivered', node: number, message: number, caught_up?: boolean }} MessageStage
- * @typedef {MessageStage | { kind: 'view', node: number, members: string[] } | { kind: 'released' }} TraceEvent
- * @typedef {{ name: string, members: string[], waiting: { message: number, reason: string }[] }} LessonNode
- * @typedef {{ step: number } | 'release' | { write: { node: number, text: string } }} LessonRequest
+ * @import { Action, Flying, Run, Scene, Shown } from './types.js'
+ * @typedef {Run & { done: number, isChecked?: boolean }} Place A run, and how many of its actions are played. The rest can be redone.
  */
+
+const PLAY_EVERY_MS = 700;
+/** @type {Place} */
+const EMPTY = { task: { playground: [3, 'causal'] }, actions: [], done: 0 };
+const slider = part(document, '#time', HTMLInputElement);
+
+let place = EMPTY;
+/** @type {Shown | undefined} */
+let shown;
+/** The last change that was asked for. Each begins when the one before has ended. */
+let lastChange = Promise.resolve(true);
+/** @type {object | undefined} Stands for one press of Play, while that lasts. */
+let playing;
+
+/** @param {Place} from */
+const played = ({ task, actions, done }) => ({ task, actions: actions.slice(0, done) });
 
 /**
- * @typedef {object} State
- * @property {number} step The index of the step.
- * @property {number} steps
- * @property {string} title
- * @property {string} order
- * @property {string} explanation
- * @property {string | null} release The label of the button that opens the links, while some are blocked.
- * @property {[number, number][]} held Links, each from a node to a node.
- * @property {[number, number][]} cut
- * @property {boolean} full Whether the step takes no more messages.
- * @property {number} text_max
- * @property {LessonNode[]} nodes
- * @property {{ from: number, text: string }[]} messages
- * @property {TraceEvent[]} events What the nodes have done, in sequence.
+ * Moves to another place, unless the program refuses it. Returns whether it has moved.
+ * @param {() => Place | undefined} next
  */
-
-const RETRY_MS = 1000;
-/** The code with which the program refuses a secret. */
-const REFUSED = 1008;
-
-const [back, replay, next, release] = ['#back', '#replay', '#next', '#release'].map((id) => part(document, id, HTMLButtonElement));
-const drawing = part(document, '#drawing', HTMLElement);
-/** @type {State | undefined} */
-let state;
-/** @type {WebSocket | undefined} The socket, while the program listens to it. */
-let admitted;
-
-/**
- * Changes a text only if it differs, because a screen reader reads each change aloud.
- * @param {string} selector
- * @param {string} text
- */
-function say(selector, text) {
-  const element = part(document, selector, HTMLElement);
-  if (element.textContent !== text) element.textContent = text;
+function change(next) {
+  lastChange = lastChange.then(async () => {
+    const wanted = next();
+    if (!wanted) return false;
+    const answer = await ask({ ...played(wanted), guess: guessed() });
+    say(byId('status'), 'refused' in answer ? answer.refused : '');
+    if ('refused' in answer) return false;
+    place = wanted;
+    shown = answer.shown;
+    show(shown);
+    return true;
+  });
+  return lastChange;
 }
 
-/** @param {LessonRequest} request */
-function ask(request) {
-  admitted?.send(JSON.stringify(request));
+/** @param {Action[]} actions */
+const followedBy = (...actions) => ({ task: place.task, actions: [...played(place).actions, ...actions], done: place.done + actions.length });
+
+/** @param {Action[]} actions */
+const act = (...actions) => change(() => followedBy(...actions));
+
+/**
+ * A second click may come before the packet has left the list.
+ * @param {Action} action
+ * @param {Flying} packet
+ */
+const actOnPacket = (action, packet) => change(() => (shown?.scene.in_flight.some(({ key }) => key === packet.key) ? followedBy(action) : undefined));
+
+/** @param {() => number} target Returns the number of actions to play. */
+function travel(target) {
+  setPlaying(undefined);
+  change(() => {
+    const done = Math.max(0, Math.min(target(), place.actions.length));
+    return done === place.done ? undefined : { task: place.task, actions: place.actions, done };
+  });
 }
 
-function show() {
-  if (!state) return;
-  const focused = document.activeElement;
-  part(document, '#lesson', HTMLElement).hidden = false;
-  say('#position', `Decury lesson · step ${state.step + 1} of ${state.steps} · ${state.order} order`);
-  say('#title', state.title);
-  say('#explanation', state.explanation);
-  say('#release', state.release ?? '');
-  say('#status', state.full ? 'This step has no room for more messages. Replay starts it anew.' : '');
-  release.hidden = !state.release;
-  release.disabled = replay.disabled = !admitted;
-  back.disabled = !admitted || state.step === 0;
-  next.disabled = !admitted || state.step === state.steps - 1;
-  next.classList.toggle('primary', !state.release);
-  showColumns(state, Boolean(admitted) && !state.full, (node, text) => ask({ write: { node, text } }));
-  drawDiagram(state, drawing);
+/** @param {Shown} now */
+function show(now) {
+  const [{ scene }, focused] = [now, document.activeElement];
+  byId('lesson').hidden = false;
+  showTask(place.task, now, Boolean(place.isChecked));
+  button('undo').disabled = button('restart').disabled = place.done === 0;
+  button('redo').disabled = place.done === place.actions.length;
+  button('play').disabled = button('time-out').disabled = scene.is_settled;
+  button('heal').hidden = !scene.is_cut;
+  slider.max = `${place.actions.length}`;
+  if (focused !== slider) slider.value = `${place.done}`;
+  say(byId('done'), `${place.done} of ${place.actions.length}`);
+  showFlight(scene, actOnPacket);
+  showOutcomes(scene);
+  showColumns(now, act);
+  drawDiagram(scene);
+  offerRun(played(place), scene);
   // The keyboard must not stay on a control that has gone.
-  if (focused?.matches(':disabled, [hidden]')) [release, next, replay].find((it) => !it.disabled && !it.hidden)?.focus();
+  const isGone = focused && (!focused.isConnected || focused.matches(':disabled, [hidden]'));
+  if (isGone && [focused, document.body].includes(document.activeElement ?? focused)) {
+    // One Enter too many must not undo anything.
+    const isStepOver = focused === button('release') && !button('next').disabled;
+    byId(isStepOver ? 'next' : 'flight-title').focus();
+  }
+  try {
+    history.replaceState(null, '', toLink(played(place)));
+  } catch {
+    // Safari allows only a hundred of these in half a minute. A later action catches up.
+  }
 }
 
-function connect() {
-  const socket = new WebSocket(new URL('socket', location.href).href.replace(/^http/, 'ws'));
-  socket.onopen = () => socket.send(location.hash.slice(1));
-  socket.onmessage = ({ data }) => {
-    [admitted, state] = [socket, JSON.parse(data)];
-    show();
-  };
-  socket.onclose = ({ code }) => {
-    if (admitted) {
-      admitted = undefined;
-      show();
-    }
-    if (code === REFUSED) return say('#status', 'This address lacks the lesson’s secret. Open the whole address that the program has printed.');
-    say('#status', 'The lesson has ended. Run “decury lesson” to start it again.');
-    setTimeout(connect, RETRY_MS);
-  };
+/** @param {object | undefined} press */
+function setPlaying(press) {
+  playing = press;
+  say(button('play'), press ? 'Pause' : 'Play');
 }
 
-[back, replay, next].forEach((button, index) => {
-  button.addEventListener('click', () => state && ask({ step: state.step + index - 1 }));
+/**
+ * @param {Scene} scene
+ * @returns {Action}
+ */
+function nextAction({ in_flight }) {
+  const packet = in_flight.find((it) => !isReceipt(it));
+  if (packet) return { deliver: packet.name };
+  return in_flight.length ? 'acknowledge' : 'time_out';
+}
+
+/** Delivers the rest, oldest first, and lets timers run out if that is not enough. */
+async function play() {
+  const press = {};
+  setPlaying(press);
+  while (playing === press) {
+    const hasMoved = await change(() => (shown && !shown.scene.is_settled ? followedBy(nextAction(shown.scene)) : undefined));
+    if (playing === press && (!hasMoved || shown?.scene.is_settled)) setPlaying(undefined);
+    await new Promise((resolve) => setTimeout(resolve, PLAY_EVERY_MS));
+  }
+}
+
+async function openLink() {
+  const run = fromLink(location.hash || '#lesson/1');
+  setPlaying(undefined);
+  forgetGuess();
+  if (typeof run !== 'string' && await change(() => ({ ...run, done: run.actions.length }))) return;
+  const why = typeof run === 'string' ? run : byId('status').textContent;
+  if (!shown) await change(() => EMPTY);
+  say(byId('status'), why ?? '');
+}
+
+button('release').addEventListener('click', () => act('heal', 'finish'));
+button('heal').addEventListener('click', () => act('heal'));
+button('time-out').addEventListener('click', () => act('time_out'));
+button('acknowledge').addEventListener('click', () => act('acknowledge'));
+button('play').addEventListener('click', () => (playing ? setPlaying(undefined) : play()));
+button('undo').addEventListener('click', () => travel(() => place.done - 1));
+button('redo').addEventListener('click', () => travel(() => place.done + 1));
+button('restart').addEventListener('click', () => travel(() => 0));
+slider.addEventListener('input', () => travel(() => slider.valueAsNumber));
+byId('check').addEventListener('submit', (event) => {
+  event.preventDefault();
+  change(() => ({ ...place, isChecked: true }));
 });
-release.addEventListener('click', () => ask('release'));
-addEventListener('resize', () => state && drawDiagram(state, drawing));
-addEventListener('hashchange', () => location.reload());
-connect();
+addEventListener('resize', () => shown && drawDiagram(shown.scene));
+matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => shown && drawDiagram(shown.scene));
+addEventListener('hashchange', openLink);
+openLink();
