@@ -1,4 +1,4 @@
-//! A lock with a fencing token: one member works at a time, and another takes over if it falls silent.
+//! A lock with leases and fencing tokens: one member works at a time, and another takes over if it falls silent.
 //!
 //! `cargo run --example lock -- ann 0.0.0.0:7401`, then the same for `bob` and `cid` with the others' addresses.
 //!
@@ -8,25 +8,26 @@
 
 use std::io::{self, Read, Write};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::{Duration, SystemTime};
 
-use decury::{Node, Replica, ReplicaError, ReplicaOptions, StateMachine};
+use decury::{CommandStamp, Node, Replica, ReplicaOptions, StateMachine};
 use serde::{Deserialize, Serialize};
 
 /// A holder that has not renewed the lock for this time loses it.
 const LEASE: Duration = Duration::from_secs(3);
 const STEP: Duration = Duration::from_millis(250);
 
-#[derive(Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 struct Lock {
     token: u64,
-    renewals: u64,
+    expires_at: Duration,
+    #[serde(skip)]
+    now: CommandStamp,
 }
 
-/// Commands must not read a clock. So a member says which state it has watched for a whole lease.
 #[derive(Serialize, Deserialize)]
 enum Command {
-    TakeIf(Lock),
+    Take,
     Renew(u64),
 }
 
@@ -35,13 +36,28 @@ impl StateMachine for Lock {
     /// The token, if the command's sender holds the lock.
     type Output = Option<u64>;
 
+    /// `apply` must not read a clock, but all members get the same stamp.
+    fn before_apply(&mut self, stamp: CommandStamp) {
+        self.now = stamp;
+    }
+
     fn apply(&mut self, command: Command) -> Option<u64> {
         match command {
-            Command::TakeIf(watched) if watched == *self => self.token += 1,
-            Command::Renew(token) if token == self.token => self.renewals += 1,
+            Command::Take if self.expires_at <= self.now.time => self.token = self.now.index,
+            Command::Renew(token) if token == self.token => {}
             _ => return None,
         }
+        self.expires_at = self.now.time + LEASE;
         Some(self.token)
+    }
+
+    /// If the answer to `Take` is lost, its repeat still gets the token.
+    fn save_output(&self, output: &Option<u64>) -> Option<Vec<u8>> {
+        serde_json::to_vec(output).ok()
+    }
+
+    fn load_output(&self, saved: &[u8]) -> Option<Option<u64>> {
+        serde_json::from_slice(saved).ok()
     }
 
     fn save(&self, to: &mut dyn Write) -> io::Result<()> {
@@ -53,40 +69,25 @@ impl StateMachine for Lock {
     }
 }
 
-/// Waits until the lock has never been held or has expired, and takes it. Returns the token.
-fn acquire(lock: &Replica<Lock>) -> Result<u64, ReplicaError> {
-    let (mut watched, mut since) = (Lock::default(), Instant::now());
-    loop {
-        let current = lock.read(|lock| *lock).wait()?;
-        if current != watched {
-            (watched, since) = (current, Instant::now());
-        } else if (watched.token == 0 || since.elapsed() >= LEASE)
-            && let Some(token) = lock.submit(&Command::TakeIf(watched)).wait()?
-        {
-            return Ok(token);
-        }
-        thread::sleep(STEP);
-    }
-}
-
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [name, bind, peers @ ..] = &words[..] else { Err("usage: lock NAME ADDRESS [PEER...]")? };
     let node = peers.iter().fold(Node::builder(name).bind(bind), |node, peer| node.peer(peer)).start()?;
     let options = ReplicaOptions::new(["ann", "bob", "cid"]).directory(format!("lock-{name}"));
     let lock = Replica::start(&node, "lock", options, Lock::default()).map_err(|error| error.to_string())?;
-    loop {
-        match acquire(&lock) {
-            Ok(token) => {
-                // Without an answer, this member must assume that it has lost the lock.
-                while let Ok(Some(_)) = lock.submit(&Command::Renew(token)).within(LEASE) {
-                    println!("{name} works with token {token}");
-                    thread::sleep(STEP);
-                }
-                println!("{name} has lost the lock");
+    // The numbers begin anew with each start, so each start is another caller.
+    let caller = format!("{name} since {:?}", SystemTime::now());
+    for attempt in 1.. {
+        let taken = lock.submit_retrying(&caller, attempt, &Command::Take).wait();
+        if let Some(token) = taken.map_err(|error| error.to_string())?.flatten() {
+            // Without an answer, this member must assume that it has lost the lock.
+            while let Ok(Some(_)) = lock.submit(&Command::Renew(token)).within(LEASE) {
+                println!("{name} works with token {token}");
+                thread::sleep(STEP);
             }
-            Err(error @ (ReplicaError::Stopped(_) | ReplicaError::Directory(_))) => Err(error.to_string())?,
-            Err(error) => println!("{error}"),
+            println!("{name} has lost the lock");
         }
+        thread::sleep(STEP);
     }
+    Ok(())
 }

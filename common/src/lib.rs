@@ -64,7 +64,7 @@ pub use node::{
     ViewChange,
 };
 pub use order::Order;
-pub use replica::{BadChange, NoQuorum, ReplicaInfo, StateMachine};
+pub use replica::{BadChange, CommandStamp, NoQuorum, ReplicaInfo, StateComparison, StateMachine};
 pub use wire::membership::Refusal;
 
 /// The types that only the details of messages, keys and [`Endpoint`] need.

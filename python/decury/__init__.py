@@ -12,7 +12,7 @@ The module `decury.aio` has the same calls for asyncio. Warnings go to the logge
 
 from . import _native, aio, chat
 from ._blocking import Group, Node, Replica
-from ._replica import ReplicaInfo, StateMachine
+from ._replica import ReplicaInfo, StateComparison, StateMachine
 from .errors import (
     BindError,
     Busy,
@@ -73,6 +73,7 @@ __all__ = [
     "Refused",
     "Replica",
     "ReplicaInfo",
+    "StateComparison",
     "StateMachine",
     "Stopped",
     "Stuck",

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
 from ._lifetime import HURRIED
-from ._replica import BaseReplica, S, encode, unsigned
+from ._replica import BaseReplica, S, StateComparison, encode, unsigned
 from .errors import Closed, Timeout
 from .events import Event, GivenUp
 
@@ -87,9 +87,21 @@ class Replica(BaseReplica[S]):
     def submit_once(self, caller: str, number: int, command: object, timeout: float | None = None) -> tuple[bool, Any]:
         """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
 
-        If this or a higher number of the caller was applied before, it has no effect, and returns False and None.
+        If this or a higher number of the caller was applied before, it has no effect, and returns False and None,
+        or the first result with `keep_results`. A caller is remembered for five minutes, and while it is among the
+        latest 65,536.
         """
         return self._replica.submit_once(caller, unsigned("number", number), encode(command)).wait(timeout)
+
+    def submit_retrying(
+        self, caller: str, number: int, command: object, timeout: float | None = None
+    ) -> tuple[bool, Any]:
+        """Repeats `submit_once` until it has a result. It raises `Unknown` once a repeat would no longer be safe."""
+        return self._replica.submit_retrying(caller, unsigned("number", number), encode(command)).wait(timeout)
+
+    def compare_states(self, timeout: float | None = None) -> StateComparison:
+        """Has each member hash what `save` returns after the same command, and says which of them agree."""
+        return self._replica.compare_states().wait(timeout)
 
     def read(self, reader: Callable[[S], _T], timeout: float | None = None) -> _T:
         """Calls `reader` with a state that has all acknowledged commands. It must copy what it returns."""
@@ -117,4 +129,11 @@ class Replica(BaseReplica[S]):
 
     def shutdown(self, timeout: float | None = None) -> None:
         """Stops this member's replica, and closes its directory. Closing the node does that too."""
-        self._replica.shutdown().wait(timeout)
+        self._shutdown().wait(timeout)
+
+    def __enter__(self) -> "Self":
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, *_details: object) -> None:
+        with contextlib.suppress(Timeout):
+            self.shutdown(HURRIED if kind is KeyboardInterrupt else None)

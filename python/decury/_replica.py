@@ -1,20 +1,26 @@
 """The calls of a replica that never wait, which blocking code and asyncio share."""
 
+import contextlib
 import json
 import logging
 import os
 import threading
+import weakref
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
 
 from . import _lifetime, _native
 from ._handles import BaseNode, _check, _texts
-from .errors import InvalidArgument
+from .errors import Error, InvalidArgument
 
 
 class StateMachine(Protocol):
-    """A state that changes only through commands. The replica calls these methods on a thread of its own."""
+    """A state that changes only through commands. The replica calls these methods on a thread of its own.
+
+    If it also has a method `before_apply(index, time)`, that is called before each `apply`. The index rises with every
+    command, with gaps. The time is in seconds since 1970, and never goes back. Both are the same at all members.
+    """
 
     def apply(self, command: Any, /) -> object:
         """Changes the state, and returns the result for the member that has submitted the command.
@@ -49,6 +55,19 @@ class ReplicaInfo:
     committed: int
     version: int
     """The highest version that has changed the state."""
+    oldest_version: int = 0
+    """The oldest version to which this member can still be rolled back."""
+
+
+@dataclass(frozen=True, slots=True)
+class StateComparison:
+    """Which members have the same state after the entry with this index."""
+
+    index: int
+    groups: tuple[tuple[str, ...], ...]
+    """The members that have answered, grouped by their states, the largest group first. If all agree, there is one."""
+    unanswered: tuple[str, ...]
+    """The members that are out of reach, too slow or still loading, cannot save their state, or run Decury 0.3.0."""
 
 
 class _Adapter:
@@ -61,6 +80,7 @@ class _Adapter:
             if not callable(getattr(state, method, None)):
                 raise TypeError(f"the state needs a method {method}; see help(decury.StateMachine)")
         self._state = state
+        self._takes_stamps = callable(getattr(state, "before_apply", None))
 
     def _call(self, method: str, *arguments: object) -> object:
         _lifetime.in_state.add(threading.get_ident())
@@ -69,12 +89,24 @@ class _Adapter:
         finally:
             _lifetime.in_state.discard(threading.get_ident())
 
-    def apply(self, command: str) -> object:
+    def apply(self, command: str, index: int, time: float) -> object:
         try:
+            if self._takes_stamps:
+                self._call("before_apply", index, time)
             return self._call("apply", json.loads(command))
         except Exception:
             logging.getLogger("decury").exception("apply has failed")
             raise
+
+    def save_result(self, result: object) -> str:
+        try:
+            return encode(result)
+        except (TypeError, ValueError):
+            logging.getLogger("decury").warning("a result is not kept, because it is no JSON")
+            raise
+
+    def load_result(self, saved: str) -> object:
+        return json.loads(saved)
 
     def save(self) -> bytes:
         saved = self._call("save")
@@ -97,6 +129,21 @@ def unsigned(argument: str, number: int, bits: int = 64) -> int:
     return number
 
 
+_keepers: "weakref.WeakKeyDictionary[object, dict[str, weakref.finalize[..., Any]]]" = weakref.WeakKeyDictionary()
+"""For each node and group, what keeps the replica running even if the program keeps it in no variable."""
+
+
+def _release(node: object, group: str) -> None:
+    if keeper := _keepers.get(node, {}).pop(group, None):
+        keeper.detach()
+
+
+def _warn_of_end(group: str, replica: _lifetime.Owned[_native.Replica]) -> None:
+    with contextlib.suppress(Error):
+        replica.get().info()
+        logging.getLogger("decury").warning("the replica of #%s stops, because no variable keeps it or its node", group)
+
+
 class BaseReplica(Generic[S]):
     def __init__(
         self,
@@ -109,8 +156,12 @@ class BaseReplica(Generic[S]):
         version: int = 0,
         key: bytes | None = None,
         give_up_after: float = 10,
+        join_only: bool = False,
+        keep_results: bool = False,
     ) -> None:
         """Starts this node's replica, and returns once its directory is read. The first start needs all voters.
+
+        It runs until it is shut down, its `with` statement ends, or its node is closed.
 
         Args:
             node: This member's node.
@@ -121,14 +172,24 @@ class BaseReplica(Generic[S]):
             version: Raise it when a build can submit or save something that the former one cannot read.
             key: 32 secret bytes that close the group. Without them, any node that reaches a member can join.
             give_up_after: The seconds after which a request raises `NoQuorum` or `Unknown`.
+            join_only: Never found a new state, but wait for a member that has one. Use it for all but the first start.
+            keep_results: Keep the results of `submit_once` as JSON, so that a repeat gets them. Give it to all members.
         """
         _check("key", key, bytes, "secrets.token_bytes(32)")
         voters = _texts("voters", voters, "ann")
         version = unsigned("version", version, 32)
-        replica = _native.Replica(node._node, group, _Adapter(state), voters, directory, version, key, give_up_after)
+        adapter = _Adapter(state)
+        # A former replica of this group that the program has dropped makes room.
+        _release(node, group)
+        replica = _native.Replica(
+            node._node, group, adapter, voters, directory, version, key, give_up_after, join_only, keep_results
+        )
         self._node = node
         self._state = state
         self._owned = _lifetime.Owned(replica)
+        self._keeper = weakref.finalize(node, _warn_of_end, group, self._owned)
+        self._keeper.atexit = False
+        _keepers.setdefault(node, {})[group] = self._keeper
         if directory is not None:
             _lifetime.note_files(directory)
 
@@ -136,8 +197,12 @@ class BaseReplica(Generic[S]):
     def _replica(self) -> _native.Replica:
         return self._owned.get()
 
+    def _shutdown(self) -> "_native.Call[None]":
+        self._keeper.detach()
+        return self._replica.shutdown()
+
     def status(self) -> None:
-        """Raises `NoQuorum`, or the reason why the replica has stopped, unless it believes that it can commit now."""
+        """Raises `NoQuorum`, or the reason why the replica has stopped, unless a request could succeed now."""
         self._replica.status()
 
     def info(self) -> ReplicaInfo:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from . import _native, _news
 from ._handles import BaseGroup, BaseNode, Payload, all_to_bytes, to_bytes
 from ._lifetime import HURRIED
-from ._replica import BaseReplica, S, encode, unsigned
+from ._replica import BaseReplica, S, StateComparison, encode, unsigned
 from .errors import Closed, Stuck
 from .events import Event, GivenUp
 
@@ -170,9 +170,19 @@ class Replica(BaseReplica[S]):
     async def submit_once(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
         """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
 
-        If this or a higher number of the caller was applied before, it has no effect, and returns False and None.
+        If this or a higher number of the caller was applied before, it has no effect, and returns False and None,
+        or the first result with `keep_results`. A caller is remembered for five minutes, and while it is among the
+        latest 65,536.
         """
         return await _finish(self._replica.submit_once(caller, unsigned("number", number), encode(command)))
+
+    async def submit_retrying(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
+        """Repeats `submit_once` until it has a result. It raises `Unknown` once a repeat would no longer be safe."""
+        return await _finish(self._replica.submit_retrying(caller, unsigned("number", number), encode(command)))
+
+    async def compare_states(self) -> StateComparison:
+        """Has each member hash what `save` returns after the same command, and says which of them agree."""
+        return await _finish(self._replica.compare_states())
 
     async def read(self, reader: Callable[[S], _T]) -> _T:
         """Calls `reader` with a state that has all acknowledged commands. It must copy what it returns."""
@@ -200,4 +210,13 @@ class Replica(BaseReplica[S]):
 
     async def shutdown(self) -> None:
         """Stops this member's replica, and closes its directory. Closing the node does that too."""
-        await _finish(self._replica.shutdown())
+        await _finish(self._shutdown())
+
+    async def __aenter__(self) -> "Self":
+        return self
+
+    async def __aexit__(self, kind: type[BaseException] | None, *_details: object) -> None:
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(
+                self.shutdown(), HURRIED if kind in (asyncio.CancelledError, KeyboardInterrupt) else None
+            )

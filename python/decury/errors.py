@@ -37,14 +37,18 @@ class Closed(Error):
 
 
 class Failed(Error):
-    """The node's thread or the system has failed. Any message may be lost."""
+    """The node's thread or the system has failed. Any message may be lost.
+
+    From a replica's `status`: its `save` fails, so its directory keeps growing.
+    """
 
 
 class NoQuorum(Error):
     """No majority of a replica could take the request in time. It has no effect, and `reason` says why."""
 
     reason: str
-    """One of forming, minority, other_voters, first_start, forgotten, catching_up, slow, other_version, other_state."""
+    """One of forming, minority, other_voters, first_start, forgotten, catching_up, slow, other_version, other_state,
+    nothing_to_join."""
 
 
 class Unknown(Error):
@@ -63,4 +67,4 @@ class DirectoryError(Stopped, OSError):
     """The replica cannot use its directory, which stays as it is. `reason` says why."""
 
     reason: str
-    """One of full, damaged, locked, foreign, newer, system."""
+    """One of full, damaged, locked, foreign, newer, system, diverged."""

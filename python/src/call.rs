@@ -12,7 +12,7 @@ use pyo3::prelude::*;
 use crate::errors::{invalid, raise};
 use crate::news::Waker;
 
-/// The longest time for which a blocked thread does not look for Ctrl-C.
+/// The longest time for which the main thread does not look for Ctrl-C.
 const SIGNALS_EVERY: Duration = Duration::from_millis(50);
 
 /// Only Python's own threads poll the future, and they hold its lock.
@@ -37,6 +37,11 @@ pub(crate) fn duration(seconds: f64) -> PyResult<Duration> {
         true => Ok(Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)),
         false => Err(invalid(format_args!("a time is a number of seconds from 0 on, not {seconds}"))),
     }
+}
+
+fn is_main_thread(py: Python<'_>) -> PyResult<bool> {
+    let threading = py.import("threading")?;
+    threading.call_method0("main_thread")?.getattr("ident")?.eq(threading.call_method0("get_ident")?)
 }
 
 #[pyclass(frozen, generic, module = "decury._native")]
@@ -75,7 +80,9 @@ impl Call {
             let left = time.checked_sub(since.elapsed());
             let left = left
                 .ok_or_else(|| raise("Timeout", format_args!("the call has not finished within {time:?}")))?;
-            py.detach(|| thread::park_timeout(left.min(SIGNALS_EVERY)));
+            // Only the main thread gets signals. The others first wait once in any case, since asking takes time too.
+            let is_watchful = since.elapsed() < SIGNALS_EVERY || is_main_thread(py)?;
+            py.detach(|| thread::park_timeout(if is_watchful { left.min(SIGNALS_EVERY) } else { left }));
             py.check_signals()?;
         }
     }

@@ -70,6 +70,7 @@ fn name_of_lack(reason: NoQuorum) -> &'static str {
         NoQuorum::CatchingUp => "catching_up",
         NoQuorum::OtherVersion => "other_version",
         NoQuorum::OtherState => "other_state",
+        NoQuorum::NothingToJoin => "nothing_to_join",
         _ => "slow",
     }
 }
@@ -81,6 +82,7 @@ fn name_of_problem(problem: &DirectoryProblem) -> &'static str {
         DirectoryProblem::Locked => "locked",
         DirectoryProblem::Foreign { .. } => "foreign",
         DirectoryProblem::Newer => "newer",
+        DirectoryProblem::Diverged => "diverged",
         _ => "system",
     }
 }

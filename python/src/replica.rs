@@ -5,10 +5,10 @@ use std::panic::resume_unwind;
 use std::path::PathBuf;
 use std::sync::{PoisonError, RwLock};
 
-use decury::{GroupKey, ReplicaOptions, StateMachine};
+use decury::{CommandStamp, GroupKey, ReplicaOptions, StateMachine};
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
-use pyo3::types::PyBytes;
+use pyo3::types::{PyBytes, PyTuple};
 
 use crate::call::{Call, duration, on_thread};
 use crate::errors::of_replica;
@@ -33,24 +33,50 @@ pub(crate) fn release_states() -> PyResult<Call> {
     }))
 }
 
-/// The adapter of `decury._replica` around the program's state.
-struct State(Py<PyAny>);
+struct State {
+    /// The adapter of `decury._replica` around the program's state.
+    adapter: Py<PyAny>,
+    keeps_results: bool,
+    stamp: CommandStamp,
+}
+
+/// A command's result, and whether the command has had its effect now.
+struct Output(bool, Py<PyAny>);
 
 impl State {
     fn call<T>(&self, work: impl FnOnce(&Bound<'_, PyAny>) -> PyResult<T>) -> io::Result<T> {
-        let result = attach(|py| work(self.0.bind(py)).map_err(|error| error.to_string()));
+        let result = attach(|py| work(self.adapter.bind(py)).map_err(|error| error.to_string()));
         result.unwrap_or_else(|| Err("Python is ending".to_owned())).map_err(io::Error::other)
     }
 }
 
 impl StateMachine for State {
     type Command = String;
-    type Output = Py<PyAny>;
+    type Output = Output;
 
-    fn apply(&mut self, command: String) -> Py<PyAny> {
-        let output = self.call(|state| state.call_method1("apply", (command,)).map(Bound::unbind));
+    fn before_apply(&mut self, stamp: CommandStamp) {
+        self.stamp = stamp;
+    }
+
+    fn apply(&mut self, command: String) -> Output {
+        let arguments = (command, self.stamp.index, self.stamp.time.as_secs_f64());
+        let result = self.call(|state| state.call_method1("apply", arguments).map(Bound::unbind));
         // This stops the replica as a panic does, but prints nothing.
-        output.unwrap_or_else(|error| resume_unwind(Box::new(error.to_string())))
+        Output(true, result.unwrap_or_else(|error| resume_unwind(Box::new(error.to_string()))))
+    }
+
+    fn save_output(&self, Output(_, result): &Output) -> Option<Vec<u8>> {
+        if !self.keeps_results {
+            return None;
+        }
+        let saved = self.call(|state| state.call_method1("save_result", (result,))?.extract::<String>());
+        saved.ok().map(String::into_bytes)
+    }
+
+    fn load_output(&self, saved: &[u8]) -> Option<Output> {
+        let saved = std::str::from_utf8(saved).ok()?;
+        let result = self.call(|state| state.call_method1("load_result", (saved,)).map(Bound::unbind));
+        result.ok().map(|result| Output(false, result))
     }
 
     fn save(&self, to: &mut dyn Write) -> io::Result<()> {
@@ -65,7 +91,12 @@ impl StateMachine for State {
     fn replace_with_saved(self, from: &mut dyn Read) -> io::Result<State> {
         let mut saved = Vec::new();
         from.read_to_end(&mut saved)?;
-        self.call(|state| state.call_method1("load", (PyBytes::new(state.py(), &saved),)).map(drop))?;
+        self.call(|state| {
+            let bytes = PyBytes::new(state.py(), &saved);
+            // A large state must not be in memory three times.
+            drop(saved);
+            state.call_method1("load", (bytes,)).map(drop)
+        })?;
         Ok(self)
     }
 }
@@ -80,6 +111,15 @@ impl Drop for Replica {
             std::mem::forget(self.0.clone());
         }
     }
+}
+
+fn with_id(
+    call: impl Future<Output = Result<Option<Output>, decury::ReplicaError>> + Send + 'static,
+) -> Call {
+    Call::new(async {
+        let output = call.await.map_err(of_replica)?;
+        Ok(output.map_or((false, None), |Output(is_first, result)| (is_first, Some(result))))
+    })
 }
 
 fn without_result(call: impl Future<Output = Result<(), decury::ReplicaError>> + Send + 'static) -> Call {
@@ -100,6 +140,8 @@ impl Replica {
         version: u32,
         key: Option<&[u8]>,
         give_up_after: f64,
+        join_only: bool,
+        keep_results: bool,
     ) -> PyResult<Replica> {
         let mut options =
             ReplicaOptions::new(voters).version(version).give_up_after(duration(give_up_after)?);
@@ -109,18 +151,25 @@ impl Replica {
         if let Some(key) = key {
             options = options.key(GroupKey::from_bytes(secret(key)?));
         }
-        let replica = py.detach(|| decury::Replica::start(&node.node, group, options, State(state)));
+        if join_only {
+            options = options.join_only();
+        }
+        let state = State { adapter: state, keeps_results: keep_results, stamp: CommandStamp::default() };
+        let replica = py.detach(|| decury::Replica::start(&node.node, group, options, state));
         Ok(Replica(replica.map_err(of_replica)?, std::process::id()))
     }
 
     fn submit(&self, command: String) -> Call {
         let call = self.0.submit(&command);
-        Call::new(async { call.await.map_err(of_replica) })
+        Call::new(async { call.await.map(|Output(_, result)| result).map_err(of_replica) })
     }
 
     fn submit_once(&self, caller: &str, number: u64, command: String) -> Call {
-        let call = self.0.submit_once(caller, number, &command);
-        Call::new(async { call.await.map(|output| (output.is_some(), output)).map_err(of_replica) })
+        with_id(self.0.submit_once(caller, number, &command))
+    }
+
+    fn submit_retrying(&self, caller: &str, number: u64, command: String) -> Call {
+        with_id(self.0.submit_retrying(caller, number, &command))
     }
 
     fn read(&self, reader: Py<PyAny>) -> Call {
@@ -130,14 +179,25 @@ impl Replica {
         })
     }
 
-    /// It has a thread of its own, so that Ctrl-C and asyncio go on while `apply` is slow.
-    fn peek(&self, reader: Py<PyAny>) -> PyResult<Call> {
-        if let Err(error @ decury::ReplicaError::Reentered) = self.0.status() {
-            return Err(of_replica(error));
-        }
+    fn peek(&self, reader: Py<PyAny>) -> Call {
         let replica = self.0.clone();
-        let peeked = on_thread(move || replica.peek(|_| attach(|py| reader.call0(py))))?;
-        Ok(Call::new(async { peeked.await.map_err(of_replica)?.transpose() }))
+        Call::new(async move {
+            replica.peek_call(|_| Python::attach(|py| reader.call0(py))).await.map_err(of_replica)?
+        })
+    }
+
+    fn compare_states(&self) -> Call {
+        let replica = self.0.clone();
+        Call::new(async move {
+            let comparison = replica.compare_states().await.map_err(of_replica)?;
+            Python::attach(|py| {
+                let groups: PyResult<Vec<_>> =
+                    comparison.groups.iter().map(|group| names(py, group)).collect();
+                let fields =
+                    (comparison.index, PyTuple::new(py, groups?)?, names(py, &comparison.unanswered)?);
+                Ok(py.import("decury._replica")?.call_method1("StateComparison", fields)?.unbind())
+            })
+        })
     }
 
     fn changed(&self, since: u64) -> Call {
@@ -159,6 +219,7 @@ impl Replica {
             info.applied,
             info.committed,
             info.version,
+            info.oldest_version,
         );
         py.import("decury._replica")?.call_method1("ReplicaInfo", fields)
     }

@@ -1,8 +1,12 @@
 import asyncio
+import contextlib
+import gc
 import json
+import os
 import re
 import sys
 import threading
+import time
 from pathlib import Path
 
 import pytest
@@ -91,6 +95,62 @@ def test_errors_are_typed_and_say_why(start, tmp_path):
     ]:
         with pytest.raises(error, match=words):
             call()
+
+
+class Stamps(Lines):
+    def before_apply(self, index, time):
+        self.stamp = [index, time]
+
+    def apply(self, _command):
+        self.lines.append(self.stamp)
+        return self.stamp
+
+
+def test_members_agree_on_stamps_and_first_results_and_a_difference_is_found(start):
+    ann = start("ann")
+    options = {"voters": ["ann"], "give_up_after": 60, "keep_results": True}
+    with decury.Replica(ann, "stamps", Stamps(), **options) as at_ann:
+        is_first, (index, seconds) = at_ann.submit_retrying("job", 1, None)
+        assert is_first and abs(seconds - time.time()) < 600
+        at_bob = decury.Replica(start("bob", ann), "stamps", Stamps(), join_only=True, **options)
+        assert at_bob.submit_once("job", 1, None) == (False, [index, seconds])
+        assert at_bob.submit(None)[0] > index
+        assert at_bob.compare_states().groups == (("ann", "bob"),)
+        at_bob.peek(lambda state: state.lines.clear())
+        assert at_bob.compare_states().groups == (("ann",), ("bob",))
+    with pytest.raises(decury.Stopped):
+        at_ann.status()
+
+
+def test_a_member_that_may_only_join_founds_nothing(start):
+    with pytest.raises(decury.NoQuorum) as alone:
+        replica(start("ann"), join_only=True, give_up_after=0.5).submit("x")
+    assert alone.value.reason == "nothing_to_join"
+
+
+def test_a_replica_without_a_variable_runs_with_its_node_and_warns_without_that(start, caplog):
+    ann = start("ann")
+    replica(ann).submit("kept")
+    gc.collect()
+    assert replica(start("bob", ann), join_only=True).read(lines) == ["kept"]
+    replica(decury.Node("ann", bind="127.0.0.1:0"))
+    gc.collect()
+    assert "no variable keeps it" in caplog.text
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="it counts threads in /proc")
+def test_a_peek_that_gives_up_leaves_no_thread(start):
+    state = Lines()
+    at_ann = decury.Replica(start("ann"), "lines", state, voters=["ann"], give_up_after=60)
+    at_ann.submit("first")
+    threads = len(os.listdir("/proc/self/task"))
+    with state.gate:
+        with pytest.raises(decury.Timeout):
+            at_ann.submit("hangs", timeout=0.1)
+        for _ in range(50):
+            with contextlib.suppress(decury.Timeout):
+                at_ann.peek(lines, timeout=0.001)
+        assert len(os.listdir("/proc/self/task")) <= threads
 
 
 def test_the_map_of_the_readme_is_short_and_outlasts_a_kill(tmp_path):

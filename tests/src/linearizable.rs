@@ -6,7 +6,7 @@ mod porcupine;
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
-use decury::StateMachine;
+use decury::{CommandStamp, StateMachine};
 use serde::{Deserialize, Serialize};
 
 /// Writes a value that no other command writes, and returns the register's former one. Registers begin with 0.
@@ -25,6 +25,8 @@ pub struct Swap {
 pub struct Registers {
     /// Every write so far: the register and the value.
     pub writes: Vec<(u8, u64)>,
+    /// The index and the time, in microseconds, of each command.
+    pub stamps: Vec<(u64, u64)>,
     /// Text that only adds size.
     pub padding: String,
 }
@@ -48,6 +50,18 @@ impl StateMachine for Registers {
         let former = self.get(register);
         self.writes.push((register, value));
         former
+    }
+
+    fn before_apply(&mut self, stamp: CommandStamp) {
+        self.stamps.push((stamp.index, stamp.time.as_micros() as u64));
+    }
+
+    fn save_output(&self, output: &u64) -> Option<Vec<u8>> {
+        postcard::to_stdvec(output).ok()
+    }
+
+    fn load_output(&self, saved: &[u8]) -> Option<u64> {
+        postcard::from_bytes(saved).ok()
     }
 
     fn save(&self, to: &mut dyn Write) -> io::Result<()> {

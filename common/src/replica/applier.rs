@@ -2,20 +2,30 @@
 
 use std::io::{self, Read, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
 
 use bytes::Bytes;
+use ring::digest::{Context, SHA256};
 use serde::de::DeserializeOwned;
 
+use super::entry::Author;
 use super::errors::Broken;
-use super::limits::CALLERS_MAX;
+use super::limits::PACKED_MAX;
+use super::outputs::Outputs;
 use super::packed::{Caller, CommandId, Packed, unpack};
 use super::requests::Outcome;
-use super::snapshot::{Head, Saved, Snapshot};
-use super::state_machine::StateMachine;
+use super::snapshot::{Appendix, Head, Saved, Snapshot};
+use super::state_machine::{CommandStamp, StateMachine};
 use crate::base::recent::Recent;
 
 /// Characters of the reason why a state cannot be saved.
 const REASON_MAX: usize = 200;
+/// The bits of a command's index that tell it from the others in its entry.
+const PLACE_BITS: u32 = 16;
+const _: () = assert!(PACKED_MAX <= 1 << PLACE_BITS);
+
+/// The SHA-256 of a saved state.
+pub(super) type StateHash = [u8; 32];
 
 /// Work on the state. Jobs run in their order, and each is answered with one [`Done`].
 #[derive(Clone, Debug)]
@@ -24,13 +34,17 @@ pub enum Job {
     Apply {
         /// Its index.
         index: u64,
+        /// The agreed time, in microseconds since 1970.
+        time: u64,
         /// Its requests.
         packed: Bytes,
-        /// The first of their tickets, if they are this member's.
-        ticket: Option<u64>,
+        /// If they are this member's, the first of their tickets, and the requests before the leader replaced repeats.
+        own: Option<(u64, Bytes)>,
     },
     /// Save the state.
-    Save(Head),
+    Save(Box<(Head, Appendix)>),
+    /// Hash the state for the author of a comparison.
+    Hash(Author),
     /// Replace the state.
     Load(Snapshot),
 }
@@ -45,6 +59,8 @@ pub enum Done {
     },
     /// The state is saved, or cannot be.
     Saved(Box<Saved>),
+    /// The state has this hash, unless it cannot be saved.
+    Hashed(Author, Option<StateHash>),
 }
 
 /// A member's copy of the state.
@@ -55,6 +71,21 @@ pub struct Applier<S> {
     index: u64,
     /// The last number of each caller that gives its commands ids.
     callers: Recent<Caller, u64>,
+    callers_max: usize,
+    outputs: Outputs,
+}
+
+struct Hasher(Context);
+
+impl Write for Hasher {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 /// Decodes a command. Bytes that are left over show that it has another type.
@@ -67,9 +98,10 @@ pub fn decode_command<C: DeserializeOwned>(bytes: &[u8]) -> Result<C, String> {
 }
 
 impl<S: StateMachine> Applier<S> {
-    /// Begins with the initial state.
-    pub fn new(initial: S) -> Applier<S> {
-        Applier { state: Some(initial), index: 0, callers: Recent::new(CALLERS_MAX) }
+    /// Begins with the initial state. It remembers so many callers.
+    pub fn new(initial: S, callers_max: usize) -> Applier<S> {
+        let callers = Recent::new(callers_max);
+        Applier { state: Some(initial), index: 0, callers, callers_max, outputs: Outputs::new(callers_max) }
     }
 
     /// Returns the state, and the index of the last entry that it includes.
@@ -85,49 +117,63 @@ impl<S: StateMachine> Applier<S> {
     /// Does a job. The outcomes of this member's requests are added with their tickets.
     pub fn run(&mut self, job: Job, outcomes: &mut Vec<(u64, Outcome<S::Output>)>) -> Result<Done, Broken> {
         match job {
-            Job::Apply { index, packed, ticket } => {
+            Job::Apply { index, time, packed, own } => {
                 self.index = index;
                 let mut has_changed = false;
-                for (after, request) in (0..).zip(unpack(&packed)) {
-                    let outcome = self.apply(request)?;
-                    has_changed |= matches!(outcome, Outcome::Applied(_));
-                    outcomes.extend(ticket.map(|first| (first + after, outcome)));
+                let mut own = own.iter().flat_map(|(ticket, packed)| (*ticket..).zip(unpack(packed)));
+                for (place, request) in (0..).zip(unpack(&packed)) {
+                    let stamp = CommandStamp {
+                        index: index << PLACE_BITS | place,
+                        time: Duration::from_micros(time),
+                    };
+                    let output = self.apply(request, stamp)?;
+                    has_changed |= output.is_some();
+                    if let Some((ticket, submitted)) = own.next() {
+                        let output = output.or_else(|| self.first_output(submitted));
+                        outcomes.push((ticket, output.map_or(Outcome::Passed(index), Outcome::Applied)));
+                    }
                 }
                 Ok(Done::Applied { has_changed })
             }
-            Job::Save(head) => {
-                // Saving changes nothing, so the state is still good after a panic.
-                let result = match catch_unwind(AssertUnwindSafe(|| self.save(&head))) {
-                    Ok(result) => {
-                        result.map_err(|error| error.to_string().chars().take(REASON_MAX).collect())
-                    }
-                    Err(_) => Err("`save` has panicked".to_owned()),
-                };
+            Job::Save(place) => {
+                let (head, appendix) = *place;
+                let result = try_saving(|| self.save(&head, appendix));
                 Ok(Done::Saved(Box::new(Saved { head, result })))
             }
-            Job::Load(snapshot) => {
-                self.load(snapshot).map_err(|error| Broken::Load(error.to_string()))?;
-                Ok(Done::Applied { has_changed: true })
+            Job::Hash(author) => {
+                let hash = try_saving(|| self.hash());
+                let hash = hash.inspect_err(|reason| log::warn!("a replica cannot hash its state: {reason}"));
+                Ok(Done::Hashed(author, hash.ok()))
             }
+            Job::Load(snapshot) => self.load(&snapshot, &mut &snapshot.bytes[..]),
         }
     }
 
-    fn apply(&mut self, request: Packed<'_>) -> Result<Outcome<S::Output>, Broken> {
-        if let Packed::Once(CommandId { caller, number }, _) = request {
+    /// Returns the output, unless the request is a barrier or a repeat.
+    fn apply(&mut self, request: Packed<'_>, stamp: CommandStamp) -> Result<Option<S::Output>, Broken> {
+        if let Some(CommandId { caller, number }) = request.id() {
             if self.callers.get(&caller).is_some_and(|&last| number <= last) {
-                return Ok(Outcome::Passed(self.index));
+                return Ok(None);
             }
             self.callers.insert(caller, number);
         }
-        match (request.command(), &mut self.state) {
-            (Some(command), Some(state)) => {
-                Ok(Outcome::Applied(state.apply(decode_command(command).map_err(Broken::Command)?)))
-            }
-            _ => Ok(Outcome::Passed(self.index)),
+        let (Some(command), Some(state)) = (request.command(), &mut self.state) else { return Ok(None) };
+        let command = decode_command(command).map_err(Broken::Command)?;
+        state.before_apply(stamp);
+        let output = state.apply(command);
+        if let Some(id) = request.id()
+            && let Some(saved) = state.save_output(&output)
+        {
+            self.outputs.insert(id, saved.into());
         }
+        Ok(Some(output))
     }
 
-    fn save(&self, head: &Head) -> io::Result<Snapshot> {
+    fn first_output(&self, repeat: Packed<'_>) -> Option<S::Output> {
+        self.state.as_ref()?.load_output(self.outputs.get(repeat.id()?)?)
+    }
+
+    fn save(&self, head: &Head, appendix: Appendix) -> io::Result<Snapshot> {
         let mut to = Vec::new();
         if head.ledger.is_extended {
             to.write_all(&(self.callers.keys().count() as u64).to_le_bytes())?;
@@ -137,24 +183,51 @@ impl<S: StateMachine> Applier<S> {
             }
         }
         self.state.as_ref().ok_or(io::ErrorKind::NotFound)?.save(&mut to)?;
-        Ok(Snapshot::new(head.clone(), to))
+        Ok(Snapshot::new(
+            head.clone(),
+            to,
+            Some(Appendix { outputs: self.outputs.oldest_first(), ..appendix }),
+        ))
     }
 
-    fn load(&mut self, Snapshot { head, bytes }: Snapshot) -> io::Result<()> {
-        let mut from = &bytes[..];
-        self.callers = Recent::new(CALLERS_MAX);
+    fn hash(&self) -> io::Result<StateHash> {
+        let mut hasher = Hasher(Context::new(&SHA256));
+        self.state.as_ref().ok_or(io::ErrorKind::NotFound)?.save(&mut hasher)?;
+        Ok(hasher.0.finish().as_ref().first_chunk().copied().unwrap_or_default())
+    }
+
+    /// Does a [`Job::Load`], with the snapshot's bytes from a reader.
+    pub fn load(&mut self, snapshot: &Snapshot, from: &mut dyn Read) -> Result<Done, Broken> {
+        self.outputs = Outputs::new(self.callers_max);
+        for (id, output) in &snapshot.appendix.outputs {
+            self.outputs.insert(*id, output.clone());
+        }
+        self.read(&snapshot.head, from).map_err(|error| Broken::Load(error.to_string()))?;
+        Ok(Done::Applied { has_changed: true })
+    }
+
+    fn read(&mut self, head: &Head, from: &mut dyn Read) -> io::Result<()> {
+        self.callers = Recent::new(self.callers_max);
         if head.ledger.is_extended {
-            for _ in 0..u64::from_le_bytes(read_array(&mut from)?) {
-                self.callers.insert(read_array(&mut from)?, u64::from_le_bytes(read_array(&mut from)?));
+            for _ in 0..u64::from_le_bytes(read_array(from)?) {
+                self.callers.insert(read_array(from)?, u64::from_le_bytes(read_array(from)?));
             }
         }
         self.index = head.index;
-        self.state = self.state.take().map(|state| state.replace_with_saved(&mut from)).transpose()?;
+        self.state = self.state.take().map(|state| state.replace_with_saved(from)).transpose()?;
         Ok(())
     }
 }
 
-fn read_array<const N: usize>(from: &mut impl Read) -> io::Result<[u8; N]> {
+/// Runs the application's `save`. That changes nothing, so the state is still good after a panic.
+fn try_saving<T>(save: impl FnOnce() -> io::Result<T>) -> Result<T, String> {
+    match catch_unwind(AssertUnwindSafe(save)) {
+        Ok(result) => result.map_err(|error| error.to_string().chars().take(REASON_MAX).collect()),
+        Err(_) => Err("`save` has panicked".to_owned()),
+    }
+}
+
+fn read_array<const N: usize>(from: &mut dyn Read) -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
     from.read_exact(&mut bytes)?;
     Ok(bytes)
@@ -165,6 +238,8 @@ mod tests {
     use super::*;
     use crate::replica::entry::{Ledger, Lineage};
     use crate::replica::voters::Voters;
+
+    const CALLERS_MAX: usize = 100;
 
     struct Nothing;
 
@@ -185,12 +260,12 @@ mod tests {
 
     fn takes(applier: &mut Applier<Nothing>, caller: usize, number: u64) -> bool {
         let id = CommandId::new(&caller.to_string(), number);
-        applier.apply(Packed::Once(id, &[])) == Ok(Outcome::Applied(()))
+        applier.apply(Packed::Once(id, &[]), CommandStamp::default()) == Ok(Some(()))
     }
 
     #[test]
     fn a_full_table_forgets_the_longest_idle_caller_also_after_a_snapshot() {
-        let mut applier = Applier::new(Nothing);
+        let mut applier = Applier::new(Nothing, CALLERS_MAX);
         assert!((0..CALLERS_MAX).all(|caller| takes(&mut applier, caller, 1)));
         assert!(takes(&mut applier, 0, 2));
         let ledger = Ledger::new(Voters::new(vec!["ann".parse().unwrap()]), 1);
@@ -201,8 +276,9 @@ mod tests {
             ledger,
             version: 1,
         };
-        let mut loaded = Applier::new(Nothing);
-        loaded.load(applier.save(&head).unwrap()).unwrap();
+        let mut loaded = Applier::new(Nothing, CALLERS_MAX);
+        let snapshot = applier.save(&head, Appendix::implied_by(&head)).unwrap();
+        loaded.run(Job::Load(snapshot), &mut Vec::new()).unwrap();
 
         for applier in [&mut applier, &mut loaded] {
             assert!(takes(applier, CALLERS_MAX, 1));

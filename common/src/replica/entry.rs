@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::limits::{NUMBER_MAX, PACKED_MAX};
-use super::packed::is_whole;
+use super::packed::{CommandId, Packed, is_whole, unpack};
 use super::voters::Voters;
 use crate::base::id::UserName;
 
@@ -37,16 +37,24 @@ pub struct Entry {
 
 /// The member that has proposed an entry, and its number for the proposal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Author {
+pub struct Author {
     pub(super) run: Run,
+    /// It rises from 1, and is at least the agreed time in microseconds since 1970. Release 0.3.0 only counts.
     pub(super) number: u64,
+}
+
+impl Author {
+    /// Returns the author of a term's first entry.
+    pub(super) fn leader(run: Run) -> Author {
+        Author { run, number: 0 }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Content {
     Requests(Batch),
     Voters(Voters),
-    /// Begins a term, admits a holder, or declines a change of the voters.
+    /// Begins a term, admits a holder, tries the disks, or declines a proposal.
     Mark {
         is_extended: bool,
     },
@@ -54,6 +62,7 @@ pub(super) enum Content {
     HandOver,
 }
 
+/// Packed requests. A batch without any asks each member for a hash of its state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Batch {
     pub(super) packed: Bytes,
@@ -67,14 +76,37 @@ impl Batch {
     pub(super) fn is_valid(&self) -> bool {
         self.packed.len() <= PACKED_MAX && is_whole(&self.packed)
     }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = CommandId> {
+        let packed = if self.has_ids { &self.packed[..] } else { &[] };
+        unpack(packed).filter_map(Packed::id)
+    }
 }
 
 impl Entry {
-    pub(super) fn packed(&self) -> Bytes {
+    pub(super) fn batch(&self) -> Option<&Batch> {
         match &self.content {
-            Content::Requests(batch) => batch.packed.clone(),
-            _ => Bytes::new(),
+            Content::Requests(batch) => Some(batch),
+            _ => None,
         }
+    }
+
+    /// Returns the leader whose term this entry begins.
+    pub(super) fn new_leader(&self) -> Option<Run> {
+        let author = self.author?;
+        (self.term > 0 && author == Author::leader(author.run)).then_some(author.run)
+    }
+
+    /// Returns the time of its proposal. In the classic protocol, only the author knows that.
+    pub(super) fn time(&self) -> u64 {
+        match self.author {
+            Some(author) if self.term > 0 => author.number.min(NUMBER_MAX),
+            _ => 0,
+        }
+    }
+
+    pub(super) fn packed(&self) -> Bytes {
+        self.batch().map(|batch| batch.packed.clone()).unwrap_or_default()
     }
 
     pub(super) fn size(&self) -> u64 {

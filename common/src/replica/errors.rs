@@ -47,12 +47,18 @@ pub enum NoQuorum {
     /// Some members have another [version](crate::ReplicaOptions::version), or run Decury 0.2.0 and lack a feature.
     #[error("some members run another version of this program or of Decury; finish the upgrade")]
     OtherVersion,
-    /// Some voters hold a state from another first start. Neither state replaces the other.
+    /// Other members hold a state from another first start, or have committed other commands than this one. Neither state
+    /// replaces the other.
     #[error(
-        "other voters hold a state from another first start; check this member's directory and peers, and start it \
-         empty if their state is the right one"
+        "other members hold a different state, from another first start or an old directory; choose the right one, \
+         and start the members that have the other one empty"
     )]
     OtherState,
+    /// This member [may only join](crate::ReplicaOptions::join_only), and no member in reach has a state.
+    #[error(
+        "no member in reach has a state to join; start or reconnect one, or leave out `join_only` for a first start"
+    )]
+    NothingToJoin,
 }
 
 /// The reason why the voters cannot change in this way.
@@ -96,4 +102,9 @@ pub enum Broken {
     /// The others have changed to a protocol that lacks a feature of this member.
     #[error("a member runs Decury 0.2.0, which has neither directories nor versions; upgrade that one first")]
     OldMember,
+    /// Most voters have committed other entries than this member.
+    #[error(
+        "most voters have committed other commands than this member; check that no two nodes have one name"
+    )]
+    Diverged,
 }

@@ -12,7 +12,7 @@ use crate::base::address::Addresses;
 use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Correspondent, Delivery, Endpoint, Event};
-use crate::wire::REPLICA_LEADER;
+use crate::wire::{REPLICA_CHECKS, REPLICA_LEADER};
 
 #[derive(Clone, Debug)]
 struct Link {
@@ -108,7 +108,9 @@ impl Links {
             match reach {
                 None => engine.handle_gone(name),
                 Some(is_up) => {
-                    engine.handle_reach(now, name, is_up && is_current(endpoint, link.node.incarnation))
+                    let node = link.node.incarnation;
+                    let has_checks = endpoint.understands(node, REPLICA_CHECKS);
+                    engine.handle_reach(now, name, is_up && is_current(endpoint, node), has_checks);
                 }
             }
             reach.is_some()

@@ -8,7 +8,7 @@ use super::entry::{Content, Entry, Lineage, Run};
 use super::errors::Broken;
 use super::limits::LogLimits;
 use super::log::Log;
-use super::requests::{Outcome, Requests};
+use super::requests::Requests;
 use super::snapshot::{Head, Saved, Snapshot};
 use super::storage::{Header, Storage, Stored};
 use crate::base::id::UserName;
@@ -29,6 +29,8 @@ pub(super) struct Local {
     pub(super) run: Run,
     pub(super) version: u32,
     pub(super) limits: LogLimits,
+    /// Whether this member must never found a state.
+    pub(super) is_join_only: bool,
     /// The highest term that this member has seen.
     pub(super) term: u64,
     /// `None` while this member has no copy.
@@ -48,6 +50,8 @@ pub(super) struct Local {
     /// The last entry that is applied, and the last one that has changed the state or the voters.
     pub(super) applied: u64,
     pub(super) changed: u64,
+    /// The number of such changes.
+    pub(super) changes: u64,
     /// The highest index that was ever applied. A recovery can go back behind it.
     pub(super) highest: u64,
     pub(super) broken: Option<Broken>,
@@ -60,6 +64,7 @@ impl Local {
             run,
             version,
             limits,
+            is_join_only: false,
             term: 0,
             log: None,
             is_holder: false,
@@ -72,24 +77,27 @@ impl Local {
             saving: None,
             applied: 0,
             changed: 0,
+            changes: 0,
             highest: 0,
             broken: None,
         }
     }
 
     /// Continues from a disk's content, and writes to it from now on.
-    pub(super) fn restore(&mut self, Stored { header, snapshot, entries }: Stored) {
+    pub(super) fn restore(&mut self, Stored { header, snapshot, unread, entries }: Stored) {
         self.term = header.term;
         self.is_holder = header.is_holder;
-        self.log = snapshot.as_ref().zip(header.lineage).map(|(Snapshot { head, .. }, lineage)| {
+        self.log = snapshot.as_ref().zip(header.lineage).map(|(Snapshot { head, appendix, .. }, lineage)| {
             let first = entries.keys().next().copied().unwrap_or(head.index + 1);
-            Log::restored(&Head { lineage, ..head.clone() }, first, entries.into_values())
+            Log::restored(&Head { lineage, ..head.clone() }, appendix, first, entries.into_values())
         });
-        self.storage = Some(Storage::new(header, snapshot.as_ref(), self.last()));
+        self.storage = Some(Storage::new(header, snapshot.as_ref(), unread, self.last()));
         if let Some(snapshot) = snapshot {
             self.load(snapshot);
         }
         self.commit_to(header.commit);
+        // Those who have asked have their answers, or have given up.
+        self.jobs.retain(|job| !matches!(job, Job::Hash(_)));
     }
 
     pub(super) fn lineage(&self) -> Option<Lineage> {
@@ -110,7 +118,7 @@ impl Local {
 
     /// Whether this member needs something that the classic protocol lacks.
     pub(super) fn is_extended(&self) -> bool {
-        self.storage.is_some() || self.version > 0
+        self.storage.is_some() || self.version > 0 || self.is_join_only
     }
 
     pub(super) fn header(&self) -> Header {
@@ -176,7 +184,7 @@ impl Local {
     pub(super) fn commit_to(&mut self, index: u64) {
         while self.broken.is_none()
             && let Some(log) = self.log.as_mut().filter(|log| log.commit() < index && !log.is_handed_over())
-            && let Some(entry) = log.commit_next()
+            && let Some(entry) = log.commit_next(self.limits.callers)
         {
             let version = log.committed().version;
             if version > self.version {
@@ -197,15 +205,18 @@ impl Local {
                 || entry.content == Content::HandOver
                 || (is_declined && Some(proposal.number) == number)
         });
-        let tickets = number.and_then(|number| self.requests.handle_committed(number));
-        let ticket = tickets.as_ref().map(|tickets| tickets.start);
-        let changes_voters = matches!(entry.content, Content::Voters(_));
-        if let Some(ticket) = ticket.filter(|_| changes_voters) {
-            self.requests.finish(ticket, Outcome::Passed(index));
+        let own = number.and_then(|number| self.requests.handle_committed(number, index));
+        let tickets = own.as_ref().map(|(tickets, _)| tickets.clone()).unwrap_or_default();
+        let own = own.map(|(tickets, packed)| (tickets.start, packed));
+        let time = self.log.as_ref().map_or(0, Log::time);
+        self.jobs.push_back(Job::Apply { index, time, packed: entry.packed(), own });
+        if let (Some(batch), Some(author)) = (entry.batch(), entry.author)
+            && batch.packed.is_empty()
+        {
+            self.jobs.push_back(Job::Hash(author));
         }
+        let changes_voters = matches!(entry.content, Content::Voters(_));
         let size = entry.size();
-        self.jobs.push_back(Job::Apply { index, packed: entry.packed(), ticket });
-        let tickets = tickets.unwrap_or_default();
         self.unapplied.push_back(Unapplied { index, size: Some(size), tickets, changes_voters });
         self.unapplied_size += size;
         if let Some(storage) = &mut self.storage {
@@ -217,13 +228,15 @@ impl Local {
 
     /// Replaces the state with another member's. Later entries stay if they continue it, since they may be acknowledged.
     pub(super) fn install(&mut self, snapshot: Snapshot) {
-        let head = &snapshot.head;
+        let Snapshot { head, appendix, .. } = &snapshot;
         let continues = |log: &Log| {
-            log.lineage == head.lineage && log.get(head.index).is_some_and(|it| it.term == head.term)
+            log.lineage == head.lineage
+                && log.get(head.index).is_some_and(|it| it.term == head.term)
+                && !log.history().contradicts(appendix.history.probe(head.index))
         };
         let former = self.log.take().filter(continues);
         let later = former.iter().flat_map(|log| log.entries_from(head.index + 1)).cloned();
-        self.log = Some(Log::restored(head, head.index + 1, later));
+        self.log = Some(Log::restored(head, appendix, head.index + 1, later));
         self.requests.abandon();
         if let Some(storage) = &mut self.storage {
             storage.replace(&snapshot);
@@ -244,6 +257,7 @@ impl Local {
         self.highest = self.highest.max(job.index);
         if has_changed || job.changes_voters {
             self.changed = job.index;
+            self.changes += 1;
         }
         match job.size {
             Some(size) => self.unapplied_size -= size,
@@ -254,35 +268,57 @@ impl Local {
 
     /// Has the state saved after the committed entries. Returns the head that the snapshot will have.
     pub(super) fn save(&mut self) -> Option<Head> {
-        let head = self.log.as_ref()?.head(self.version);
+        let log = self.log.as_ref()?;
+        let head = log.head(self.version);
         if self.saving.as_ref() != Some(&head) {
             self.saving = Some(head.clone());
-            self.jobs.push_back(Job::Save(head.clone()));
+            self.jobs.push_back(Job::Save(Box::new((head.clone(), log.appendix()))));
         }
-        if let Some(storage) = &mut self.storage {
+        let keeps_way_back = self.keeps_way_back();
+        if let Some(storage) = &mut self.storage
+            && !keeps_way_back
+        {
             storage.growth = 0;
+            storage.awaits_snapshot = true;
         }
         Some(head)
     }
 
+    /// Returns the oldest version of the application that can continue with this member's copy.
+    pub(super) fn oldest_version(&self) -> u32 {
+        let saved = self.storage.as_ref().and_then(Storage::version);
+        saved.unwrap_or(0).max(self.log.as_ref().map_or(0, |log| log.latest().version))
+    }
+
+    /// Whether the disk keeps a former version's snapshot for now, so that an upgrade can be rolled back.
+    fn keeps_way_back(&self) -> bool {
+        let has_room = |storage: &Storage| !storage.wants_snapshot(self.limits.kept);
+        self.storage.as_ref().is_some_and(has_room) && self.oldest_version() < self.version
+    }
+
     pub(super) fn save_if_due(&mut self) {
-        if !self.is_saving()
-            && self.storage.as_ref().is_some_and(|it| it.wants_snapshot(self.limits.snapshot))
-        {
+        let is_due = self.storage.as_ref().is_some_and(|it| it.wants_snapshot(self.limits.snapshot));
+        if is_due && !self.is_saving() && !self.keeps_way_back() {
             self.save();
         }
     }
 
     pub(super) fn handle_saved(&mut self, saved: &Saved) {
         self.saving.take_if(|head| *head == saved.head);
+        if let Err(reason) = &saved.result {
+            ::log::warn!("a replica cannot save its state: {reason}");
+        }
         let is_current = self.lineage() == Some(saved.head.lineage);
-        match (&saved.result, &mut self.storage) {
-            (Ok(snapshot), Some(storage)) if is_current => storage.offer(snapshot),
-            (Ok(_), _) => {}
-            (Err(reason), Some(storage)) if !storage.has_snapshot() => {
-                self.broken = Some(Broken::Save(self.me, reason.clone()));
+        let Some(storage) = &mut self.storage else { return };
+        storage.save_failure = saved.result.as_ref().err().cloned();
+        match &saved.result {
+            Ok(snapshot) if is_current && std::mem::take(&mut storage.awaits_snapshot) => {
+                storage.offer(snapshot)
             }
-            (Err(reason), _) => ::log::warn!("a replica cannot save its state: {reason}"),
+            Err(reason) if !storage.has_snapshot() => {
+                self.broken = Some(Broken::Save(self.me, reason.clone()))
+            }
+            Ok(_) | Err(_) => {}
         }
     }
 

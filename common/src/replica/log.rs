@@ -2,8 +2,11 @@
 
 use std::collections::VecDeque;
 
-use super::entry::{Entry, Ledger, Lineage};
-use super::snapshot::Head;
+use super::entry::{Batch, Entry, Ledger, Lineage};
+use super::history::History;
+use super::packed::Caller;
+use super::snapshot::{Appendix, Head};
+use super::used_ids::UsedIds;
 
 /// Entries count from 1. All that are not committed are here, and some before them.
 #[derive(Clone, Debug)]
@@ -18,6 +21,11 @@ pub(super) struct Log {
     /// The ledger after the committed entries, and after all.
     committed: Ledger,
     latest: Ledger,
+    /// It covers all entries, and goes back further than they do.
+    history: History,
+    /// The agreed time after the committed entries, in microseconds since 1970.
+    time: u64,
+    used_ids: UsedIds,
 }
 
 impl Log {
@@ -32,12 +40,26 @@ impl Log {
             commit_term: head.term,
             committed: head.ledger.clone(),
             latest: head.ledger.clone(),
+            history: History::ending_with(head.index, head.term),
+            time: 0,
+            used_ids: UsedIds::default(),
         }
     }
 
     /// Returns a log with these entries. They may begin before the snapshot's end.
-    pub(super) fn restored(head: &Head, first: u64, entries: impl IntoIterator<Item = Entry>) -> Log {
-        let mut log = Log { first, ..Log::after(head) };
+    pub(super) fn restored(
+        head: &Head,
+        appendix: &Appendix,
+        first: u64,
+        entries: impl IntoIterator<Item = Entry>,
+    ) -> Log {
+        let mut log = Log {
+            first,
+            history: appendix.history.clone(),
+            time: appendix.time,
+            used_ids: appendix.used_ids.clone(),
+            ..Log::after(head)
+        };
         for entry in entries {
             log.append(entry);
         }
@@ -48,6 +70,43 @@ impl Log {
     pub(super) fn head(&self, version: u32) -> Head {
         let ledger = self.committed.clone();
         Head { lineage: self.lineage, index: self.commit, term: self.commit_term, ledger, version }
+    }
+
+    /// Returns the appendix of that snapshot. The applier adds the outputs.
+    pub(super) fn appendix(&self) -> Appendix {
+        let mut history = self.history.clone();
+        history.truncate(self.commit + 1);
+        let used_ids = self.used_ids.clone();
+        Appendix {
+            place: (self.lineage, self.commit),
+            history,
+            time: self.time,
+            used_ids,
+            outputs: Vec::new(),
+        }
+    }
+
+    pub(super) fn history(&self) -> &History {
+        &self.history
+    }
+
+    pub(super) fn time(&self) -> u64 {
+        self.time
+    }
+
+    pub(super) fn used_ids(&self) -> &UsedIds {
+        &self.used_ids
+    }
+
+    /// Whether the applier's table of so many callers can hold those of a batch, and all that are not committed.
+    pub(super) fn has_room_for_ids(&self, batch: &Batch, callers: usize) -> bool {
+        let bytes = self.size_from(self.commit + 1) as usize + batch.packed.len();
+        if !batch.has_ids || bytes / size_of::<Caller>() <= callers {
+            return true;
+        }
+        let waiting =
+            self.entries_from(self.commit + 1).filter_map(Entry::batch).flat_map(Batch::ids).count();
+        waiting == 0 || waiting + batch.ids().count() <= callers
     }
 
     pub(super) fn first(&self) -> u64 {
@@ -98,6 +157,8 @@ impl Log {
     pub(super) fn append(&mut self, entry: Entry) -> u64 {
         if self.last() >= self.commit {
             self.latest.add(&entry);
+            self.history.add(self.last() + 1, &entry);
+            self.history.trim(self.commit);
         }
         let before = self.size;
         self.size += entry.size();
@@ -110,6 +171,7 @@ impl Log {
         assert!(index > self.commit, "a committed entry is final");
         self.size -= self.size_from(index);
         self.entries.truncate(self.place(index));
+        self.history.truncate(index);
         let mut latest = self.committed.clone();
         for entry in self.entries_from(self.commit + 1) {
             latest.add(entry);
@@ -117,12 +179,16 @@ impl Log {
         self.latest = latest;
     }
 
-    /// Commits one more entry, and returns it.
-    pub(super) fn commit_next(&mut self) -> Option<Entry> {
+    /// Commits one more entry, and returns it. `callers` is the size of the applier's table.
+    pub(super) fn commit_next(&mut self, callers: usize) -> Option<Entry> {
         let entry = self.get(self.commit + 1)?.clone();
         self.commit += 1;
         self.commit_term = entry.term;
         self.committed.add(&entry);
+        if let Some(batch) = entry.batch() {
+            self.time = self.time.max(entry.time());
+            self.used_ids.add(batch, self.time, callers);
+        }
         Some(entry)
     }
 

@@ -7,7 +7,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::applier::StateHash;
 use super::entry::{Entry, Lineage, Run};
+use super::history::Probe;
 use super::limits::{NUMBER_MAX, PART_BYTES};
 use super::requests::Proposed;
 use super::snapshot::Head;
@@ -35,6 +37,25 @@ pub(super) enum Message {
     Part(Part),
     /// The state cannot be saved, for this reason.
     CannotSave(String),
+    /// A status for a member with the capability `REPLICA_CHECKS`. The further messages need that too.
+    Report(Box<(Status, Checks)>, Ping),
+    /// A part of a snapshot's appendix. These come first, and count with the other parts.
+    Appendix(Part),
+    /// The answer to the comparison with this proposal's number. It has no hash if the state cannot be saved.
+    Hash(u64, Option<StateHash>),
+}
+
+/// What a member tells one other member with its status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Checks {
+    /// The last entry that both have committed, as far as the sender knows.
+    pub(super) committed: Option<Probe>,
+    /// A leader's entry at the receiver's commit point, or its last one if it has none there.
+    pub(super) continued: Option<Probe>,
+    /// The sender's clock, in microseconds since 1970.
+    pub(super) time_of_day: u64,
+    /// Whether its application has just asked for its health.
+    pub(super) is_watched: bool,
 }
 
 /// What a member tells all others, with each heartbeat and when it changes. It also asks for votes, and gives them.
@@ -175,15 +196,16 @@ impl Message {
     fn is_valid(&self) -> bool {
         match self {
             Message::Status(status, _) => status.term < NUMBER_MAX,
+            Message::Report(report, _) => report.0.term.max(report.1.time_of_day) < NUMBER_MAX,
             Message::Propose(Propose { content: Proposed::Requests(batch), .. }) => batch.is_valid(),
             Message::Append(append) => {
                 append.first < NUMBER_MAX && append.entries.iter().all(Entry::is_valid)
             }
             Message::Ack(ack) => ack.stored <= ack.matched && ack.matched < NUMBER_MAX,
-            Message::Part(Part { bytes, head, .. }) => {
+            Message::Part(Part { bytes, head, .. }) | Message::Appendix(Part { bytes, head, .. }) => {
                 bytes.len() <= PART_BYTES && head.as_ref().is_none_or(|it| it.index.max(it.term) < NUMBER_MAX)
             }
-            Message::Propose(_) | Message::Fetch(_) | Message::CannotSave(_) => true,
+            Message::Propose(_) | Message::Fetch(_) | Message::CannotSave(_) | Message::Hash(..) => true,
         }
     }
 }
@@ -194,12 +216,13 @@ mod tests {
     use crate::base::limits::MESSAGE_MAX;
     use crate::base::rng::Rng;
     use crate::replica::entry::{Author, Batch, Content, Ledger};
+    use crate::replica::history::Leadership;
     use crate::replica::limits::COMMAND_MAX;
     use crate::replica::packed::{CommandId, Packed};
     use crate::replica::voters::Voters;
 
     /// Returns messages with these numbers, and commands or parts of this size.
-    fn envelopes(n: u64, size: usize) -> [Envelope; 5] {
+    fn envelopes(n: u64, size: usize) -> [Envelope; 8] {
         let mut packed = Vec::new();
         Packed::Once(CommandId::new("ann", u64::MAX), &vec![7; size]).append_to(&mut packed);
         let batch = Batch { packed: packed.into(), version: u32::MAX, has_ids: true };
@@ -208,7 +231,31 @@ mod tests {
         let lineage = Lineage { founders: n, origin: n, era: n };
         let voters = Voters::new((0..10).map(|it| format!("{it}").repeat(50).parse().unwrap()).collect());
         let head = Some(Head { lineage, index: n, term: n, ledger: Ledger::new(voters, 1), version: 1 });
+        let status = Status {
+            term: n,
+            stance: Stance::Leading,
+            vote: Some(Run(n)),
+            copy: None,
+            founders: n,
+            version: 1,
+            forced: Some(n),
+            is_voter: true,
+            knows_of_use: true,
+            is_extended: true,
+            is_fit: true,
+            is_fetching: false,
+        };
+        let probe = Some(Probe { index: n, leadership: Some(Leadership { term: n, leader: Some(Run(n)) }) });
+        let checks = Checks { committed: probe, continued: probe, time_of_day: n, is_watched: true };
         let messages = [
+            Message::Report(Box::new((status, checks)), Ping { sent_at: Instant::ZERO, echo: None }),
+            Message::Appendix(Part {
+                id: n,
+                index: n,
+                bytes: vec![1; size.min(PART_BYTES)].into(),
+                head: None,
+            }),
+            Message::Hash(n, Some([7; 32])),
             Message::Propose(Propose {
                 term: n,
                 number: n,

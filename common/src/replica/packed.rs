@@ -47,6 +47,13 @@ impl<'a> Packed<'a> {
         }
     }
 
+    pub(super) fn id(self) -> Option<CommandId> {
+        match self {
+            Packed::Once(id, _) => Some(id),
+            Packed::Barrier | Packed::Command(_) => None,
+        }
+    }
+
     fn take(packed: &mut &'a [u8]) -> Option<Packed<'a>> {
         let (request, rest) = postcard::take_from_bytes(packed).ok()?;
         *packed = rest;

@@ -7,11 +7,13 @@ use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::ops::Range;
 
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::engine::StateComparison;
 use super::entry::Batch;
 use super::errors::{BadChange, NoQuorum};
-use super::limits::{BATCHES_MAX, COMMAND_MAX};
+use super::limits::{BATCHES_MAX, COMMAND_MAX, LATE};
 use super::packed::{CommandId, Packed};
 use super::voters::Change;
 use crate::base::time::Instant;
@@ -29,6 +31,8 @@ pub enum Request {
     Recovery(u64),
     /// Change the voters.
     Change(Box<Change>),
+    /// Have all members hash their states at one index.
+    Comparison,
 }
 
 /// The end of a request. If a ticket gets two, the first one counts.
@@ -38,6 +42,8 @@ pub enum Outcome<T> {
     Applied(T),
     /// The entry with this index has the barrier, the change, or a command whose id was used before.
     Passed(u64),
+    /// The members have answered, or the time is over.
+    Compared(Box<StateComparison>),
     /// The request has no effect, and never will.
     Refused(NoQuorum),
     /// The voters stay as they are.
@@ -70,7 +76,18 @@ pub(super) struct Proposal {
 pub(super) struct Allowed {
     /// This member's version, unless a member cannot apply its commands.
     pub(super) version: Option<u32>,
-    pub(super) ids: bool,
+    /// Why commands with ids are refused, if they are.
+    pub(super) ids: Result<(), NoQuorum>,
+}
+
+/// A change or a comparison that is committed, and waits for news from the other members.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Committed {
+    pub(super) ticket: u64,
+    /// The number of its proposal, and the index of its entry.
+    pub(super) number: u64,
+    pub(super) index: u64,
+    pub(super) is_change: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -90,7 +107,11 @@ pub(super) struct Requests {
     /// The tickets of changes. These wait for their conditions, and hold up nothing else.
     changes: VecDeque<u64>,
     pub(super) proposals: VecDeque<Proposal>,
+    /// The number of the last proposal.
     proposed: u64,
+    pub(super) committed: Vec<Committed>,
+    /// When a command or a barrier last ran out of time, unless one was committed in time since.
+    failed_at: Option<Instant>,
     outcomes: VecDeque<(u64, Outcome<Infallible>)>,
 }
 
@@ -132,7 +153,7 @@ impl Requests {
             Request::Command(command, None) => Some(Packed::Command(command)),
             Request::Command(command, Some(id)) => Some(Packed::Once(*id, command)),
             Request::Barrier | Request::Recovery(_) => Some(Packed::Barrier),
-            Request::Change(_) => None,
+            Request::Change(_) | Request::Comparison => None,
         }
     }
 
@@ -148,8 +169,17 @@ impl Requests {
             let (batch, end) = self.pack(first, allowed);
             if end > first {
                 self.add_proposal(term, first..end, Proposed::Requests(batch));
-            } else if self.waiting(first).is_some() {
-                self.finish(first, Outcome::Refused(NoQuorum::OtherVersion));
+            } else if let Some(request) = self.waiting(first) {
+                let reason = request.id().and(allowed.ids.err()).unwrap_or(NoQuorum::OtherVersion);
+                self.finish(first, Outcome::Refused(reason));
+            } else if matches!(
+                self.get(first),
+                Some(Open { request: Request::Comparison, is_sent: false, .. })
+            ) {
+                match term {
+                    0 => self.finish(first, Outcome::Refused(NoQuorum::OtherVersion)),
+                    _ => self.add_proposal(term, first..first + 1, Proposed::Requests(Batch::default())),
+                }
             }
             self.unsent = end.max(first + 1);
         }
@@ -163,7 +193,7 @@ impl Requests {
             let has_id = matches!(request, Packed::Once(..));
             let fits =
                 packed.is_empty() || packed.len() + request.command().map_or(0, <[u8]>::len) <= COMMAND_MAX;
-            if !fits || (has_id && !allowed.ids) {
+            if !fits || (has_id && allowed.ids.is_err()) {
                 break;
             }
             if request.command().is_some() {
@@ -175,6 +205,21 @@ impl Requests {
             ticket += 1;
         }
         (Batch { packed: packed.into(), ..batch }, ticket)
+    }
+
+    /// Lets the next proposals have at least this time as their number.
+    pub(super) fn set_time(&mut self, time: u64) {
+        self.proposed = self.proposed.max(time);
+    }
+
+    /// Returns the number up to which all proposals have ended, and that of the last one.
+    pub(super) fn progress(&self) -> (u64, u64) {
+        (self.proposals.front().map_or(self.proposed, |first| first.number - 1), self.proposed)
+    }
+
+    /// Whether the last request has just run out of time.
+    pub(super) fn has_failed(&self, now: Instant) -> bool {
+        self.failed_at.is_some_and(|at| now.since(at) < LATE)
     }
 
     pub(super) fn add_proposal(&mut self, term: u64, tickets: Range<u64>, content: Proposed) {
@@ -208,10 +253,31 @@ impl Requests {
         }
     }
 
-    /// Returns the tickets of a proposal that is committed.
-    pub(super) fn handle_committed(&mut self, number: u64) -> Option<Range<u64>> {
+    /// Handles that a proposal is committed. Returns its tickets and requests, if it is up to the applier to answer them.
+    pub(super) fn handle_committed(&mut self, number: u64, index: u64) -> Option<(Range<u64>, Bytes)> {
         let place = self.proposals.iter().position(|proposal| proposal.number == number)?;
-        Some(self.proposals.remove(place)?.tickets)
+        let Proposal { tickets, content, .. } = self.proposals.remove(place)?;
+        if self.is_open(tickets.end - 1) {
+            self.failed_at = None;
+        }
+        let is_change = match content {
+            Proposed::Requests(batch) if !batch.packed.is_empty() => return Some((tickets, batch.packed)),
+            Proposed::Requests(_) => false,
+            Proposed::Change(_) => true,
+        };
+        self.committed.push(Committed { ticket: tickets.start, number, index, is_change });
+        None
+    }
+
+    /// Whether the proposal with this number is sent, or waits for news after its commit.
+    pub(super) fn is_under_way(&self, number: u64) -> bool {
+        self.proposals.iter().any(|it| it.number == number)
+            || self.committed.iter().any(|it| it.number == number)
+    }
+
+    /// Whether a request has ended, or must end now.
+    pub(super) fn is_over(&self, ticket: u64, now: Instant) -> bool {
+        self.get(ticket).is_none_or(|open| open.deadline <= now)
     }
 
     /// Lets the requests of proposals that will never be committed wait again.
@@ -273,6 +339,12 @@ impl Requests {
                 Some(obstacle) => Outcome::Declined(obstacle),
                 None => Outcome::Refused(reason),
             };
+            // A change may wait for other reasons, and a slow applier is noticed by its own pace.
+            let is_committed =
+                open.is_sent && !self.proposals.iter().any(|it| it.tickets.contains(&self.first));
+            if !is_committed && !matches!(open.request, Request::Change(_)) {
+                self.failed_at = Some(now);
+            }
             self.finish(self.first, outcome);
         }
     }
@@ -281,6 +353,7 @@ impl Requests {
         let (ticket, outcome) = self.outcomes.pop_front()?;
         let outcome = match outcome {
             Outcome::Passed(index) => Outcome::Passed(index),
+            Outcome::Compared(comparison) => Outcome::Compared(comparison),
             Outcome::Refused(reason) => Outcome::Refused(reason),
             Outcome::Declined(reason) => Outcome::Declined(reason),
             Outcome::Unknown => Outcome::Unknown,

@@ -1,9 +1,22 @@
 //! The application's part of a replica.
 
 use std::io::{self, Read, Write};
+use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+/// A command's place and time. It is the same at every member, and when a restart applies the command again.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CommandStamp {
+    /// A number that rises with every command, with gaps. It can serve as an id or a fencing token.
+    ///
+    /// Its lowest 16 bits are the command's place in its entry, and the others are the entry's index.
+    pub index: u64,
+    /// The time since 1970 at which the command was sent, by the median of the members' clocks. It never goes back.
+    pub time: Duration,
+}
 
 /// A state that changes only through commands. A [`Replica`](crate::Replica) keeps a copy of it at each member.
 pub trait StateMachine: Sized {
@@ -17,9 +30,31 @@ pub trait StateMachine: Sized {
     /// Changes the state.
     ///
     /// Every member runs this for the same commands in the same order, and must come to the same state. So it must not
-    /// depend on clocks, random numbers, files or the order of a hash map. A panic stops the replica at every member,
-    /// and again at each start from a directory until the program is corrected. So return failures as outputs.
+    /// depend on clocks, random numbers, files or the order of a hash map. [`StateMachine::before_apply`] has a time
+    /// that all agree on. A panic stops the replica at every member, and again at each start from a directory until the
+    /// program is corrected. So return failures as outputs.
     fn apply(&mut self, command: Self::Command) -> Self::Output;
+
+    /// Tells the state the index and the time of the command that it is about to apply.
+    ///
+    /// Raise the [version](crate::ReplicaOptions::version) when a program that has run before begins to use them.
+    fn before_apply(&mut self, stamp: CommandStamp) {
+        _ = stamp;
+    }
+
+    /// Encodes the output of a command of [`submit_once`](crate::Replica::submit_once), so that a repeat gets it too.
+    ///
+    /// Every member keeps the bytes, also in its directory. By default, nothing is kept.
+    fn save_output(&self, output: &Self::Output) -> Option<Vec<u8>> {
+        _ = output;
+        None
+    }
+
+    /// Decodes what [`StateMachine::save_output`] has returned.
+    fn load_output(&self, saved: &[u8]) -> Option<Self::Output> {
+        _ = saved;
+        None
+    }
 
     /// Writes the whole state, in any format and of any size, for the directory or a member that lacks it.
     ///

@@ -43,6 +43,8 @@ pub struct Stored {
     pub header: Header,
     /// The snapshot, unless the member has no copy.
     pub snapshot: Option<Snapshot>,
+    /// The number of the snapshot's bytes that were left on the disk, for [`Applier::load`](super::Applier::load).
+    pub unread: u64,
     /// The entries by their indices.
     pub entries: BTreeMap<u64, Entry>,
 }
@@ -83,6 +85,13 @@ struct UnderWay {
 struct Base {
     index: u64,
     size: u64,
+    version: u32,
+}
+
+impl Base {
+    fn of(snapshot: &Snapshot, unread: u64) -> Base {
+        Base { index: snapshot.head.index, size: snapshot.size() + unread, version: snapshot.head.version }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -97,26 +106,37 @@ pub(super) struct Storage {
     unwritten: Option<Snapshot>,
     /// The size of the entries that were committed since the state was last saved.
     pub(super) growth: u64,
+    /// Whether it takes the snapshot that is being saved.
+    pub(super) awaits_snapshot: bool,
+    /// Why the last attempt to save the state has failed.
+    pub(super) save_failure: Option<String>,
     /// Whether a new commit point alone is worth a write.
     pub(super) is_commit_due: bool,
 }
 
 impl Storage {
-    pub(super) fn new(header: Header, snapshot: Option<&Snapshot>, last: u64) -> Storage {
+    pub(super) fn new(header: Header, snapshot: Option<&Snapshot>, unread: u64, last: u64) -> Storage {
         Storage {
             header,
             last,
             next: last + 1,
             under_way: None,
-            base: snapshot.map(|snapshot| Base { index: snapshot.head.index, size: snapshot.size() }),
+            base: snapshot.map(|snapshot| Base::of(snapshot, unread)),
             unwritten: None,
             growth: 0,
+            awaits_snapshot: false,
+            save_failure: None,
             is_commit_due: false,
         }
     }
 
     pub(super) fn has_snapshot(&self) -> bool {
         self.base.is_some()
+    }
+
+    /// Returns the version of the application that has saved the snapshot.
+    pub(super) fn version(&self) -> Option<u32> {
+        self.base.map(|base| base.version)
     }
 
     pub(super) fn wants_snapshot(&self, least_growth: u64) -> bool {
@@ -148,7 +168,7 @@ impl Storage {
     /// Takes a snapshot of this log, if it is the latest.
     pub(super) fn offer(&mut self, snapshot: &Snapshot) {
         if self.base.is_none_or(|base| base.index < snapshot.head.index) {
-            self.base = Some(Base { index: snapshot.head.index, size: snapshot.size() });
+            self.base = Some(Base::of(snapshot, 0));
             self.unwritten = Some(snapshot.clone());
         }
     }

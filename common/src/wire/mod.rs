@@ -46,7 +46,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(QUIET)
     .with(IP_MULTICAST)
     .with(REPLICA_LEADER)
-    .with(IDENTITIES);
+    .with(IDENTITIES)
+    .with(REPLICA_CHECKS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -66,6 +67,8 @@ pub const IP_MULTICAST: Capabilities = Capabilities::numbered(7);
 pub const REPLICA_LEADER: Capabilities = Capabilities::numbered(8);
 /// The capability of the programs to read notes about retired keys, and about groups that share a name.
 pub const IDENTITIES: Capabilities = Capabilities::numbered(9);
+/// The capability of a node's replicas to compare their logs, clocks and states.
+pub const REPLICA_CHECKS: Capabilities = Capabilities::numbered(10);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -215,28 +215,33 @@ fn a_large_map_outlasts_a_crash_and_restart_of_each_member() {
 fn a_lock_passes_on_with_a_larger_token_when_its_holder_is_paused_or_killed_or_all_restart() {
     let start = voters("lock", false);
     let mut members = Vec::from([0, 1, 2].map(&start));
-    let holder = |members: &[Example], token| {
-        let (deadline, works) = (Instant::now() + 2 * PATIENCE, format!("works with token {token}"));
-        let is_holder = |member: &Example| member.lines.try_iter().any(|line| line.ends_with(&works));
+    // Returns the member that works with a larger token than the former one, and that token.
+    let holder = |members: &[Example], former: u64| {
+        let deadline = Instant::now() + 2 * PATIENCE;
+        let token = |line: String| line.split_once("works with token ")?.1.parse().ok();
         loop {
-            if let Some(holder) = members.iter().position(is_holder) {
-                return holder;
+            for (holder, member) in members.iter().enumerate() {
+                if let Some(token) =
+                    member.lines.try_iter().filter_map(token).find(|&token: &u64| token > former)
+                {
+                    return (holder, token);
+                }
             }
-            assert!(Instant::now() < deadline, "no one {works}");
+            assert!(Instant::now() < deadline, "no one has a larger token than {former}");
             thread::sleep(Duration::from_millis(20));
         }
     };
-    let first = holder(&members, 1);
+    let (first, token) = holder(&members, 0);
     members[first].signal("STOP");
-    let second = holder(&members, 2);
+    let (second, token) = holder(&members, token);
     members[first].signal("CONT");
     members[first].until("has lost the lock");
     drop(members.remove(second));
-    holder(&members, 3);
+    let (_, token) = holder(&members, token);
     assert_ne!(first, second);
 
     members.clear();
-    holder(&[0, 1, 2].map(&start), 4);
+    holder(&[0, 1, 2].map(&start), token);
 }
 
 #[test]

@@ -61,6 +61,9 @@ pub(super) fn replica_note(bytes: &[u8]) {
     if let Some(envelope) = decury::replica::Envelope::decode(bytes) {
         assert_eq!(decury::replica::Envelope::decode(&envelope.encode(&[])), Some(envelope));
     }
+    if let Some(appendix) = decury::replica::Appendix::decode(bytes) {
+        assert_eq!(decury::replica::Appendix::decode(&appendix.encode()), Some(appendix));
+    }
 }
 
 pub(super) fn announcement(bytes: &[u8]) {

@@ -1,5 +1,6 @@
 //! The thread that runs the application's code. Nothing else waits for it.
 
+use std::io::Read;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::task::Waker;
 
@@ -10,23 +11,30 @@ use crate::node::background::panic_text;
 use crate::node::call::wake_all;
 use crate::replica::{Applier, Engine, Job, StateMachine};
 
-/// Does the engine's jobs until the replica stops. Readers first wait for `restoring`, the jobs from the directory.
+/// The jobs that bring back what the directory has.
+pub(super) struct Restoration {
+    pub(super) jobs: Vec<Job>,
+    /// The bytes of the snapshot that the first job loads.
+    pub(super) saved_state: Option<Box<dyn Read + Send>>,
+}
+
+/// Does the engine's jobs until the replica stops. Readers first wait for the restoration.
 pub(super) fn run<S: StateMachine>(
     hub: &Hub<S::Output>,
     state: &Lender<Applier<S>>,
-    initial: S,
-    restoring: Vec<Job>,
+    applier: Applier<S>,
+    Restoration { jobs, mut saved_state }: Restoration,
 ) {
     let mut woken = Vec::new();
-    state.lend(Box::new(Applier::new(initial)), |applier| {
-        for job in restoring.into_iter().take_while(|_| !hub.protocol.lock().has_ended) {
-            work(hub, applier, job, &mut woken);
+    state.lend(Box::new(applier), |applier| {
+        for job in jobs.into_iter().take_while(|_| !hub.protocol.lock().has_ended) {
+            work(hub, applier, job, saved_state.take(), &mut woken);
         }
     });
     loop {
         wake_all(woken.drain(..));
         let Some(job) = next_job(hub) else { return };
-        state.lend(state.take(), |applier| work(hub, applier, job, &mut woken));
+        state.lend(state.take(), |applier| work(hub, applier, job, None, &mut woken));
     }
 }
 
@@ -35,11 +43,27 @@ fn next_job<T>(hub: &Hub<T>) -> Option<Job> {
     if protocol.has_ended { None } else { protocol.engine.poll_job() }
 }
 
-fn work<S: StateMachine>(hub: &Hub<S::Output>, applier: &mut Applier<S>, job: Job, woken: &mut Vec<Waker>) {
+fn work<S: StateMachine>(
+    hub: &Hub<S::Output>,
+    applier: &mut Applier<S>,
+    job: Job,
+    saved_state: Option<Box<dyn Read + Send>>,
+    woken: &mut Vec<Waker>,
+) {
     let mut outcomes = Vec::new();
-    let failure = match catch_unwind(AssertUnwindSafe(|| applier.run(job, &mut outcomes))) {
+    let run = || match (job, saved_state) {
+        (Job::Load(snapshot), Some(mut from)) => applier.load(&snapshot, &mut from),
+        (job, _) => applier.run(job, &mut outcomes),
+    };
+    let mut has_changed = false;
+    let failure = match catch_unwind(AssertUnwindSafe(run)) {
         Ok(Ok(done)) => {
-            if hub.protocol.lock().engine.handle_done(done) {
+            let mut protocol = hub.protocol.lock();
+            let changes = protocol.engine.changes();
+            let is_urgent = protocol.engine.handle_done(done);
+            has_changed = protocol.engine.changes() > changes;
+            drop(protocol);
+            if is_urgent {
                 hub.wake_node();
             }
             None
@@ -54,7 +78,9 @@ fn work<S: StateMachine>(hub: &Hub<S::Output>, applier: &mut Applier<S>, job: Jo
     for (ticket, outcome) in outcomes {
         desk.answer(ticket, outcome, woken);
     }
-    desk.watchers.wake(woken);
+    if has_changed {
+        desk.watchers.wake(woken);
+    }
     drop(desk);
     if let Some(reason) = failure {
         hub.stop(End::Failed(reason));

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::task::{Context, Poll, Waker};
 
 use super::error::{DirectoryError, ReplicaError};
+use super::watching::Watchers;
 use crate::node::limits::{OPEN_BYTES, OPEN_REQUESTS};
 use crate::node::queues::{Shared, Waiters};
 use crate::replica::{Outcome, Request};
@@ -14,7 +15,6 @@ pub(super) enum End {
     /// The application has ended it, or its node.
     Closed(String),
     Failed(String),
-    #[cfg_attr(not(feature = "durable"), expect(dead_code, reason = "there is no directory"))]
     Directory(DirectoryError),
 }
 
@@ -56,8 +56,9 @@ pub(super) struct Desk<T> {
     open: VecDeque<Option<(Answer<T>, usize)>>,
     first: u64,
     bytes: usize,
-    /// The calls that wait for something other than an answer.
-    pub(super) watchers: Waiters,
+    pub(super) watchers: Watchers,
+    /// The calls that wait for a short time to pass, or for the directory to close.
+    pub(super) sleepers: Waiters,
     /// Whether the replica's directory is open.
     pub(super) has_directory: bool,
     pub(super) end: Option<End>,
@@ -70,7 +71,8 @@ impl<T> Desk<T> {
             open: VecDeque::new(),
             first: 0,
             bytes: 0,
-            watchers: Waiters::default(),
+            watchers: Watchers::default(),
+            sleepers: Waiters::default(),
             has_directory: false,
             end: None,
         }
@@ -110,6 +112,7 @@ impl<T> Desk<T> {
     pub(super) fn close(&mut self, end: End, woken: &mut Vec<Waker>) {
         self.end = Some(end);
         self.watchers.wake(woken);
+        self.sleepers.wake(woken);
         self.new = Vec::new();
         self.open.drain(..).flatten().for_each(|(answer, _)| answer.give(Outcome::Unknown, woken));
     }

@@ -58,6 +58,9 @@ pub enum ReplicaError {
     /// The replica cannot start, or has stopped, because of its directory.
     #[error(transparent)]
     Directory(DirectoryError),
+    /// From [`Replica::status`](super::Replica::status): `save` has failed, for this reason. Requests still succeed.
+    #[error("the state cannot be saved ({0}), so the directory keeps growing; correct `save`")]
+    CannotSave(String),
 }
 
 /// The reason why a replica cannot use its directory. The directory is never reset.
@@ -101,4 +104,10 @@ pub enum DirectoryProblem {
     /// The system has reported this error.
     #[error("cannot be used: {0}; check the path, its permissions and the disk")]
     System(String),
+    /// It has other commands than most voters have, as after old copies of directories were put back.
+    #[error(
+        "has other commands than most voters; rescue what you need with `peek`, then move it aside and start again, to \
+         get their state"
+    )]
+    Diverged,
 }

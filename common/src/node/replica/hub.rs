@@ -1,11 +1,13 @@
 //! What the threads of a replica share. The engine runs on the node's thread, and no one waits under its lock.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::{Arc, Condvar, MutexGuard, PoisonError, Weak};
 use std::task::Waker;
 use std::time::Duration;
 
 use super::desk::{Desk, End};
+use super::error::{DirectoryError, DirectoryProblem};
 use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Delivery, Endpoint};
@@ -15,9 +17,9 @@ use crate::node::GroupError;
 use crate::node::call::wake_all;
 use crate::node::queues::{Shared, Tenant};
 use crate::node::shared::SharedNode;
-use crate::replica::{Engine, Links};
+use crate::replica::{Broken, Engine, Links};
 
-/// Interval at which watching calls are woken anyway, so that they see their deadlines.
+/// Interval at which sleeping calls are woken, so that they see their deadlines.
 const WAKE_EVERY: Duration = Duration::from_millis(50);
 
 pub(super) struct Protocol {
@@ -35,11 +37,17 @@ pub(super) struct Hub<T> {
     pub(super) has_job: Condvar,
     pub(super) has_write: Condvar,
     pub(super) clock: SystemClock,
+    directory: Option<PathBuf>,
     node: Weak<SharedNode>,
 }
 
 impl<T> Hub<T> {
-    pub(super) fn new(node: &Arc<SharedNode>, group: GroupName, engine: Engine) -> Hub<T> {
+    pub(super) fn new(
+        node: &Arc<SharedNode>,
+        group: GroupName,
+        directory: Option<PathBuf>,
+        engine: Engine,
+    ) -> Hub<T> {
         let links = Links::new(group);
         Hub {
             group,
@@ -48,6 +56,7 @@ impl<T> Hub<T> {
             has_job: Condvar::new(),
             has_write: Condvar::new(),
             clock: node.clock,
+            directory,
             node: Arc::downgrade(node),
         }
     }
@@ -83,12 +92,20 @@ impl<T> Hub<T> {
         protocol.engine.flush();
         self.desk.lock().close(end.clone(), woken);
         drop(protocol);
-        if !matches!(end, End::Closed(_)) {
-            log::error!("#{}: {}", self.group, end.into_error());
-        }
+        let level = if matches!(end, End::Closed(_)) { log::Level::Info } else { log::Level::Error };
+        log::log!(level, "#{}: {}", self.group, end.into_error());
         self.has_job.notify_one();
         self.has_write.notify_one();
         self.wake_node();
+    }
+
+    fn end_of(&self, broken: &Broken) -> End {
+        match (broken, self.directory.clone()) {
+            (Broken::Diverged, Some(path)) => {
+                End::Directory(DirectoryError { path, problem: DirectoryProblem::Diverged })
+            }
+            _ => End::Failed(broken.to_string()),
+        }
     }
 
     fn running(&self) -> Option<MutexGuard<'_, Protocol>> {
@@ -122,6 +139,7 @@ impl<T: Send> Tenant for Hub<T> {
     fn turn(&self, now: Instant, endpoint: &mut Endpoint, tag: &[u8], woken: &mut Vec<Waker>) {
         let Some(mut protocol) = self.running() else { return };
         let Protocol { engine, links, wake_at, .. } = &mut *protocol;
+        engine.set_time_of_day(now, self.clock.unix_micros(now));
         let requests = std::mem::take(&mut self.desk.lock().new);
         for request in requests {
             engine.submit(now, request);
@@ -134,13 +152,13 @@ impl<T: Send> Tenant for Hub<T> {
         }
         if *wake_at <= now {
             *wake_at = now + WAKE_EVERY;
-            desk.watchers.wake(woken);
+            desk.sleepers.wake(woken);
         }
         drop(desk);
 
         let has_write = engine.has_write();
         let has_job = engine.has_job();
-        let broken = engine.broken().map(ToString::to_string);
+        let broken = engine.broken().map(|broken| self.end_of(broken));
         drop(protocol);
         if has_write {
             self.has_write.notify_one();
@@ -148,8 +166,8 @@ impl<T: Send> Tenant for Hub<T> {
         if has_job {
             self.has_job.notify_one();
         }
-        if let Some(reason) = broken {
-            self.close(End::Failed(reason), woken);
+        if let Some(end) = broken {
+            self.close(end, woken);
         }
     }
 

@@ -7,7 +7,9 @@ mod directory;
 mod error;
 mod hub;
 mod lender;
+mod once;
 mod options;
+mod watching;
 
 use std::future::poll_fn;
 use std::sync::Arc;
@@ -22,14 +24,16 @@ use crate::base::id::UserName;
 use crate::base::limits::MEMBERS_MAX;
 use crate::io::random_u64;
 use crate::replica::{
-    Applier, COMMAND_MAX, Change, CommandId, Engine, LogLimits, NoQuorum, Outcome, ReplicaInfo, Request,
-    Settings, StateMachine, decode_command,
+    Applier, COMMAND_MAX, Change, Engine, LogLimits, NoQuorum, Outcome, ReplicaInfo, Request, Settings,
+    StateComparison, StateMachine, decode_command,
 };
+use applying::Restoration;
 use desk::{Answer, End};
 pub use error::{DirectoryError, DirectoryProblem, ReplicaError};
 use hub::Hub;
 use lender::Lender;
 pub use options::ReplicaOptions;
+use watching::Watch;
 
 /// One member's copy of a [`StateMachine`] that behaves like a single one: it is *linearizable*.
 ///
@@ -82,7 +86,8 @@ pub use options::ReplicaOptions;
 /// - **The first start needs all voters**, because empty ones cannot tell whether a missing one has the state. All then
 ///   take the initial state of the voter whose name sorts first.
 /// - If most voters lose the state, the rest refuses to continue until you call [`Replica::recover`]. If all members do,
-///   that is a first start.
+///   that is a first start, unless they have [`ReplicaOptions::join_only`].
+/// - A member whose directory has other commands than most voters stops with [`DirectoryProblem::Diverged`].
 /// - Never run two nodes with one voter's name at the same time.
 ///
 /// The repository's `docs/library/replicas.md` covers upgrades, new machines and backups.
@@ -94,9 +99,10 @@ pub use options::ReplicaOptions;
 /// | members, voters included | 10 |
 /// | an encoded command | 65,000 bytes |
 /// | requests under way at a member | 65,536, or 16 MiB |
-/// | the state | any size that fits in memory twice, since it is saved there for a snapshot or a transfer; a start also holds a copy of the directory |
+/// | the state | any size that fits in memory twice, since it is saved there for a snapshot or a transfer |
 /// | commands kept for a member that is behind | 32 MiB, and 256 MiB during a transfer; beyond that it gets the state |
-/// | callers of [`submit_once`](Replica::submit_once) | the latest 65,536 |
+/// | callers of [`submit_once`](Replica::submit_once) | the latest 65,536, and all of the last five minutes; from about four million on, further ones are refused for a while |
+/// | [outputs kept](StateMachine::save_output) for repeats | those of the latest 65,536 callers, up to 16 MiB |
 ///
 /// Clones are handles to the same replica. It leaves its group when the last one is dropped.
 pub struct Replica<S: StateMachine>(Arc<Handle<S>>);
@@ -140,22 +146,26 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
             return Err(ReplicaError::Voters(voters.len()));
         }
         let group = super::parse(group)?;
-        let ReplicaOptions { patience, version, .. } = options;
+        let ReplicaOptions { patience, version, is_join_only, .. } = options;
         let me = node.name();
         let seed = random_u64().map_err(Error::from)?;
-        let settings = Settings { me, voters, version, patience, limits: LogLimits::default(), seed };
+        let limits = LogLimits::default();
+        let settings = Settings { me, voters, is_join_only, version, patience, limits, seed };
 
         #[cfg(feature = "durable")]
-        let (directory, stored) = {
-            let opened = options.directory.map(|path| directory::Directory::open(&path, me, group, version));
+        let (mut directory, stored) = {
+            let opened =
+                options.directory.as_ref().map(|path| directory::Directory::open(path, me, group, version));
             opened.transpose().map_err(ReplicaError::Directory)?.unzip()
         };
+        #[cfg(feature = "durable")]
+        let saved_state = directory.as_mut().and_then(|directory| directory.saved_state.take());
         #[cfg(not(feature = "durable"))]
-        let stored = None;
+        let (stored, saved_state) = (None, None);
         let mut engine = Engine::new(node.0.shared.clock.now(), settings, stored);
-        let restoring = iter::from_fn(|| engine.poll_job()).collect();
+        let restoration = Restoration { jobs: iter::from_fn(|| engine.poll_job()).collect(), saved_state };
 
-        let hub = Arc::new(Hub::new(&node.0.shared, group, engine));
+        let hub = Arc::new(Hub::new(&node.0.shared, group, options.directory, engine));
         let state = Arc::new(Lender::new());
         let group = node.open_for(group, options.group, Some(hub.clone()))?;
         let handle = Handle { hub: hub.clone(), state: state.clone(), group, patience };
@@ -163,7 +173,7 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         if let Some(directory) = directory {
             directory.serve(hub.clone()).map_err(Error::System)?;
         }
-        let apply = move || applying::run(&hub, &state, initial, restoring);
+        let apply = move || applying::run(&hub, &state, Applier::new(initial, limits.callers), restoration);
         thread::Builder::new().name("decury replica".to_owned()).spawn(apply).map_err(Error::System)?;
         Ok(Replica(Arc::new(handle)))
     }
@@ -186,26 +196,6 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         call(move |cx| poll_output(&mut answer, cx).map(|output| output?.ok_or(ReplicaError::Unknown)))
     }
 
-    /// Submits a command that can be repeated after any error, also at another member or after a restart.
-    ///
-    /// The replicas remember the highest number that they have applied for each caller. If `number` is not above it, the
-    /// command has no effect, and the result is `None`. So a caller gives its commands rising numbers, and repeats each
-    /// until it has a result. A unique name, such as an order's id, works with any fixed number.
-    ///
-    /// # Errors
-    ///
-    /// As for [`Replica::submit`].
-    pub fn submit_once(
-        &self,
-        caller: &str,
-        number: u64,
-        command: &S::Command,
-    ) -> Call<impl Future<Output = Result<Option<S::Output>, ReplicaError>> + Unpin + use<S>> {
-        let id = Some(CommandId::new(caller, number));
-        let mut answer = encode::<S>(command).and_then(|command| self.request(Request::Command(command, id)));
-        call(move |cx| poll_output(&mut answer, cx))
-    }
-
     /// Reads a state that includes every command that was acknowledged anywhere before this call.
     ///
     /// That takes as long as a command does. Commands wait while `read` runs, so keep it short.
@@ -224,7 +214,7 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
             let poll_state = |cx: &mut Context<'_>| {
                 let taken = state.poll_take(cx);
                 if taken.is_pending() {
-                    self.watch(cx)?;
+                    self.sleep(cx)?;
                     if hub.clock.now() >= deadline {
                         return Poll::Ready(Err(ReplicaError::NoQuorum(NoQuorum::Slow)));
                     }
@@ -254,15 +244,26 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ///
     /// [`ReplicaError::Stopped`] after a shutdown, a panic in `apply`, or a failure of `load`.
     pub fn peek<T>(&self, read: impl FnOnce(&S) -> T) -> Result<T, ReplicaError> {
-        check_outside()?;
-        let Handle { hub, state, .. } = &*self.0;
-        let end = || hub.desk.lock().end.clone();
-        if let Some(end @ End::Closed(_)) = end() {
-            return Err(end.into_error());
-        }
-        let applier = call(|cx| state.poll_take(cx).map(Ok::<_, ReplicaError>)).wait()?;
-        let value = state.lend(applier, |applier| applier.state().map(|(state, _)| read(state)));
-        value.ok_or_else(|| end().map_or(ReplicaError::NoQuorum(NoQuorum::CatchingUp), End::into_error))
+        self.peek_call(read).wait()
+    }
+
+    /// [`Replica::peek`] without blocking, for the bindings.
+    #[doc(hidden)]
+    pub fn peek_call<T>(
+        &self,
+        read: impl FnOnce(&S) -> T,
+    ) -> Call<impl Future<Output = Result<T, ReplicaError>> + Unpin> {
+        Call(Box::pin(async move {
+            check_outside()?;
+            let Handle { hub, state, .. } = &*self.0;
+            let end = || hub.desk.lock().end.clone();
+            if let Some(end @ End::Closed(_)) = end() {
+                return Err(end.into_error());
+            }
+            let applier = poll_fn(|cx| state.poll_take(cx)).await;
+            let value = state.lend(applier, |applier| applier.state().map(|(state, _)| read(state)));
+            value.ok_or_else(|| end().map_or(ReplicaError::NoQuorum(NoQuorum::CatchingUp), End::into_error))
+        }))
     }
 
     /// Waits until this member has applied a command, or a change of the voters, after the entry with this index.
@@ -274,26 +275,51 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ///
     /// The reason why the replica has stopped.
     pub fn changed(&self, since: u64) -> Call<impl Future<Output = Result<u64, ReplicaError>> + Unpin> {
+        let watch = Watch::new(&self.0.hub.desk);
         call(move |cx| {
             check_outside()?;
-            self.watch(cx)?;
+            watch.renew(cx.waker())?;
             let applied = self.0.hub.protocol.lock().engine.changed_since(since);
             applied.map_or(Poll::Pending, |applied| Poll::Ready(Ok(applied)))
         })
     }
 
-    /// Returns whether this member believes that it can commit now. It notices a partition only after some seconds.
+    /// Returns whether a request at this member could succeed now. It notices a partition or hung disks within seconds.
+    ///
+    /// It never waits. An idle replica tries its disks once a second for as long as some member keeps calling this.
     ///
     /// During an [upgrade](ReplicaOptions::version), a member whose own commands are still refused counts as healthy.
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::NoQuorum`] with the reason. After the end, [`ReplicaError::Stopped`] or
-    /// [`ReplicaError::Directory`].
+    /// [`ReplicaError::NoQuorum`] with the reason, or [`ReplicaError::CannotSave`]. After the end,
+    /// [`ReplicaError::Stopped`] or [`ReplicaError::Directory`].
     pub fn status(&self) -> Result<(), ReplicaError> {
         check_outside()?;
         self.0.hub.desk.lock().check_open()?;
-        self.0.hub.protocol.lock().engine.status().map_err(ReplicaError::NoQuorum)
+        let engine = &mut self.0.hub.protocol.lock().engine;
+        engine.watch_health(self.0.hub.clock.now());
+        engine.status().map_err(ReplicaError::NoQuorum)?;
+        engine.save_failure().map_or(Ok(()), |reason| Err(ReplicaError::CannotSave(reason.to_owned())))
+    }
+
+    /// Has each member hash its state after the same command, and returns which of them agree.
+    ///
+    /// This finds an `apply` that is not deterministic. The hash covers what `save` writes, so equal states must be saved
+    /// as equal bytes: use a `BTreeMap` instead of a `HashMap`. Commands wait at each member while its `save` runs.
+    ///
+    /// # Errors
+    ///
+    /// As for [`Replica::read`].
+    pub fn compare_states(
+        &self,
+    ) -> Call<impl Future<Output = Result<StateComparison, ReplicaError>> + Unpin> {
+        Call(Box::pin(async move {
+            match self.outcome_of(Request::Comparison).await? {
+                Outcome::Compared(comparison) => Ok(*comparison),
+                _ => Err(ReplicaError::Unknown),
+            }
+        }))
     }
 
     /// Returns the voters, the holders, the applied index and who lags. It never waits for the state or the network.
@@ -308,7 +334,8 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
 
     /// Makes a member a voter, once it holds the state. Start its replica first. If it is a voter, nothing changes.
     ///
-    /// Any member can call this, and changes take effect one at a time.
+    /// Any member can call this, and changes take effect one at a time. It returns once most of the new voters have
+    /// stored the change.
     ///
     /// # Errors
     ///
@@ -360,7 +387,7 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         let left = self.0.group.shutdown();
         let closed = poll_fn(|cx| {
             let mut desk = self.0.hub.desk.lock();
-            desk.watchers.add(cx.waker());
+            desk.sleepers.add(cx.waker());
             if desk.has_directory { Poll::Pending } else { Poll::Ready(()) }
         });
         Call(Box::pin(async move {
@@ -392,23 +419,29 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         answer
     }
 
-    /// Has a call polled again after the next entry or heartbeat, unless the replica has stopped.
-    fn watch(&self, cx: &Context<'_>) -> Result<(), ReplicaError> {
+    /// Has a call polled again after the next heartbeat, unless the replica has stopped.
+    fn sleep(&self, cx: &Context<'_>) -> Result<(), ReplicaError> {
         let mut desk = self.0.hub.desk.lock();
         desk.check_open()?;
-        desk.watchers.add(cx.waker());
+        desk.sleepers.add(cx.waker());
         Ok(())
     }
 
     /// Waits for a barrier. Returns the number of entries that a current state includes.
     async fn pass(&self, barrier: Request) -> Result<u64, ReplicaError> {
-        let answer = self.request(barrier)?;
-        match poll_fn(|cx| answer.poll(cx)).await {
+        match self.outcome_of(barrier).await? {
             Outcome::Passed(entries) => Ok(entries),
+            _ => Err(ReplicaError::Unknown),
+        }
+    }
+
+    /// Waits for a request that changes nothing. Its outcome is unknown only if the replica has stopped.
+    async fn outcome_of(&self, request: Request) -> Result<Outcome<S::Output>, ReplicaError> {
+        let answer = self.request(request)?;
+        match poll_fn(|cx| answer.poll(cx)).await {
             Outcome::Refused(reason) => Err(ReplicaError::NoQuorum(reason)),
-            Outcome::Applied(_) | Outcome::Declined(_) | Outcome::Unknown => {
-                self.0.hub.desk.lock().check_open().and(Err(ReplicaError::Unknown))
-            }
+            Outcome::Unknown => self.0.hub.desk.lock().check_open().and(Err(ReplicaError::Unknown)),
+            outcome => Ok(outcome),
         }
     }
 }
@@ -426,7 +459,7 @@ fn poll_output<T>(
     let answer = answer.as_mut().map_err(|error| std::mem::replace(error, ReplicaError::Unknown))?;
     Poll::Ready(match ready!(answer.poll(cx)) {
         Outcome::Applied(output) => Ok(Some(output)),
-        Outcome::Passed(_) => Ok(None),
+        Outcome::Passed(_) | Outcome::Compared(_) => Ok(None),
         Outcome::Refused(reason) => Err(ReplicaError::NoQuorum(reason)),
         Outcome::Declined(reason) => Err(ReplicaError::Change(reason)),
         Outcome::Unknown => Err(ReplicaError::Unknown),

@@ -12,7 +12,7 @@ pub struct ReplicaOptions {
     pub(super) group: GroupOptions,
     pub(super) patience: Duration,
     pub(super) version: u32,
-    #[cfg(feature = "durable")]
+    pub(super) is_join_only: bool,
     pub(super) directory: Option<std::path::PathBuf>,
 }
 
@@ -27,7 +27,7 @@ impl ReplicaOptions {
             group,
             patience: Duration::from_secs(10),
             version: 0,
-            #[cfg(feature = "durable")]
+            is_join_only: false,
             directory: None,
         }
     }
@@ -43,6 +43,17 @@ impl ReplicaOptions {
         self
     }
 
+    /// Never founds a new state: if this member is empty, it waits until another one has a state, and takes that.
+    ///
+    /// Use it for every start but the first. Otherwise voters that have all lost their directories, or a single voter with
+    /// a new disk, take that for a first start. Until there is a state, requests fail with
+    /// [`NoQuorum::NothingToJoin`](crate::NoQuorum::NothingToJoin).
+    #[must_use]
+    pub fn join_only(mut self) -> ReplicaOptions {
+        self.is_join_only = true;
+        self
+    }
+
     /// Sets the version of the program's commands and saved states. By default, it is 0.
     ///
     /// Raise it when a build can submit or save something that the former one cannot read. It must still load what the
@@ -50,6 +61,7 @@ impl ReplicaOptions {
     ///
     /// While an older member is in reach, a newer one votes and reads, but its commands are refused with
     /// [`NoQuorum::OtherVersion`](crate::NoQuorum::OtherVersion). Once one is applied, older members can no longer take part.
+    /// [`ReplicaInfo::oldest_version`](crate::ReplicaInfo::oldest_version) says whether a member can still be rolled back.
     #[must_use]
     pub fn version(mut self, version: u32) -> ReplicaOptions {
         self.version = version;

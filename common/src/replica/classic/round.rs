@@ -285,7 +285,7 @@ impl Classic {
         let Some(Received { saved, tail, end }) = complete.and_then(Download::finish) else { return };
         let head = self.head(elected.stamp.era, end.count.saturating_sub(tail.len() as u64));
         local.forget();
-        local.install(Snapshot::new(head, saved));
+        local.install(Snapshot::new(head, saved, None));
         for packed in tail {
             local.append(entry(packed));
         }
@@ -308,7 +308,7 @@ impl Classic {
 
     /// Turns waiting requests into proposals, and refuses those that this protocol lacks.
     pub(in crate::replica) fn propose(local: &mut Local) {
-        local.requests.propose(0, Allowed { version: Some(0), ids: false });
+        local.requests.propose(0, Allowed { version: Some(0), ids: Err(NoQuorum::OtherVersion) });
         while let Some((ticket, _)) = local.requests.waiting_change() {
             local.requests.finish(ticket, Outcome::Refused(NoQuorum::OtherVersion));
         }

@@ -13,7 +13,7 @@ use super::stamp::Point;
 use crate::base::id::{MessageId, UserName};
 use crate::base::time::Instant;
 use crate::replica::log::Log;
-use crate::replica::snapshot::{Head, Saved};
+use crate::replica::snapshot::{Head, Saved, Snapshot};
 
 /// Bytes of requests since the beginning of a transfer from which members send no more until it ends.
 const BACKLOG_BYTES: usize = 16 * 1024 * 1024;
@@ -90,7 +90,7 @@ impl Upload {
     pub(super) fn handle_saved(&mut self, saved: &Saved) {
         if self.awaited.take_if(|head| *head == saved.head).is_some() {
             match &saved.result {
-                Ok(snapshot) => self.saved = snapshot.parts().collect(),
+                Ok(snapshot) => self.saved = Snapshot::split(&snapshot.bytes).collect(),
                 Err(reason) => self.last = Some(Err(reason.clone())),
             }
         }

@@ -26,6 +26,8 @@ pub(super) struct Ballot {
     /// The last term in which it may have voted, and for whom.
     term: u64,
     vote: Option<Run>,
+    /// The last term of which it has known the leader, and that leader.
+    leader: Option<(u64, Run)>,
     /// Its candidacies since it last had a leader.
     failures: u32,
     /// Since when it could run, but leaves that to a better member.
@@ -43,6 +45,7 @@ impl Ballot {
         Ballot {
             term: stored_term,
             vote: None,
+            leader: None,
             failures: 0,
             defers_since: None,
             led_at: now,
@@ -70,7 +73,8 @@ impl Ballot {
         }
     }
 
-    fn note_new_leader(&mut self, now: Instant) {
+    fn note_new_leader(&mut self, now: Instant, term: u64, leader: Option<Run>) {
+        self.leader = leader.map(|run| (term, run));
         self.failures = 0;
         if std::mem::take(&mut self.has_complained) {
             self.fades_at = now + TOLERANCE_FADES;
@@ -108,7 +112,7 @@ impl Engine {
             return;
         }
         let highest = self.fellows().map(|(_, status)| status.term).max().unwrap_or(0);
-        let term = self.local.term.max(highest);
+        let term = highest.max(self.local.term + u64::from(self.has_second_leader()));
         let leads = |status: &Status| status.term == term && status.stance == Stance::Leading;
         let goes_on = match &self.role {
             _ if term > self.local.term => false,
@@ -118,6 +122,9 @@ impl Engine {
         };
         self.local.term = term;
         if !goes_on {
+            if let Some(leader) = self.leader() {
+                log::info!("the replica at {} no longer has {leader} as its leader", self.local.me);
+            }
             self.role = Role::Seeker;
         }
         if let Some(leader) = self.leader() {
@@ -129,8 +136,9 @@ impl Engine {
         let leader =
             leaders.filter_map(|(name, it)| Some((name, it.copy?.lineage))).find(|it| self.accepts(it.1));
         if let Some((name, lineage)) = leader {
+            log::info!("the replica at {} follows {name} in term {term}", self.local.me);
             self.role = Role::Follower(Follower::new(name, lineage));
-            self.ballot.note_new_leader(self.now);
+            self.ballot.note_new_leader(self.now, term, self.peers.run(name));
         }
         // A vote for the leader changes nothing, unless this member has forgotten that it has given one.
         let chosen = leader.map(|(name, _)| name).or_else(|| self.worthy_candidate());
@@ -139,12 +147,22 @@ impl Engine {
         }
     }
 
+    /// Whether this term has two leaders, because a member with an old directory has voted twice. A new term ends both.
+    fn has_second_leader(&self) -> bool {
+        let Some((term, known)) = self.ballot.leader.filter(|&(term, _)| term == self.local.term) else {
+            return false;
+        };
+        let mut leaders =
+            self.fellows().filter(|(_, status)| (status.term, status.stance) == (term, Stance::Leading));
+        leaders.any(|(name, _)| self.peers.run(name) != Some(known))
+    }
+
     fn worthy_candidate(&self) -> Option<UserName> {
         let own = self.own_status().copy;
         let is_up_to_date = |status: &Status| match (own, status.copy) {
             (Some(mine), Some(theirs)) if mine.lineage == theirs.lineage => theirs.end >= mine.end,
             (_, Some(theirs)) => self.accepts(theirs.lineage),
-            (mine, None) => mine.is_none(),
+            (mine, None) => mine.is_none() && !self.local.is_join_only,
         };
         let mut candidates =
             self.fellows().filter(|(_, it)| it.term == self.local.term && it.stance == Stance::Candidate);
@@ -174,7 +192,7 @@ impl Engine {
         if let Some(mandate) = self.mandate(has_voted).ok().filter(|won| is_due(won) && is_term_stored) {
             let supporters = self.fellows().filter(|&(name, status)| has_voted(name, status));
             let supporters = supporters.map(|(name, _)| name).chain([self.local.me]).collect();
-            self.ballot.note_new_leader(self.now);
+            self.ballot.note_new_leader(self.now, self.local.term, Some(self.local.run));
             self.take_lead(mandate, supporters);
         } else if candidacy.until <= self.now {
             self.role = Role::Seeker;
@@ -188,6 +206,7 @@ impl Engine {
         if own.stance != Stance::Seeking
             || !own.is_voter
             || own.is_fetching
+            || (own.copy.is_none() && self.local.is_join_only)
             || self.runs_classic()
             || self.shuns(me)
         {

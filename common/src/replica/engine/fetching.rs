@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::divergence::Continuity;
 use super::{Engine, Role};
 use crate::base::id::UserName;
 use crate::base::time::Instant;
@@ -10,7 +11,7 @@ use crate::replica::entry::Lineage;
 use crate::replica::errors::{Broken, NoQuorum};
 use crate::replica::limits::LATE;
 use crate::replica::message::{Fetch, Holding, Message, Part, Stance, Status};
-use crate::replica::snapshot::Snapshot;
+use crate::replica::snapshot::{Appendix, Snapshot};
 
 /// Time without a part after which another source gets its turn. It doubles for each source, since saving may take long.
 const SOURCE_SILENCE: Duration = Duration::from_secs(15);
@@ -32,6 +33,7 @@ pub(super) struct Download {
     id: Option<u64>,
     parts: u64,
     bytes: Vec<u8>,
+    appendix: Vec<u8>,
     progress_at: Instant,
     /// When to ask, unless a part comes first.
     ask_at: Instant,
@@ -63,7 +65,9 @@ impl Engine {
             Role::Follower(follower) => {
                 let least = self.peers.status(follower.leader)?.copy?.first.saturating_sub(1);
                 let is_behind = follower.matched(&self.local).is_none_or(|matched| matched < least);
-                is_behind.then_some(Need { lineage: follower.lineage, least })
+                let is_replaceable =
+                    follower.continuity == Continuity::Contradicts && !self.has_committed_requests();
+                (is_behind || is_replaceable).then_some(Need { lineage: follower.lineage, least })
             }
             Role::Leader(_) => None,
             // An election does not end a download.
@@ -72,6 +76,10 @@ impl Engine {
             }
             Role::Seeker | Role::Candidate(_) => self.newer_outside(),
         }
+    }
+
+    fn has_committed_requests(&self) -> bool {
+        self.local.log.as_ref().is_some_and(|log| log.committed().is_used)
     }
 
     /// Whether a member's copy must replace this one's, whoever leads.
@@ -99,7 +107,9 @@ impl Engine {
     /// Returns the members that have what is needed.
     fn sources(&self, need: Need) -> impl Iterator<Item = (UserName, &Status)> {
         let has_it = move |copy: Holding| copy.lineage == need.lineage && copy.commit >= need.least;
-        self.peers.present().filter(move |(_, status)| status.copy.is_some_and(has_it))
+        self.peers
+            .present()
+            .filter(move |&(name, status)| status.copy.is_some_and(has_it) && !self.differs_from(name))
     }
 
     /// Begins or ends a download, and chooses its source.
@@ -116,6 +126,7 @@ impl Engine {
             id: None,
             parts: 0,
             bytes: Vec::new(),
+            appendix: Vec::new(),
             progress_at: now,
             ask_at: now,
             is_outdated: false,
@@ -131,6 +142,9 @@ impl Engine {
         if !keeps_source {
             download.need = need;
             download.source = self.best_source(&download);
+            if let Some(source) = download.source {
+                log::info!("the replica at {} fetches the state from {source}", self.local.me);
+            }
             download.is_outdated = download.source.is_none() && self.sources(need).next().is_some();
             download.progress_at = now;
             download.ask_at = now;
@@ -163,25 +177,32 @@ impl Engine {
         Some(Message::Fetch(Fetch { lineage, least, resume }))
     }
 
-    pub(super) fn handle_part(&mut self, from: UserName, part: Part) {
+    pub(super) fn handle_part(&mut self, from: UserName, part: Part, is_appendix: bool) {
         let Some(download) = self.download.as_mut().filter(|it| it.source == Some(from)) else { return };
         if part.index == 0 && download.id != Some(part.id) {
             download.id = Some(part.id);
             download.parts = 0;
             download.bytes.clear();
+            download.appendix.clear();
         }
         if download.id != Some(part.id) || part.index != download.parts {
             return;
         }
         download.parts += 1;
-        download.bytes.extend_from_slice(&part.bytes);
+        let bytes = if is_appendix { &mut download.appendix } else { &mut download.bytes };
+        bytes.extend_from_slice(&part.bytes);
         download.progress_at = self.now;
         download.ask_at = self.now + LATE + 4 * self.peers.delay(from);
         if let Some(head) = part.head
-            && let Some(Download { need, bytes, .. }) = self.download.take()
+            && let Some(Download { need, bytes, appendix, .. }) = self.download.take()
             && head.lineage == need.lineage
         {
-            self.install(Snapshot::new(head, bytes));
+            log::info!(
+                "the replica at {} has fetched {} bytes of state from {from}",
+                self.local.me,
+                bytes.len()
+            );
+            self.install(Snapshot::new(head, bytes, Appendix::decode(&appendix)));
         }
     }
 
@@ -189,7 +210,14 @@ impl Engine {
         let head = &snapshot.head;
         let mine = self.local.lineage();
         let is_same = mine == Some(head.lineage);
-        let is_stale = is_same && head.index <= self.local.commit();
+        let is_contradicted = self.is_contradicted_by(&snapshot);
+        if is_contradicted && self.has_committed_requests() {
+            return log::warn!(
+                "the replica at {} keeps its state, since the fetched one has other commands",
+                self.local.me
+            );
+        }
+        let is_stale = is_same && head.index <= self.local.commit() && !is_contradicted;
         if is_stale || self.is_classic() || !self.accepts(head.lineage) {
             return;
         }
@@ -211,6 +239,7 @@ impl Engine {
 
     pub(super) fn handle_cannot_save(&mut self, from: UserName, reason: String) {
         let Some(mut download) = self.download.take_if(|it| it.source == Some(from)) else { return };
+        log::warn!("the replica at {from} cannot send its state: {reason}");
         download.silences.insert(from, None);
         if self.best_source(&download).is_none() {
             self.local.broken = Some(Broken::Save(from, reason));

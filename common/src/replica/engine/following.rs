@@ -1,7 +1,8 @@
 //! Copies the leader's log.
 //!
-//! Committed entries are the same everywhere. So each term begins at the follower's commit point, and compares from there.
+//! Each term begins at the follower's commit point, once it has seen that the leader has the same entry there.
 
+use super::divergence::Continuity;
 use super::{Engine, Role};
 use crate::base::id::UserName;
 use crate::replica::entry::Lineage;
@@ -12,6 +13,7 @@ use crate::replica::message::{Ack, Append, Message};
 pub(super) struct Follower {
     pub(super) leader: UserName,
     pub(super) lineage: Lineage,
+    pub(super) continuity: Continuity,
     /// The last entry that has come from this leader.
     received: u64,
     has_gap: bool,
@@ -21,7 +23,14 @@ pub(super) struct Follower {
 
 impl Follower {
     pub(super) fn new(leader: UserName, lineage: Lineage) -> Follower {
-        Follower { leader, lineage, received: 0, has_gap: true, told: None }
+        Follower {
+            leader,
+            lineage,
+            continuity: Continuity::Unchecked,
+            received: 0,
+            has_gap: true,
+            told: None,
+        }
     }
 
     /// Returns the last entry up to which this member's log is the leader's, unless it has another lineage.
@@ -42,6 +51,9 @@ impl Engine {
         if follower.leader != from || append.term != self.local.term || is_classic {
             return;
         }
+        if follower.continuity != Continuity::Continues {
+            return;
+        }
         follower.has_gap = append.first > matched + 1 || self.local.is_clogged();
         if follower.has_gap {
             return;
@@ -60,6 +72,9 @@ impl Engine {
 
     pub(super) fn poll_ack(&mut self, to: UserName) -> Option<Message> {
         let Role::Follower(follower) = &mut self.role else { return None };
+        if follower.continuity != Continuity::Continues {
+            return None;
+        }
         let header = self.local.stored_header();
         let is_stored = header.term == self.local.term && header.lineage == Some(follower.lineage);
         let matched = follower.matched(&self.local).filter(|_| follower.leader == to && is_stored)?;

@@ -2,9 +2,8 @@
 
 use super::{Engine, Role};
 use crate::base::id::UserName;
-use crate::replica::errors::NoQuorum;
 use crate::replica::log::Log;
-use crate::replica::message::{Holding, LogEnd, Stance, Status};
+use crate::replica::message::{Checks, Holding, LogEnd, Message, Ping, Stance, Status};
 
 /// A replica as one member sees it. What it knows of the others may be some seconds old. All lists are sorted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,48 +23,24 @@ pub struct ReplicaInfo {
     pub committed: u64,
     /// The highest [version](crate::ReplicaOptions::version) that has changed the state.
     pub version: u32,
+    /// The oldest version to which this member can still be rolled back. It is higher than `version` once the directory
+    /// has a state that a newer build has saved.
+    pub oldest_version: u32,
 }
 
 impl Engine {
-    /// Returns whether this member can send requests now.
-    pub fn status(&self) -> Result<(), NoQuorum> {
-        let view = self.view.as_ref().ok_or(NoQuorum::Forming)?;
-        if self.runs_classic() {
-            view.status()?;
-        } else {
-            self.term_status()?;
-        }
-        if self.local.is_loading() || (self.pace.lags && self.local.applied == self.local.commit()) {
-            Err(NoQuorum::CatchingUp)
-        } else if self.pace.lags {
-            Err(NoQuorum::Slow)
-        } else {
-            Ok(())
-        }
-    }
-
-    fn term_status(&self) -> Result<(), NoQuorum> {
-        if let Some(download) = &self.download {
-            return Err(download.obstacle());
-        }
-        if self.leader().is_none() {
-            return Err(self.mandate(|_, _| true).err().unwrap_or(NoQuorum::Forming));
-        }
-        match &self.local.log {
-            Some(log) if log.latest().is_classic => Err(NoQuorum::Forming),
-            Some(log) if log.commit_term() == self.local.term && self.local.stored_header().is_holder => {
-                Ok(())
-            }
-            _ => Err(NoQuorum::CatchingUp),
-        }
-    }
-
-    /// Describes the replica.
-    pub fn info(&self) -> ReplicaInfo {
+    /// Returns this member, the voters and all in reach, sorted.
+    pub(super) fn members(&self) -> Vec<UserName> {
         let mut members: Vec<UserName> = self.peers.present().map(|(name, _)| name).collect();
         members.extend(self.voters().iter().chain([self.local.me]));
         members.sort_unstable();
         members.dedup();
+        members
+    }
+
+    /// Describes the replica.
+    pub fn info(&self) -> ReplicaInfo {
+        let members = self.members();
         let classic = self.view.as_ref().filter(|_| self.runs_classic()).map(|view| view.classic.holders());
         let holds =
             |&name: &UserName| self.holds(name) || classic.is_some_and(|holders| holders.contains(&name));
@@ -83,6 +58,7 @@ impl Engine {
             applied: self.local.applied,
             committed: self.local.commit(),
             version: self.local.log.as_ref().map_or(0, |log| log.committed().version),
+            oldest_version: self.local.oldest_version(),
         }
     }
 
@@ -92,18 +68,17 @@ impl Engine {
         (self.local.changed > index || is_undone).then_some(self.local.applied)
     }
 
+    /// Returns a number that rises whenever [`Engine::changed_since`] may have another answer.
+    pub fn changes(&self) -> u64 {
+        self.local.changes
+    }
+
     pub(super) fn leader(&self) -> Option<UserName> {
         match &self.role {
             Role::Leader(_) => Some(self.local.me),
             Role::Follower(follower) => Some(follower.leader),
             Role::Seeker | Role::Candidate(_) => None,
         }
-    }
-
-    pub(super) fn check_pace(&mut self) {
-        let leaders = self.leader().and_then(|leader| self.peers.status(leader)?.copy);
-        let commit = leaders.map_or(0, |copy| copy.commit).max(self.local.commit());
-        self.pace.check(self.now, self.local.applied, commit);
     }
 
     pub(super) fn is_fit(&self) -> bool {
@@ -129,11 +104,23 @@ impl Engine {
             version: self.local.version,
             forced: self.forced(),
             is_voter: self.is_voter(self.local.me),
-            knows_of_use: self.knows_of_use || self.local.is_used(),
+            knows_of_use: self.expects_state(),
             is_extended: self.local.is_extended(),
             is_fit: self.is_fit(),
             is_fetching: self.download.is_some(),
         }
+    }
+
+    /// Returns the status in the form that a member understands.
+    pub(super) fn status_for(&self, to: UserName, ping: Ping) -> Message {
+        let status = self.own_status();
+        if !self.peers.has_checks(to) {
+            return Message::Status(Box::new(status), ping);
+        }
+        let (committed, continued) = self.probes_for(to);
+        let checks =
+            Checks { committed, continued, time_of_day: self.time_of_day(), is_watched: self.is_watched() };
+        Message::Report(Box::new((status, checks)), ping)
     }
 
     fn holding(&self, log: &Log) -> Holding {

@@ -12,7 +12,7 @@ use crate::base::id::UserName;
 use crate::base::recent::Recent;
 use crate::base::time::Instant;
 use crate::replica::entry::{Author, Content, Entry, Ledger, Lineage, Run};
-use crate::replica::limits::PART_BYTES;
+use crate::replica::limits::{PART_BYTES, PROPOSAL_AGE_MAX};
 use crate::replica::log::Log;
 use crate::replica::message::{Ack, Append, Message, Propose};
 use crate::replica::requests::Proposed;
@@ -73,7 +73,7 @@ impl Leader {
 
 impl Engine {
     pub(super) fn take_lead(&mut self, mandate: Mandate, supporters: Vec<UserName>) {
-        log::info!("this replica leads term {}", self.local.term);
+        log::info!("the replica at {} leads term {}", self.local.me, self.local.term);
         let newest_era = self.fellows().filter_map(|(_, status)| Some(status.copy?.lineage.era)).max();
         let version = self.local.version;
         let log = self.local.log.get_or_insert_with(|| {
@@ -88,7 +88,10 @@ impl Engine {
         }
         self.leave_round();
         self.role = Role::Leader(Leader {
-            start: self.append(None, Content::Mark { is_extended: self.local.is_extended() }),
+            start: self.append(
+                Some(Author::leader(self.local.run)),
+                Content::Mark { is_extended: self.local.is_extended() },
+            ),
             founders: if mandate == Mandate::Memory { Vec::new() } else { supporters },
             witnessed: 0,
             followers: BTreeMap::new(),
@@ -110,7 +113,12 @@ impl Engine {
     }
 
     /// Appends a proposal if it is its author's next one. Otherwise the author repeats it.
-    pub(super) fn handle_propose(&mut self, run: Run, Propose { term, number, after, content }: Propose) {
+    pub(super) fn handle_propose(
+        &mut self,
+        from: UserName,
+        run: Run,
+        Propose { term, number, after, content }: Propose,
+    ) {
         let (Role::Leader(leader), Some(log)) = (&mut self.role, &self.local.log) else { return };
         let last = leader.authors.get(&run).copied();
         let is_next = term == self.local.term && Some(number) > last && (after.is_none() || after == last);
@@ -118,9 +126,17 @@ impl Engine {
         if !is_next || !has_room || log.latest().is_classic {
             return;
         }
+        if matches!(&content, Proposed::Requests(batch) if !log.has_room_for_ids(batch, self.local.limits.callers))
+        {
+            return;
+        }
         leader.authors.insert(run, number);
+        // The numbers of release 0.3.0 are no times.
+        let age = Duration::from_micros(log.time().saturating_sub(number));
+        let is_stale = age > PROPOSAL_AGE_MAX && self.peers.has_checks(from);
         let content = match content {
-            Proposed::Requests(batch) => Content::Requests(batch),
+            Proposed::Requests(batch) if batch.has_ids && is_stale => Content::Mark { is_extended: false },
+            Proposed::Requests(batch) => Content::Requests(log.used_ids().without_repeats(batch)),
             Proposed::Change(change) => {
                 let may_change = log.commit() >= leader.start && self.electorates().count() == 1;
                 let voters = self.check_change(change).ok().filter(|_| may_change);

@@ -2,20 +2,24 @@
 //!
 //! The voters elect a leader for a term (`election`), if enough of them remember (`quorum`). It appends the members'
 //! proposals (`leading`), the others copy its log (`following`), and an entry is committed once a majority has stored it.
-//! A member that is too far behind gets a snapshot (`fetching`, `serving`). Beside a member of release 0.2.0, all change
-//! to the classic protocol (`handover`).
+//! A member that is too far behind gets a snapshot (`fetching`, `serving`), unless it has committed other entries
+//! (`divergence`). Beside a member of release 0.2.0, all change to the classic protocol (`handover`).
 
+mod divergence;
 mod election;
 mod fetching;
 mod following;
 mod handover;
+mod health;
 mod info;
 mod leading;
 mod peers;
 mod proposing;
 mod quorum;
 mod serving;
+mod settling;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -24,9 +28,9 @@ use super::applier::{Done, Job};
 use super::classic::Note;
 use super::entry::Run;
 use super::errors::{Broken, NoQuorum};
-use super::limits::{HEARTBEAT, LogLimits};
+use super::limits::{HEARTBEAT, LogLimits, NUMBER_MAX};
 use super::local::Local;
-use super::message::{Envelope, Message, Ping, Status};
+use super::message::{Checks, Envelope, Message, Ping, Status};
 use super::requests::{Outcome, Request};
 use super::storage::{Stored, Write};
 use super::voters::Voters;
@@ -38,10 +42,13 @@ use election::{Ballot, Candidacy};
 use fetching::Download;
 use following::Follower;
 use handover::View;
+use health::Health;
 pub use info::ReplicaInfo;
 use leading::Leader;
 use peers::{Pace, Peers};
 use serving::Uploads;
+use settling::Hashes;
+pub use settling::StateComparison;
 
 /// The settings of an [`Engine`].
 #[derive(Clone, Debug)]
@@ -50,6 +57,8 @@ pub struct Settings {
     pub me: UserName,
     /// The voters of a first start: one to ten names.
     pub voters: Vec<UserName>,
+    /// Whether this member must never found a state.
+    pub is_join_only: bool,
     /// The application's version.
     pub version: u32,
     /// The time after which each request ends.
@@ -89,7 +98,13 @@ pub struct Engine {
     /// The ticket of the change of the voters whose turn it is, and since when.
     change_since: Option<(u64, Instant)>,
     knows_of_use: bool,
+    /// Whether this member applies what is committed.
     pace: Pace,
+    health: Health,
+    /// The answers to this member's comparisons, by the numbers of their proposals.
+    hashes: BTreeMap<u64, Hashes>,
+    /// This member's clock at [`Instant::ZERO`], in microseconds since 1970.
+    clock_origin: u64,
     /// This member's status when it last took stock, and whether anything but the log has changed since.
     announced: Option<Status>,
     has_news: bool,
@@ -102,6 +117,7 @@ impl Engine {
     pub fn new(now: Instant, settings: Settings, stored: Option<Stored>) -> Engine {
         let mut rng = Rng::from_seed(settings.seed);
         let mut local = Local::new(settings.me, Run(rng.bits()), settings.version, settings.limits);
+        local.is_join_only = settings.is_join_only;
         if let Some(stored) = stored {
             local.restore(stored);
         }
@@ -121,11 +137,23 @@ impl Engine {
             change_since: None,
             knows_of_use: false,
             pace: Pace::default(),
+            health: Health::default(),
+            hashes: BTreeMap::new(),
+            clock_origin: 0,
             announced: None,
             has_news: false,
             now,
             tick_at: now,
         }
+    }
+
+    /// Sets this member's clock, in microseconds since 1970.
+    pub fn set_time_of_day(&mut self, now: Instant, micros: u64) {
+        self.clock_origin = micros.min(NUMBER_MAX / 2).saturating_sub(now.as_micros());
+    }
+
+    fn time_of_day(&self) -> u64 {
+        self.clock_origin + self.now.as_micros()
     }
 
     /// Takes a request, and returns its ticket. These count from 0.
@@ -167,6 +195,10 @@ impl Engine {
                     view.classic.handle_saved(&saved);
                 }
                 self.uploads.handle_saved(self.rng.bits(), *saved);
+                true
+            }
+            Done::Hashed(author, hash) => {
+                self.handle_hashed(author, hash);
                 true
             }
         }
@@ -226,8 +258,17 @@ impl Engine {
         self.view.is_some() && name != self.local.me
     }
 
-    pub(super) fn handle_reach(&mut self, now: Instant, name: UserName, is_reachable: bool) {
+    pub(super) fn handle_reach(
+        &mut self,
+        now: Instant,
+        name: UserName,
+        is_reachable: bool,
+        has_checks: bool,
+    ) {
         self.has_news |= self.peers.set_reachable(now, name, is_reachable);
+        if let Some(peer) = self.peers.0.get_mut(&name) {
+            peer.has_checks = has_checks;
+        }
     }
 
     /// Forgets a member's run, which has ended.
@@ -249,36 +290,47 @@ impl Engine {
         }
         let Some(Envelope { from: run, to, message }) = Envelope::decode(bytes) else { return };
         let is_for_me = to == Some(self.local.run);
+        let own = |ping: Ping| if is_for_me { ping } else { Ping { echo: None, ..ping } };
         match message {
-            Message::Status(status, ping) => {
-                self.handle_status(
-                    from,
-                    run,
-                    *status,
-                    Ping { echo: ping.echo.filter(|_| is_for_me), ..ping },
-                );
+            Message::Status(status, ping) => self.handle_status(from, run, *status, None, own(ping)),
+            Message::Report(report, ping) => {
+                self.handle_status(from, run, report.0, Some(report.1), own(ping))
             }
             _ if !is_for_me || self.peers.run(from) != Some(run) => {}
-            Message::Propose(propose) => self.handle_propose(run, propose),
+            Message::Propose(propose) => self.handle_propose(from, run, propose),
             Message::Append(append) => self.handle_append(from, append),
             Message::Ack(ack) => self.handle_ack(from, ack),
             Message::Fetch(fetch) => self.uploads.handle_fetch(from, fetch),
-            Message::Part(part) => self.handle_part(from, part),
+            Message::Part(part) => self.handle_part(from, part, false),
+            Message::Appendix(part) => self.handle_part(from, part, true),
+            Message::Hash(number, hash) => self.handle_hash(from, number, hash),
             Message::CannotSave(reason) => self.handle_cannot_save(from, reason),
         }
     }
 
-    fn handle_status(&mut self, from: UserName, run: Run, status: Status, ping: Ping) {
+    fn handle_status(
+        &mut self,
+        from: UserName,
+        run: Run,
+        status: Status,
+        checks: Option<Checks>,
+        ping: Ping,
+    ) {
         if self.peers.run(from).is_some_and(|known| known != run) {
             self.handle_gone(from);
         }
-        if self.is_stranger(&status) && !self.peers.status(from).is_some_and(|known| self.is_stranger(known))
-        {
-            log::warn!("the replica at {from} has a state from another first start, so the two stay apart");
-        }
+        let was_stranger = self.is_stranger(from);
         self.peers.set_reachable(self.now, from, true);
         if let Some(peer) = self.peers.0.get_mut(&from) {
-            peer.handle_status(self.now, run, status, ping);
+            peer.handle_status(self.now, run, status, checks, ping);
+        }
+        if self.is_stranger(from) && !was_stranger {
+            let why = if self.differs_from(from) {
+                "have committed different commands"
+            } else {
+                "have had separate first starts"
+            };
+            log::warn!("the replicas at {} and {from} {why}, so they stay apart", self.local.me);
         }
         self.knows_of_use |= status.copy.is_some_and(|copy| copy.is_used);
         self.has_news = true;
@@ -293,6 +345,7 @@ impl Engine {
         if std::mem::take(&mut self.has_news) && self.view.is_some() {
             self.consider_handover();
             self.consider_leader();
+            self.consider_divergence();
             self.consider_download();
             self.consider_candidacy();
             self.propose_change();
@@ -301,10 +354,11 @@ impl Engine {
         }
         self.lead();
         self.propose();
+        self.settle();
         self.local.save_if_due();
         self.uploads.advance(&mut self.local);
         if self.local.requests.deadline().is_some_and(|at| at <= now) {
-            let status = self.status();
+            let status = self.readiness();
             let change = self.local.requests.waiting_change().filter(|_| status.is_ok());
             let obstacle = change.and_then(|(_, change)| self.check_own_change(change).err());
             self.local.requests.expire(now, status.err().unwrap_or(NoQuorum::Slow), obstacle);
@@ -329,6 +383,7 @@ impl Engine {
         }
         self.repeat_proposals();
         self.ballot.tick(self.now);
+        self.try_disks();
         self.check_pace();
         self.flush();
         self.trim();
@@ -367,13 +422,15 @@ impl Engine {
         let run = peer.run();
         let message = if std::mem::take(&mut peer.is_status_due) {
             let ping = peer.ping(now);
-            Message::Status(Box::new(self.own_status()), ping)
+            self.status_for(to, ping)
+        } else if let Some(hash) = peer.hashes.pop_front() {
+            hash
         } else {
             self.poll_ack(to)
                 .or_else(|| self.poll_proposal(to).map(Message::Propose))
                 .or_else(|| self.poll_append(to))
                 .or_else(|| self.poll_fetch(to))
-                .or_else(|| self.uploads.poll(to))?
+                .or_else(|| self.uploads.poll(to, self.peers.has_checks(to)))?
         };
         Some(Envelope { from: self.local.run, to: run, message }.encode(tag).into())
     }

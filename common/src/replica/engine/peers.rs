@@ -1,30 +1,30 @@
 //! What this member knows of the others: their statuses, and how promptly they answer and apply.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::base::id::UserName;
 use crate::base::time::Instant;
 use crate::replica::entry::Run;
 use crate::replica::limits::{HEARTBEAT, LATE};
-use crate::replica::message::{Ping, Status};
+use crate::replica::message::{Checks, Message, Ping, Status};
 
 /// Time without a message after which a member's node is no longer taken to run a replica.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 
-/// Notices that a member takes too long to apply what is committed.
+/// Notices that one number takes too long to catch up with another, such as the applied index with the committed one.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Pace {
-    /// The entry that the member must reach next, and since when.
+    /// The value that it must reach next, and since when.
     target: Option<(u64, Instant)>,
     pub(super) lags: bool,
 }
 
 impl Pace {
-    pub(super) fn check(&mut self, now: Instant, applied: u64, commit: u64) {
-        let open = self.target.filter(|&(target, _)| applied < target.min(commit));
+    pub(super) fn check(&mut self, now: Instant, reached: u64, goal: u64) {
+        let open = self.target.filter(|&(target, _)| reached < target.min(goal));
         self.lags = open.is_some_and(|(_, since)| now.since(since) > LATE);
-        self.target = open.or(Some((commit, now)));
+        self.target = open.or(Some((goal, now)));
     }
 }
 
@@ -46,6 +46,11 @@ pub(super) struct Peer {
     /// The smoothed time that it takes to answer. It grows while an answer is missing.
     pub(super) delay: Duration,
     pub(super) pace: Pace,
+    /// Whether it has the capability `REPLICA_CHECKS`, and what has come with its last status.
+    pub(super) has_checks: bool,
+    checks: Option<Checks>,
+    /// The answers to its comparisons.
+    pub(super) hashes: VecDeque<Message>,
 }
 
 impl Peer {
@@ -61,6 +66,9 @@ impl Peer {
             round_trip: Duration::ZERO,
             delay: Duration::ZERO,
             pace: Pace::default(),
+            has_checks: false,
+            checks: None,
+            hashes: VecDeque::new(),
         }
     }
 
@@ -76,7 +84,21 @@ impl Peer {
         Ping { sent_at: now, echo: self.ping.map(|(sent_at, arrived)| (sent_at, now.since(arrived))) }
     }
 
-    pub(super) fn handle_status(&mut self, now: Instant, run: Run, status: Status, ping: Ping) {
+    /// Returns what its clock shows now.
+    pub(super) fn time_of_day(&self, now: Instant) -> Option<u64> {
+        let (checks, (_, arrived)) = self.checks.zip(self.ping)?;
+        Some(checks.time_of_day + now.since(arrived).as_micros() as u64)
+    }
+
+    pub(super) fn handle_status(
+        &mut self,
+        now: Instant,
+        run: Run,
+        status: Status,
+        checks: Option<Checks>,
+        ping: Ping,
+    ) {
+        self.checks = checks;
         self.is_status_due |= !self.is_present;
         self.is_present = true;
         self.last = Some((run, status));
@@ -121,6 +143,14 @@ impl Peers {
     /// Returns the status of a member in reach.
     pub(super) fn status(&self, name: UserName) -> Option<&Status> {
         self.0.get(&name)?.status()
+    }
+
+    pub(super) fn checks(&self, name: UserName) -> Option<Checks> {
+        self.0.get(&name).filter(|peer| peer.is_present)?.checks
+    }
+
+    pub(super) fn has_checks(&self, name: UserName) -> bool {
+        self.0.get(&name).is_some_and(|peer| peer.has_checks)
     }
 
     pub(super) fn present(&self) -> impl Iterator<Item = (UserName, &Status)> {

@@ -5,8 +5,9 @@ use std::time::Duration;
 use super::Engine;
 use crate::base::id::UserName;
 use crate::replica::classic::Classic;
-use crate::replica::errors::BadChange;
+use crate::replica::errors::{BadChange, NoQuorum};
 use crate::replica::limits::LATE;
+use crate::replica::log::Log;
 use crate::replica::message::Propose;
 use crate::replica::requests::{Allowed, Outcome, Proposed};
 use crate::replica::voters::Change;
@@ -15,38 +16,52 @@ impl Engine {
     /// Proposes the waiting commands and barriers, as far as there is room.
     pub(super) fn propose(&mut self) {
         loop {
-            if self.local.requests.has_waiting() && self.status().is_ok() {
+            if self.local.requests.has_waiting() && self.readiness().is_ok() {
                 if self.is_classic() {
                     return Classic::propose(&mut self.local);
                 }
-                if let Some(allowed) = self.allowed() {
+                let time = self.agreed_time();
+                if let Some(allowed) = self.allowed(time) {
+                    self.local.requests.set_time(time);
                     self.local.requests.propose(self.local.term, allowed);
                 }
             }
             // A leader takes its own proposals at once. If it is the only voter, that may make room for more.
             let Some(propose) = self.poll_proposal(self.local.me) else { return };
-            self.handle_propose(self.local.run, propose);
+            self.handle_propose(self.local.me, self.local.run, propose);
             self.lead();
         }
+    }
+
+    /// Returns the median of the members' clocks, so that a single wrong one does no harm.
+    ///
+    /// Of two in the middle it takes the earlier, because the time cannot come back from the future.
+    fn agreed_time(&self) -> u64 {
+        let others = self.fellows().filter_map(|(name, _)| self.peers.0.get(&name)?.time_of_day(self.now));
+        let mut times = Vec::from_iter(others.chain([self.time_of_day()]));
+        times.sort_unstable();
+        times[(times.len() - 1) / 2].max(self.local.log.as_ref().map_or(0, Log::time))
     }
 
     /// Returns what the others can take, once that is known.
     ///
     /// The first command of a new version stops all members with an older one. So it is refused while one is in reach.
-    fn allowed(&self) -> Option<Allowed> {
+    fn allowed(&self, time: u64) -> Option<Allowed> {
         let version = self.local.version;
-        if self.local.log.as_ref()?.committed().version >= version {
-            return Some(Allowed { version: Some(version), ids: true });
+        let log = self.local.log.as_ref()?;
+        let ids = if log.used_ids().is_full(time) { Err(NoQuorum::Slow) } else { Ok(()) };
+        if log.committed().version >= version {
+            return Some(Allowed { version: Some(version), ids });
         }
         let is_known = self.has_heard_all() && self.mandate(|_, _| true).is_ok();
         let all_have_it = self.fellows().all(|(_, status)| status.version >= version);
-        is_known.then_some(Allowed { version: all_have_it.then_some(version), ids: true })
+        is_known.then_some(Allowed { version: all_have_it.then_some(version), ids })
     }
 
     /// Proposes the first waiting change of the voters, once the leader is likely to take it.
     pub(super) fn propose_change(&mut self) {
         let Some((ticket, change)) = self.local.requests.waiting_change() else { return };
-        if self.status().is_err() || self.electorates().count() > 1 {
+        if self.readiness().is_err() || self.electorates().count() > 1 {
             return;
         }
         if self.is_classic() {

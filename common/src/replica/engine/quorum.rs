@@ -46,16 +46,25 @@ impl Engine {
     }
 
     /// Whether this member and another one have used copies that have nothing to do with each other.
-    pub(super) fn is_stranger(&self, status: &Status) -> bool {
-        let Some((mine, theirs)) = self.local.lineage().zip(status.copy) else { return false };
-        self.local.is_used() && theirs.is_used && !self.is_related(mine, theirs.lineage)
+    pub(super) fn is_stranger(&self, name: UserName) -> bool {
+        let theirs = self.peers.status(name).and_then(|status| status.copy);
+        let Some((mine, theirs)) = self.local.lineage().zip(theirs) else { return false };
+        let has_other_origin =
+            self.local.is_used() && theirs.is_used && !self.is_related(mine, theirs.lineage);
+        has_other_origin || self.differs_from(name)
     }
 
     /// Returns the other members in reach that take part in this one's terms.
     pub(super) fn fellows(&self) -> impl Iterator<Item = (UserName, &Status)> {
         self.peers
             .present()
-            .filter(|(_, status)| status.stance != Stance::Classic && !self.is_stranger(status))
+            .filter(|&(name, status)| status.stance != Stance::Classic && !self.is_stranger(name))
+    }
+
+    /// Whether this member knows that a state exists, and so rules out a first start. For a voter, `join_only` says so.
+    pub(super) fn expects_state(&self) -> bool {
+        let is_joining = self.local.is_join_only && self.local.log.is_none() && self.is_voter(self.local.me);
+        self.knows_of_use || self.local.is_used() || is_joining
     }
 
     /// Whether a member is in reach, and a holder of this one's lineage.
@@ -65,6 +74,7 @@ impl Engine {
         }
         let copy = self.peers.status(name).and_then(|status| status.copy);
         copy.is_some_and(|copy| copy.is_holder && Some(copy.lineage) == self.local.lineage())
+            && !self.differs_from(name)
     }
 
     /// Returns on which ground this member and the fellows that `agree` could elect a leader.
@@ -84,8 +94,7 @@ impl Engine {
         if !self.has_heard_all() || self.fellows().any(|(_, status)| status.is_fetching) {
             return Err(NoQuorum::Forming);
         }
-        let is_used =
-            self.knows_of_use || self.local.is_used() || self.fellows().any(|(_, it)| it.knows_of_use);
+        let is_used = self.expects_state() || self.fellows().any(|(_, it)| it.knows_of_use);
         if !is_used {
             self.check_founders()?;
             if self.voters().iter().all(counts) {
@@ -99,7 +108,7 @@ impl Engine {
 
     /// Returns why members in reach do not count, if there are such.
     fn discord(&self) -> Option<NoQuorum> {
-        if self.peers.present().any(|(name, status)| self.is_voter(name) && self.is_stranger(status)) {
+        if self.peers.present().any(|(name, _)| self.is_voter(name) && self.is_stranger(name)) {
             Some(NoQuorum::OtherState)
         } else if self.view.as_ref().is_some_and(|view| view.classic.is_needed()) {
             Some(NoQuorum::OtherVersion)

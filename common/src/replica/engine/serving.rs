@@ -1,16 +1,47 @@
 //! Sends snapshots to the members that ask for them. Those who ask at the same time share one.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
 
 use crate::base::id::UserName;
 use crate::replica::local::Local;
 use crate::replica::message::{Fetch, Message, Part};
 use crate::replica::snapshot::{Head, Saved, Snapshot};
 
+/// A snapshot in parts.
+#[derive(Debug)]
+struct Parts {
+    id: u64,
+    head: Head,
+    appendix: Vec<Bytes>,
+    state: Vec<Bytes>,
+}
+
+impl Parts {
+    fn of(id: u64, snapshot: &Snapshot) -> Parts {
+        let appendix = Snapshot::split(&snapshot.appendix.encode()).collect();
+        Parts { id, head: snapshot.head.clone(), appendix, state: Snapshot::split(&snapshot.bytes).collect() }
+    }
+
+    fn message(&self, index: u64, has_appendix: bool) -> Option<Message> {
+        let part = |bytes: &Bytes, head| Part { id: self.id, index, bytes: bytes.clone(), head };
+        let appendix = if has_appendix { &self.appendix[..] } else { &[] };
+        let place = usize::try_from(index).ok()?;
+        if let Some(bytes) = appendix.get(place) {
+            return Some(Message::Appendix(part(bytes, None)));
+        }
+        let place = place - appendix.len();
+        let bytes = self.state.get(place)?;
+        Some(Message::Part(part(bytes, (place + 1 == self.state.len()).then(|| self.head.clone()))))
+    }
+}
+
 #[derive(Clone, Debug)]
 enum Upload {
     Waiting(Fetch),
-    Sending { id: u64, snapshot: Snapshot, next: u64 },
+    Sending { parts: Arc<Parts>, next: u64 },
     Failed(String),
 }
 
@@ -25,9 +56,9 @@ impl Uploads {
     pub(super) fn handle_fetch(&mut self, from: UserName, fetch: Fetch) {
         let mut known = self.0.get(&from).into_iter().chain(self.0.values());
         let shared = known.find_map(|upload| match upload {
-            Upload::Sending { id, snapshot, .. } if suits(&snapshot.head, &fetch) => {
-                let next = fetch.resume.filter(|(begun, _)| begun == id).map_or(0, |(_, parts)| parts);
-                Some(Upload::Sending { id: *id, snapshot: snapshot.clone(), next })
+            Upload::Sending { parts, .. } if suits(&parts.head, &fetch) => {
+                let next = fetch.resume.filter(|&(begun, _)| begun == parts.id).map_or(0, |(_, count)| count);
+                Some(Upload::Sending { parts: parts.clone(), next })
             }
             _ => None,
         });
@@ -46,25 +77,29 @@ impl Uploads {
     }
 
     pub(super) fn handle_saved(&mut self, id: u64, saved: Saved) {
-        for upload in self.0.values_mut() {
+        let mut shared = None;
+        for (name, upload) in &mut self.0 {
             if matches!(upload, Upload::Waiting(fetch) if suits(&saved.head, fetch)) {
-                *upload = match saved.result.clone() {
-                    Ok(snapshot) => Upload::Sending { id, snapshot, next: 0 },
-                    Err(reason) => Upload::Failed(reason),
+                *upload = match &saved.result {
+                    Ok(snapshot) => {
+                        log::info!("a replica sends {} bytes of state to {name}", snapshot.bytes.len());
+                        let parts = shared.get_or_insert_with(|| Arc::new(Parts::of(id, snapshot)));
+                        Upload::Sending { parts: parts.clone(), next: 0 }
+                    }
+                    Err(reason) => Upload::Failed(reason.clone()),
                 };
             }
         }
     }
 
-    pub(super) fn poll(&mut self, to: UserName) -> Option<Message> {
+    /// Returns the next message for a member. One of release 0.3.0 knows no appendix.
+    pub(super) fn poll(&mut self, to: UserName, has_appendix: bool) -> Option<Message> {
         match self.0.get_mut(&to)? {
             Upload::Waiting(_) => None,
-            Upload::Sending { id, snapshot, next } => {
-                let index = *next;
-                let bytes = snapshot.part(index)?;
+            Upload::Sending { parts, next } => {
+                let message = parts.message(*next, has_appendix)?;
                 *next += 1;
-                let head = (*next == snapshot.part_count()).then(|| snapshot.head.clone());
-                Some(Message::Part(Part { id: *id, index, bytes, head }))
+                Some(message)
             }
             Upload::Failed(reason) => {
                 let reason = std::mem::take(reason);

@@ -9,12 +9,16 @@ use tempfile::tempdir;
 
 use super::*;
 
-fn open(node: &Node, voters: &[&str], path: impl AsRef<Path>) -> Result<Replica<Text>, ReplicaError> {
+pub(super) fn open(
+    node: &Node,
+    voters: &[&str],
+    path: impl AsRef<Path>,
+) -> Result<Replica<Text>, ReplicaError> {
     Replica::start(node, "text", options(voters).directory(path), Text(node.name().to_string()))
 }
 
 #[track_caller]
-fn problem<T: std::fmt::Debug>(result: Result<T, ReplicaError>) -> DirectoryProblem {
+pub(super) fn problem<T: std::fmt::Debug>(result: Result<T, ReplicaError>) -> DirectoryProblem {
     let Err(ReplicaError::Directory(error)) = result else { panic!("{result:?}") };
     error.problem
 }
@@ -145,4 +149,100 @@ fn a_full_disk_stops_the_replica_and_loses_nothing() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     let length = fs::read_to_string(place.path().join("length")).unwrap().parse().unwrap();
     assert!(text(&open(&ann, &["ann"], &place).unwrap()).len() >= length);
+}
+
+#[test]
+fn the_status_says_when_the_state_cannot_be_saved() {
+    let place = tempdir().unwrap();
+    let replica = open(&node("ann", &[]), &["ann"], &place).unwrap();
+    let fill = |end: &str| {
+        for _ in 0..20 {
+            write(&replica, &("x".repeat(60_000) + end));
+        }
+    };
+    fill("secret");
+    until(&replica, |it| matches!(it.status(), Err(ReplicaError::CannotSave(why)) if why == "it is secret"));
+    fill("");
+    until(&replica, |it| it.status().is_ok());
+}
+
+#[test]
+fn an_upgrade_can_be_rolled_back_until_its_first_command() {
+    let place = tempdir().unwrap();
+    let [ann, bob] = nodes();
+    let start = |node: &Node, version| {
+        let options =
+            options(&["ann", "bob"]).version(version).directory(place.path().join(node.name().as_str()));
+        Replica::start(node, "text", options, Text::default()).unwrap()
+    };
+    let [at_ann, at_bob] = [start(&ann, 1), start(&bob, 1)];
+    text(&at_bob);
+    at_bob.shutdown().wait().unwrap();
+    let at_bob = start(&bob, 2);
+    // That would be enough for a snapshot.
+    for _ in 0..40 {
+        write(&at_ann, &"x".repeat(60_000));
+    }
+    assert_eq!((text(&at_bob).len(), at_bob.info().unwrap().oldest_version), (2_400_000, 1));
+    at_bob.shutdown().wait().unwrap();
+    let at_bob = start(&bob, 1);
+    assert_eq!(text(&at_bob).len(), 2_400_000);
+
+    for replica in [at_ann, at_bob] {
+        replica.shutdown().wait().unwrap();
+    }
+    let [at_ann, _at_bob] = [start(&ann, 2), start(&bob, 2)];
+    write(&at_ann, "new");
+    assert_eq!(at_ann.info().unwrap().oldest_version, 2);
+}
+
+/// The test runs itself again, in a process that only restarts the replica.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_restart_with_a_full_log_needs_little_more_than_twice_the_state() {
+    const RESTARTED: &str = "RESTARTED_DIRECTORY";
+    const STATE: usize = 50 << 20;
+    let ann = node("ann", &[]);
+    if let Some(place) = std::env::var_os(RESTARTED) {
+        let replica =
+            Replica::start(&ann, "blob", options(&["ann"]).directory(place), Blob(Vec::new())).unwrap();
+        assert_eq!(replica.read(|blob| blob.0.len()).wait().unwrap(), STATE);
+        let status = fs::read_to_string("/proc/self/status").unwrap();
+        let peak = status.split("VmHWM:").nth(1).unwrap().split_whitespace().next().unwrap();
+        return assert!(peak.parse::<usize>().unwrap() * 1_024 <= STATE * 5 / 2, "{peak} KiB");
+    }
+    let place = tempdir().unwrap();
+    let replica =
+        Replica::start(&ann, "blob", options(&["ann"]).directory(&place), Blob(vec![7; STATE])).unwrap();
+    for _ in 0..STATE / 61_000 / 50 {
+        for call in Vec::from_iter((0..50).map(|_| replica.submit(&"x".repeat(60_000)))) {
+            call.wait().unwrap();
+        }
+    }
+    replica.shutdown().wait().unwrap();
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    let output = command.arg("a_restart_with_a_full_log").env(RESTARTED, place.path()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+}
+
+/// A state that commands do not change.
+#[cfg(target_os = "linux")]
+struct Blob(Vec<u8>);
+
+#[cfg(target_os = "linux")]
+impl StateMachine for Blob {
+    type Command = String;
+    type Output = ();
+
+    fn apply(&mut self, _: String) {}
+
+    fn save(&self, to: &mut dyn Write) -> io::Result<()> {
+        to.write_all(&self.0)
+    }
+
+    fn load(from: &mut dyn Read) -> io::Result<Blob> {
+        let mut bytes = Vec::new();
+        io::copy(from, &mut bytes)?;
+        Ok(Blob(bytes))
+    }
 }

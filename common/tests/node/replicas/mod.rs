@@ -1,11 +1,17 @@
 //! Replicas: their handles and threads. The simulator checks the protocol.
 
 mod directories;
+mod repeats;
 mod sickness;
 mod versions;
 mod voters;
+mod wrong_states;
 
 use std::io::{self, Read, Write};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::task::{Context, Wake};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -119,6 +125,31 @@ fn a_caller_waits_for_a_change_and_a_read_is_none() {
         scope.spawn(|| at_bob.shutdown().wait());
         assert!(matches!(at_bob.changed(seen).within(PATIENCE), Err(ReplicaError::Stopped(_))));
     });
+}
+
+#[test]
+fn a_watcher_is_woken_only_by_a_change_and_a_dropped_one_leaves_nothing() {
+    struct Wakes(AtomicUsize);
+
+    impl Wake for Wakes {
+        fn wake(self: Arc<Self>) {
+            self.0.fetch_add(1, Ordering::SeqCst);
+        }
+    }
+
+    let replica = start(&node("ann", &[]), &["ann"]);
+    text(&replica);
+    let wakes = Arc::new(Wakes(AtomicUsize::new(0)));
+    let mut calls = Vec::from_iter((0..1_000).map(|_| replica.changed(u64::MAX)));
+    for call in &mut calls {
+        assert!(Pin::new(call).poll(&mut Context::from_waker(&wakes.clone().into())).is_pending());
+    }
+    assert!(replica.changed(u64::MAX).within(Duration::from_millis(300)).is_err());
+    text(&replica);
+    calls.truncate(1);
+    assert_eq!((wakes.0.load(Ordering::SeqCst), Arc::strong_count(&wakes)), (0, 2));
+    write(&replica, "!");
+    until(&replica, |_| wakes.0.load(Ordering::SeqCst) == 1);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury::replica::{Change, CommandId, Engine, Outcome, Request};
 
 use super::journal::{Journal, Phase};
-use super::setup::{Kind, Setup, choose};
+use super::setup::{Kind, Setup, choose, names};
 use crate::linearizable::{Called, Registers, Seen, Swap};
 use crate::sim::HostId;
 use crate::sim::program::HostContext;
@@ -28,12 +28,21 @@ pub(super) struct Client {
     pub(super) call_at: Instant,
     /// The open calls by ticket, with their places in the journal.
     open: BTreeMap<u64, (usize, Attempt)>,
+    /// The ticket of its own removal.
+    resignation: Option<u64>,
     pub(super) successes: u64,
 }
 
 impl Client {
     pub(super) fn new(now: Instant, id: u64) -> Client {
-        Client { id, rng: Rng::from_seed(id), call_at: now, open: BTreeMap::new(), successes: 0 }
+        Client {
+            id,
+            rng: Rng::from_seed(id),
+            call_at: now,
+            open: BTreeMap::new(),
+            resignation: None,
+            successes: 0,
+        }
     }
 
     pub(super) fn open(&self) -> usize {
@@ -52,6 +61,11 @@ impl Client {
         if journal.phase == Phase::Recovering && context.host == HostId(0) {
             engine.submit(now, Request::Recovery(1));
         }
+        if let Some(host) = journal.resigning.take_if(|host| *host == context.host) {
+            let change = Change::Remove(names(setup.hosts)[host.0]);
+            self.resignation = Some(engine.submit(now, Request::Change(Box::new(change))));
+        }
+        engine.watch_health(now);
         if journal.phase == Phase::Quiet || self.open.len() >= setup.open_max {
             return;
         }
@@ -60,7 +74,13 @@ impl Client {
             let change = choose(&mut self.rng, &[Change::Add(member), Change::Remove(member)]);
             engine.submit(now, Request::Change(Box::new(change)));
         }
-        if let Some(place) = journal.unknown.pop() {
+        if self.rng.chance(setup.pause.as_millis() as u64, 8_000) {
+            engine.submit(now, Request::Comparison);
+        }
+        // A repeat may come after many other callers.
+        if self.rng.chance(1, 4)
+            && let Some(place) = journal.unknown.pop()
+        {
             return self.submit(engine, now, journal, place, Attempt::Repeated);
         }
         for _ in 0..if self.rng.chance(1, 8) { 4 } else { 1 } {
@@ -71,6 +91,7 @@ impl Client {
             journal.calls.push(Called { register, written, at, seen: Seen::Unknown });
             let has_id = written.is_some()
                 && matches!(setup.kind, Kind::Memory | Kind::Durable)
+                && !setup.is_careless
                 && self.rng.chance(1, 4);
             journal.authors.extend(written.filter(|_| !has_id).map(|value| (value, self.id)));
             self.submit(engine, now, journal, place, if has_id { Attempt::First } else { Attempt::Only });
@@ -100,6 +121,7 @@ impl Client {
         state: &Registers,
         (ticket, outcome): (u64, Outcome<u64>),
     ) {
+        journal.has_resigned |= self.resignation == Some(ticket) && matches!(outcome, Outcome::Passed(_));
         let Some((place, attempt)) = self.open.remove(&ticket) else { return };
         let now = world_now.as_micros() as i64;
         let call = &mut journal.calls[place];
@@ -107,6 +129,11 @@ impl Client {
             (Outcome::Applied(former), _) => {
                 self.successes += 1;
                 call.seen = Seen::Value(now, former);
+                // Its answer may be lost on the way to the caller.
+                if attempt == Attempt::First && self.rng.chance(1, 8) {
+                    call.seen = Seen::Unknown;
+                    journal.unknown.insert(0, place);
+                }
             }
             (Outcome::Passed(_), None) => call.seen = Seen::Value(now, state.get(call.register)),
             (Outcome::Passed(_), Some(value)) => {

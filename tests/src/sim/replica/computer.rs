@@ -6,6 +6,8 @@ use decury::replica::{Stored, Write};
 #[derive(Debug, Default)]
 pub(super) struct Computer {
     pub(super) stored: Stored,
+    /// The copies that the operator has made of it.
+    pub(super) backups: Vec<Stored>,
     /// The write that is not synced.
     pub(super) cached: Option<Write>,
     pub(super) is_full: bool,

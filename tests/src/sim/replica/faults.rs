@@ -26,7 +26,17 @@ impl ReplicaRun<'_> {
         let time = self.rng.between(Duration::from_millis(50), self.setup.suspect_after * 8);
         let until = self.world.now() + time;
         let pair = Hosts::of(&[host, other]);
-        match self.rng.below(if self.setup.kind == Kind::Durable { 18 } else { 13 }) {
+        if self.setup.is_careless {
+            for host in self.world.hosts() {
+                if self.rng.chance(1, 3) {
+                    self.make_backup(host);
+                }
+            }
+            if self.rng.chance(1, 3) {
+                return self.blunder(host, other);
+            }
+        }
+        match self.rng.below(if self.setup.kind == Kind::Durable { 19 } else { 13 }) {
             0 => self.kill(host),
             1 | 2 => {
                 self.kill(host);
@@ -48,18 +58,29 @@ impl ReplicaRun<'_> {
             12 => self.computer(host, |it| it.apply_hangs_until = until),
             13 => self.computer(host, |it| it.disk_hangs_until = until),
             14 => self.computer(host, |it| it.is_full = true),
-            15 => {
+            15 if !self.setup.is_careless => {
                 self.wipe(host);
                 self.start(host);
             }
+            16 => self.hang_disks_except(host),
             _ => self.cut_all_power(host),
         }
     }
 
-    fn add_rules(&mut self, rules: impl IntoIterator<Item = NetworkRule>, time: Duration) {
+    pub(super) fn add_rules(&mut self, rules: impl IntoIterator<Item = NetworkRule>, time: Duration) {
         for rule in rules {
             self.world.add_rule_for(rule, time);
         }
+    }
+
+    /// Lets the disks of all other hosts hang for so long that a false status would be noticed.
+    pub(super) fn hang_disks_except(&mut self, healthy: HostId) {
+        let time = Duration::from_secs(6);
+        let until = self.world.now() + time;
+        for host in self.world.hosts().filter(|&host| host != healthy) {
+            self.computer(host, |it| it.disk_hangs_until = until);
+        }
+        self.world.run_for(time);
     }
 
     /// Lets a host lose 70 % of its datagrams in each direction.
@@ -89,7 +110,9 @@ impl ReplicaRun<'_> {
         } else if self.computer(host, |it| it.cached.take()).is_some() {
             self.journal.borrow_mut().reach("lost writes");
         }
-        self.journal.borrow_mut().standings.remove(&host);
+        let mut journal = self.journal.borrow_mut();
+        journal.standings.remove(&host);
+        journal.histories.writes.remove(&host);
     }
 
     fn kill(&mut self, host: HostId) {

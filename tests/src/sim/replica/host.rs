@@ -4,13 +4,13 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{GroupName, UserName, ViewId};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::endpoint::{Config, Delivery, Endpoint, Event, Opening, ViewInfo};
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
-use decury::replica::{Applier, Engine, Job, Links, Outcome, Settings};
+use decury::replica::{Applier, Broken as Stop, Engine, Job, Links, Outcome, Settings};
 
 use super::client::Client;
 use super::journal::{Arrival, Broken, Journal, Standing};
@@ -19,6 +19,9 @@ use crate::linearizable::Registers;
 use crate::sim::HostId;
 use crate::sim::checks::Violation;
 use crate::sim::program::{Boot, HostContext, HostProgram, UserCommand};
+
+/// The time for which a member may report Ok while none of its requests succeeds.
+const FALSE_HOPE_MAX: Duration = Duration::from_secs(4);
 
 #[derive(Clone)]
 pub(super) struct ReplicaHost {
@@ -38,6 +41,11 @@ pub(super) struct ReplicaHost {
     /// The number of writes that were compared with the journal.
     checked: usize,
     view: Option<ViewInfo>,
+    /// The world's time when it first saw that view.
+    view_since: Option<(ViewId, Instant)>,
+    /// Since when it reports Ok while its client waits in vain, and its last turn.
+    hopeful_since: Option<Instant>,
+    turned_at: Instant,
     sides: Vec<Vec<UserName>>,
     transitional: Option<Vec<UserName>>,
     has_ended: bool,
@@ -57,16 +65,26 @@ impl ReplicaHost {
         let opening = Opening { history: Some(0), shows_partitions: true, ..Opening::new(Order::Safe) };
         let has_ended = endpoint.open(boot.now, setup.group, opening).is_err();
         // The initial states differ, so a member that keeps its own is noticed.
-        let initial = Registers { writes: vec![(u8::MAX, boot.seed)], padding: "x".repeat(setup.padding) };
+        let initial = Registers {
+            writes: vec![(u8::MAX, boot.seed)],
+            stamps: Vec::new(),
+            padding: "x".repeat(setup.padding),
+        };
         let mut rng = Rng::from_seed(boot.seed);
         let Setup { patience, limits, .. } = *setup;
         let voters = setup.voters.clone();
-        let settings = Settings { me: boot.name, voters, version: 0, patience, limits, seed: rng.bits() };
+        let has_state = journal.borrow().histories.has_state() || !journal.borrow().writes.is_empty();
+        let is_join_only = setup.is_join_only && has_state;
+        let settings =
+            Settings { me: boot.name, voters, is_join_only, version: 0, patience, limits, seed: rng.bits() };
         let stored = journal.borrow_mut().computers.entry(boot.host).or_default().stored.clone();
+        let mut engine = Engine::new(boot.now, settings, (setup.kind == Kind::Durable).then_some(stored));
+        // Each start finds its clock wrong by up to two minutes.
+        engine.set_time_of_day(boot.now, 1_800_000_000_000_000 + rng.below(120_000_000));
         ReplicaHost {
-            engine: Engine::new(boot.now, settings, (setup.kind == Kind::Durable).then_some(stored)),
+            engine,
             links: Links::new(setup.group),
-            applier: Applier::new(initial),
+            applier: Applier::new(initial, limits.callers),
             client: Client::new(boot.now, rng.bits()),
             setup,
             journal,
@@ -77,6 +95,9 @@ impl ReplicaHost {
             losses: 0,
             checked: 0,
             view: None,
+            view_since: None,
+            hopeful_since: None,
+            turned_at: boot.now,
             sides: Vec::new(),
             transitional: None,
             has_ended,
@@ -166,15 +187,21 @@ impl ReplicaHost {
             match job {
                 Job::Save(_) => journal.reach("saved snapshots"),
                 Job::Load(_) => self.checked = 0,
-                Job::Apply { .. } => {}
+                Job::Apply { .. } | Job::Hash(_) => {}
             }
             let mut outcomes = Vec::new();
             let done = self.applier.run(job, &mut outcomes);
             self.engine.handle_done(done.map_err(|error| ("replicas continue", error.to_string()))?);
-            self.finish(journal, context, outcomes);
+            self.finish(journal, context, outcomes)?;
             // Until its first command, another first start may replace a state.
             if let Some((state, _)) = self.applier.state().filter(|(state, _)| state.writes.len() > 1) {
-                journal.observe(context.host, &state.writes, self.checked)?;
+                if self.setup.is_careless {
+                    journal.histories.observe(context.host, state, self.checked, self.setup.is_join_only)?;
+                } else {
+                    journal.observe(context.host, &state.writes, self.checked)?;
+                    let has_time = matches!(self.setup.kind, Kind::Memory | Kind::Durable);
+                    journal.observe_stamps(state, self.checked, has_time)?;
+                }
                 self.checked = state.writes.len();
             }
         }
@@ -186,11 +213,35 @@ impl ReplicaHost {
         journal: &mut Journal,
         context: &HostContext<'_>,
         outcomes: Vec<(u64, Outcome<u64>)>,
-    ) {
-        let Some((state, _)) = self.applier.state() else { return };
+    ) -> Result<(), Broken> {
+        let Some((state, _)) = self.applier.state() else { return Ok(()) };
         for outcome in outcomes {
+            match &outcome.1 {
+                Outcome::Compared(comparison) if comparison.groups.len() > 1 && !self.setup.is_careless => {
+                    return Err(("equal states", format!("{comparison:?}")));
+                }
+                Outcome::Compared(_) => journal.reach("comparisons of the states"),
+                Outcome::Applied(_) | Outcome::Passed(_) => self.hopeful_since = None,
+                Outcome::Refused(_) | Outcome::Declined(_) | Outcome::Unknown => {}
+            }
             self.client.finish(journal, context.world_now, state, outcome);
         }
+        Ok(())
+    }
+
+    /// Checks that a member does not keep reporting Ok while all its requests fail.
+    fn check_status(&mut self, now: Instant) -> Result<(), Broken> {
+        let was_paused = now.since(std::mem::replace(&mut self.turned_at, now)) > Duration::from_millis(200);
+        if was_paused || self.engine.status().is_err() {
+            self.hopeful_since = None;
+        } else if self.client.open() > 0 {
+            self.hopeful_since.get_or_insert(now);
+        }
+        if self.client.open() > 0 && self.hopeful_since.is_some_and(|since| now.since(since) > FALSE_HOPE_MAX)
+        {
+            return Err(("Ok means that a request can succeed", "all its requests fail".to_owned()));
+        }
+        Ok(())
     }
 
     fn turn(&mut self, context: &HostContext<'_>) -> Result<bool, Broken> {
@@ -201,20 +252,34 @@ impl ReplicaHost {
             self.client.call(&mut self.engine, &self.setup, journal, context);
         }
         has_worked |= self.links.exchange(&mut self.engine, context.now, &mut self.endpoint, &[]);
-        if let Some(broken) = self.engine.broken() {
-            return Err(("replicas continue", broken.to_string()));
+        match self.engine.broken() {
+            Some(Stop::Diverged) if self.setup.is_careless => {
+                journal.reach("members that stop because they differ");
+                journal.computers.entry(context.host).or_default().has_stopped = true;
+                journal.standings.remove(&context.host);
+                self.has_ended = true;
+                return Ok(false);
+            }
+            Some(broken) => return Err(("replicas continue", broken.to_string())),
+            None => {}
         }
         let outcomes = std::iter::from_fn(|| self.engine.poll_outcome()).collect();
-        self.finish(journal, context, outcomes);
+        self.finish(journal, context, outcomes)?;
         has_worked |= self.write(journal, context);
         has_worked |= self.apply(journal, context)?;
         if !has_worked {
+            self.check_status(context.now)?;
+            let view = self.view.as_ref().map(|view| view.id);
+            if self.view_since.map(|(id, _)| id) != view {
+                self.view_since = view.map(|id| (id, context.world_now));
+            }
             let info = self.engine.info();
             let standing = Standing {
                 status: self.engine.status(),
                 is_leader: info.leader == Some(self.name),
                 is_holder: info.holders.contains(&self.name),
                 info,
+                view: self.view_since,
                 writes: self.checked,
                 open: self.client.open(),
                 successes: self.client.successes,

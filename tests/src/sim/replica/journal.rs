@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{UserName, ViewId};
+use decury::base::time::Instant;
 use decury::{NoQuorum, ReplicaInfo};
 
 use super::computer::Computer;
-use crate::linearizable::Called;
+use super::operator::Histories;
+use crate::linearizable::{Called, Registers};
 use crate::sim::HostId;
 use crate::sim::people::Reached;
 
@@ -30,6 +32,8 @@ pub(super) struct Standing {
     pub(super) is_leader: bool,
     pub(super) is_holder: bool,
     pub(super) status: Result<(), NoQuorum>,
+    /// Its view, and the world's time when that began.
+    pub(super) view: Option<(ViewId, Instant)>,
     pub(super) writes: usize,
     pub(super) open: usize,
     /// The number of its commands that were applied.
@@ -48,6 +52,9 @@ pub(super) struct Arrival {
 #[derive(Debug, Default)]
 pub(super) struct Journal {
     pub(super) phase: Phase,
+    /// The host whose client is to remove it from the voters, and whether that was acknowledged.
+    pub(super) resigning: Option<HostId>,
+    pub(super) has_resigned: bool,
     pub(super) calls: Vec<Called>,
     /// The places of the calls that some client should repeat.
     pub(super) unknown: Vec<usize>,
@@ -58,6 +65,10 @@ pub(super) struct Journal {
     pub(super) reached: Reached,
     /// The longest sequence of writes that any replica has had.
     pub(super) writes: Vec<(u8, u64)>,
+    /// Their indices and times.
+    stamps: Vec<(u64, u64)>,
+    /// The writes in a run with a careless operator.
+    pub(super) histories: Histories,
     pub(super) has_recovered: bool,
     pub(super) standings: BTreeMap<HostId, Standing>,
     /// The last writes of each replica, once a recovery has made former ones void.
@@ -113,6 +124,35 @@ impl Journal {
             }
         }
         self.writes.extend(&writes[shared..]);
+        Ok(())
+    }
+
+    /// Checks that all replicas see the same stamps, and that these rise. The classic protocol has no time.
+    pub(super) fn observe_stamps(
+        &mut self,
+        state: &Registers,
+        checked: usize,
+        has_time: bool,
+    ) -> Result<(), Broken> {
+        if self.has_recovered {
+            return Ok(());
+        }
+        for (place, &stamp) in state.stamps.iter().enumerate().skip(checked.saturating_sub(1)) {
+            let goes_back = |last: &(u64, u64)| stamp.0 <= last.0 || (has_time && stamp.1 < last.1);
+            match self.stamps.get(place) {
+                Some(&known) if known != stamp => {
+                    return Err((
+                        "agreed stamps",
+                        format!("command {place} has {stamp:?}, and had {known:?}"),
+                    ));
+                }
+                Some(_) => {}
+                None if self.stamps.last().is_some_and(goes_back) => {
+                    return Err(("agreed stamps", format!("command {place} goes back to {stamp:?}")));
+                }
+                None => self.stamps.push(stamp),
+            }
+        }
         Ok(())
     }
 

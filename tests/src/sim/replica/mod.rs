@@ -2,12 +2,14 @@
 //!
 //! All replicas must apply one sequence, and the clients' calls must be linearizable, however many voters restart. Once
 //! the faults end, all must commit again. Only if most voters have lost their memory may that take a forced recovery.
+//! Runs with a careless `operator` have promises of their own.
 
 mod client;
 mod computer;
 mod faults;
 mod host;
 mod journal;
+mod operator;
 mod setup;
 #[cfg(test)]
 mod sickness;
@@ -58,6 +60,8 @@ struct ReplicaRun<'a> {
     /// Whether so many voters may be killed that no majority keeps its memory, and whether that has happened.
     is_reckless: bool,
     has_forgotten: bool,
+    /// Whether all members were restarted with `join_only`.
+    has_join_only: bool,
 }
 
 impl ReplicaRun<'_> {
@@ -76,7 +80,7 @@ impl ReplicaRun<'_> {
             );
         }
         let is_reckless = setup.kind != Kind::Upgrading && setup.changing.is_empty() && rng.chance(1, 2);
-        ReplicaRun { is_reckless, has_forgotten: false, world, rng, setup, journal }
+        ReplicaRun { is_reckless, has_forgotten: false, has_join_only: false, world, rng, setup, journal }
     }
 
     fn all(mut self) {
@@ -91,7 +95,8 @@ impl ReplicaRun<'_> {
             self.computer(host, Computer::heal);
         }
         self.start_all();
-        if let Err((promise, what)) = self.converge() {
+        let verdict = if self.setup.is_careless { self.check_meeting() } else { self.converge() };
+        if let Err((promise, what)) = verdict {
             let what = format!("{what}; {:?}\n{}", self.setup, self.world.statuses());
             self.world.history.violate(Violation { at: self.world.now(), promise, what });
         }

@@ -39,6 +39,10 @@ pub(super) struct Setup {
     pub(super) padding: usize,
     /// The number of private messages that each run of a host drops, as a conversation does that breaks off.
     pub(super) losses: u8,
+    /// Whether the operator puts wrong directories in place. Acknowledged commands may be lost then.
+    pub(super) is_careless: bool,
+    /// Whether members start with `join_only` once there is a state.
+    pub(super) is_join_only: bool,
 }
 
 pub(super) fn names(hosts: usize) -> Vec<UserName> {
@@ -61,7 +65,7 @@ impl Setup {
         if changes && voters >= 2 && rng.chance(2, 3) {
             changing.drain(voters - 2..voters);
         }
-        let small = LogLimits { snapshot: 3_000, kept: 10_000, backlog: 20_000 };
+        let small = LogLimits { snapshot: 3_000, kept: 10_000, backlog: 20_000, callers: 8 };
         let millis = |rng: &mut Rng, choices: &[u64]| Duration::from_millis(choose(rng, choices));
         Setup {
             kind,
@@ -78,6 +82,8 @@ impl Setup {
             limits: choose(rng, &[small, LogLimits::default()]),
             padding: choose(rng, &[0, 0, 70_000, 400_000]),
             losses: if matches!(kind, Memory | Durable) { 10 } else { 2 },
+            is_careless: kind == Durable && rng.chance(1, 3),
+            is_join_only: kind == Durable && rng.chance(1, 2),
         }
     }
 }

@@ -28,6 +28,7 @@ fn setup(rng: &mut Rng) -> Setup {
         limits: LogLimits { backlog: 200_000, ..LogLimits::default() },
         padding: 0,
         losses: 0,
+        is_careless: false,
         ..Setup::draw(rng)
     }
 }
@@ -165,4 +166,38 @@ fn a_slow_save_runs_once() {
     run.start(HostId(1));
     assert!(commits_within(&mut run, HostId(1), 30 * SECOND));
     assert_eq!(run.journal.borrow().reached["saved snapshots"], 1);
+}
+
+#[test]
+fn all_report_two_hung_disks_although_no_one_makes_a_request() {
+    let mut rng = Rng::from_seed(1);
+    let mut world = World::new(1);
+    let mut run = ReplicaRun::new(setup(&mut rng), rng, &mut world, Rc::default());
+    run.start_all();
+    run.world.run_for(3 * SECOND);
+    run.settle().unwrap();
+    run.hang_disks_except(HostId(0));
+    assert!(run.journal.borrow().standings.values().all(|it| it.status.is_err()), "{}", run.world.statuses());
+    assert!(run.wait("all are well", |all| all.standings.values().all(|it| it.status.is_ok())).is_ok());
+}
+
+#[test]
+fn the_remaining_voter_starts_alone_after_a_power_cut_right_after_a_removal() {
+    let mut rng = Rng::from_seed(1);
+    let mut world = World::new(1);
+    let setup = Setup { hosts: 2, voters: names(2), sync: STEP / 2, ..setup(&mut rng) };
+    let mut run = ReplicaRun::new(setup, rng, &mut world, Rc::default());
+    run.start_all();
+    run.world.run_for(3 * SECOND);
+    let leader = run.journal.borrow().leader().unwrap();
+    run.journal.borrow_mut().resigning = Some(leader);
+    run.wait("the leader is removed", |journal| journal.has_resigned).unwrap();
+    for host in run.world.hosts() {
+        run.computer(host, |it| it.cached = None);
+        run.cut_power(host);
+    }
+    let rest = HostId(1 - leader.0);
+    run.start(rest);
+    run.world.run_for(SECOND);
+    assert!(commits_within(&mut run, rest, 10 * SECOND), "{}", run.world.statuses());
 }

@@ -1,18 +1,22 @@
-//! The format of a replica's database: three tables of redb, with values in the format of `postcard`.
+//! The format of a replica's database: four tables of redb, with values in the format of `postcard`.
 
 use std::fs::File;
-use std::io::{BufReader, Read as _};
+use std::io::{self, Cursor, Read};
 use std::ops::Range;
 use std::path::Path;
 
-use redb::backends::{FileBackend, InMemoryBackend};
-use redb::{ReadableDatabase as _, ReadableTable as _, StorageBackend as _, TableDefinition};
+use bytes::Bytes;
+use redb::backends::FileBackend;
+use redb::{
+    ReadOnlyTable, ReadableDatabase as _, ReadableTable as _, TableDefinition, TableError, WriteTransaction,
+};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::overlay::Overlay;
 use crate::base::id::{GroupName, UserName};
 use crate::node::replica::error::DirectoryProblem;
-use crate::replica::{Header, Snapshot, Stored, Write};
+use crate::replica::{Appendix, Header, Snapshot, Stored, Write};
 
 const FORMAT: u32 = 1;
 /// The keys are `format`, `owner`, and the snapshot's `head`.
@@ -22,10 +26,14 @@ const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
 /// The key of the header in the log. There it shares a page with the last entries, so a write syncs fewer pages.
 const HEADER: u64 = u64::MAX;
 /// The snapshot's parts.
-const SNAPSHOT: TableDefinition<u64, &[u8]> = TableDefinition::new("snapshot");
+const SNAPSHOT: PartsTable = TableDefinition::new("snapshot");
+/// The parts of its appendix. Release 0.3.0 neither writes nor reads them.
+const APPENDIX: PartsTable = TableDefinition::new("appendix");
 /// Only a start reads, so the cache just has to hold the ends of the log.
 const CACHE_BYTES: usize = 2 << 20;
-const PAGE_BYTES: usize = 4_096;
+const PAGE_BYTES: u64 = 4_096;
+
+type PartsTable = TableDefinition<'static, u64, &'static [u8]>;
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Owner {
@@ -37,6 +45,30 @@ pub(super) struct Database {
     redb: redb::Database,
     /// The indices of the stored entries.
     entries: Range<u64>,
+}
+
+/// Reads the parts in a table one at a time, as they were when it was opened.
+struct PartsReader {
+    table: ReadOnlyTable<u64, &'static [u8]>,
+    next: u64,
+    part: Cursor<Vec<u8>>,
+}
+
+impl PartsReader {
+    fn new(table: ReadOnlyTable<u64, &'static [u8]>) -> PartsReader {
+        PartsReader { table, next: 0, part: Cursor::default() }
+    }
+}
+
+impl Read for PartsReader {
+    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
+        if self.part.position() == self.part.get_ref().len() as u64 {
+            let Some(part) = self.table.get(self.next).map_err(io::Error::other)? else { return Ok(0) };
+            self.part = Cursor::new(part.value().to_vec());
+            self.next += 1;
+        }
+        self.part.read(to)
+    }
 }
 
 /// Keeps redb's types out of the crate's interface.
@@ -69,9 +101,16 @@ impl Database {
         create(file, owner).map_err(|Failure(problem)| problem)
     }
 
-    /// Checks every page of a database, and reads it.
+    /// Checks every page of a database, and reads all but the snapshot's bytes.
     pub(super) fn open(path: &Path, owner: Owner) -> Result<(Database, Stored), DirectoryProblem> {
         open(path, owner).map_err(|Failure(problem)| problem)
+    }
+
+    /// Returns a reader of the present snapshot's bytes. With it, a start never holds both them and the state.
+    pub(super) fn saved_state(&self) -> Result<Box<dyn Read + Send>, DirectoryProblem> {
+        let open = || Ok(self.redb.begin_read()?.open_table(SNAPSHOT)?);
+        let table = open().map_err(|Failure(problem)| problem)?;
+        Ok(Box::new(PartsReader::new(table)))
     }
 
     /// Returns once the write is synced.
@@ -86,11 +125,8 @@ impl Database {
         let transaction = self.redb.begin_write()?;
         if let Some(snapshot) = snapshot {
             transaction.open_table(FACTS)?.insert("head", &*encode(&snapshot.head)?)?;
-            transaction.delete_table(SNAPSHOT)?;
-            let mut table = transaction.open_table(SNAPSHOT)?;
-            for (index, part) in (0..).zip(snapshot.parts()) {
-                table.insert(index, &*part)?;
-            }
+            replace_parts(&transaction, SNAPSHOT, &snapshot.bytes)?;
+            replace_parts(&transaction, APPENDIX, &snapshot.appendix.encode())?;
         }
         let mut log = transaction.open_table(LOG)?;
         let Range { start, end } = self.entries;
@@ -105,6 +141,15 @@ impl Database {
         drop(log);
         Ok(transaction.commit()?)
     }
+}
+
+fn replace_parts(transaction: &WriteTransaction, table: PartsTable, bytes: &Bytes) -> Result<(), Failure> {
+    transaction.delete_table(table)?;
+    let mut table = transaction.open_table(table)?;
+    for (index, part) in (0..).zip(Snapshot::split(bytes)) {
+        table.insert(index, &*part)?;
+    }
+    Ok(())
 }
 
 fn builder() -> redb::Builder {
@@ -124,19 +169,14 @@ fn create(file: File, owner: Owner) -> Result<(), Failure> {
     Ok(transaction.commit()?)
 }
 
-/// Opens a copy in memory. redb writes to every database that it opens, and a refused file must stay as it is.
+/// Opens a database without a change to its file.
 fn open_copy(path: &Path) -> Result<redb::Database, Failure> {
     let file = File::open(path)?;
     let length = file.metadata()?.len();
-    let copy = InMemoryBackend::new();
-    copy.set_len(length)?;
-    let mut file = BufReader::with_capacity(CACHE_BYTES, file);
-    let mut page = [0; PAGE_BYTES];
-    for offset in (0..length).step_by(PAGE_BYTES) {
-        file.read_exact(&mut page)?;
-        copy.write(offset, &page)?;
+    if !length.is_multiple_of(PAGE_BYTES) {
+        return Err(DAMAGED);
     }
-    Ok(builder().create_with_backend(copy)?)
+    Ok(builder().create_with_backend(Overlay::new(file, length))?)
 }
 
 fn open(path: &Path, owner: Owner) -> Result<(Database, Stored), Failure> {
@@ -163,11 +203,18 @@ fn read(redb: &redb::Database, owner: Owner) -> Result<Stored, Failure> {
     let mut stored =
         Stored { header: decode(log.get(HEADER)?.ok_or(DAMAGED)?.value())?, ..Stored::default() };
     if let Some(head) = facts.get("head")? {
-        let mut bytes = Vec::new();
         for row in transaction.open_table(SNAPSHOT)?.iter()? {
-            bytes.extend_from_slice(row?.1.value());
+            stored.unread += row?.1.value().len() as u64;
         }
-        stored.snapshot = Some(Snapshot::new(decode(head.value())?, bytes));
+        let appendix = match transaction.open_table(APPENDIX) {
+            Err(TableError::TableDoesNotExist(_)) => None,
+            table => {
+                let mut bytes = Vec::new();
+                PartsReader::new(table?).read_to_end(&mut bytes)?;
+                Some(Appendix::decode(&bytes).ok_or(DAMAGED)?)
+            }
+        };
+        stored.snapshot = Some(Snapshot::new(decode(head.value())?, Vec::new(), appendix));
     }
     for row in log.range(..HEADER)? {
         let (index, entry) = row?;

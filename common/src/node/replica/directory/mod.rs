@@ -1,9 +1,10 @@
 //! A replica's directory, and the thread that writes to it.
 
 mod database;
+mod overlay;
 
 use std::fs::{self, File, TryLockError};
-use std::io::{self, Write as _};
+use std::io::{self, Read, Write as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -30,6 +31,8 @@ const UNLOCKS_WITHIN: Duration = Duration::from_secs(1);
 /// An open directory. The database closes before the lock is released.
 pub(super) struct Directory {
     path: PathBuf,
+    /// The snapshot's bytes, until the applier takes them.
+    pub(super) saved_state: Option<Box<dyn Read + Send>>,
     database: Database,
     _lock: File,
 }
@@ -52,7 +55,7 @@ fn guarded<T>(path: &Path, work: impl FnOnce() -> Result<T, DirectoryProblem>) -
 }
 
 impl Directory {
-    /// Opens or creates a member's directory, and reads all of it.
+    /// Opens or creates a member's directory, and reads all but the saved state.
     pub(super) fn open(
         path: &Path,
         member: UserName,
@@ -80,7 +83,8 @@ impl Directory {
             if stored.snapshot.as_ref().is_some_and(|snapshot| snapshot.head.version > version) {
                 return Err(DirectoryProblem::Newer);
             }
-            Ok((Directory { path: path.to_owned(), database, _lock: lock }, stored))
+            let saved_state = stored.snapshot.as_ref().map(|_| database.saved_state()).transpose()?;
+            Ok((Directory { path: path.to_owned(), saved_state, database, _lock: lock }, stored))
         })
     }
 
@@ -95,7 +99,7 @@ impl Directory {
             let mut woken = Vec::new();
             let mut desk = hub.desk.lock();
             desk.has_directory = false;
-            desk.watchers.wake(&mut woken);
+            desk.sleepers.wake(&mut woken);
             drop(desk);
             wake_all(woken);
         };

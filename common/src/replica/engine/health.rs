@@ -1,0 +1,123 @@
+//! Says whether a request could succeed.
+//!
+//! A leader and a quorum are not enough for that: disks may hang, or a link may lose all entries. So a member also watches
+//! whether entries and its own proposals get committed.
+
+use super::divergence::Continuity;
+use super::peers::Pace;
+use super::{Engine, Role};
+use crate::base::time::Instant;
+use crate::replica::entry::Content;
+use crate::replica::errors::NoQuorum;
+use crate::replica::limits::LATE;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Health {
+    /// Whether the commit point follows the end of the log, and whether this member's proposals end.
+    commits: Pace,
+    proposals: Pace,
+    /// When the application last asked.
+    watched_at: Option<Instant>,
+    /// When a leader last looked whether its log is idle, and its last entry then.
+    sampled: (Instant, u64),
+}
+
+impl Engine {
+    /// Returns whether a request could succeed now.
+    pub fn status(&self) -> Result<(), NoQuorum> {
+        self.readiness()?;
+        let is_stalled = self.health.commits.lags || self.health.proposals.lags;
+        if is_stalled || self.local.requests.has_failed(self.now) { Err(NoQuorum::Slow) } else { Ok(()) }
+    }
+
+    /// Notes that the application has asked for the status. The disks are then tried, even if no one writes.
+    pub fn watch_health(&mut self, now: Instant) {
+        self.health.watched_at = Some(now);
+    }
+
+    pub(super) fn is_watched(&self) -> bool {
+        self.health.watched_at.is_some_and(|at| self.now.since(at) < 2 * LATE)
+    }
+
+    /// Returns why the last snapshot for the disk has failed, if it has.
+    pub fn save_failure(&self) -> Option<&str> {
+        self.local.storage.as_ref()?.save_failure.as_deref()
+    }
+
+    /// Returns whether this member can send requests now.
+    pub(super) fn readiness(&self) -> Result<(), NoQuorum> {
+        let view = self.view.as_ref().ok_or(NoQuorum::Forming)?;
+        if self.runs_classic() {
+            view.status()?;
+        } else {
+            self.term_status()?;
+        }
+        if self.local.is_loading() || (self.pace.lags && self.local.applied == self.local.commit()) {
+            Err(NoQuorum::CatchingUp)
+        } else if self.pace.lags {
+            Err(NoQuorum::Slow)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn term_status(&self) -> Result<(), NoQuorum> {
+        if self.has_rival() {
+            return Err(NoQuorum::OtherState);
+        }
+        if let Some(download) = &self.download {
+            return Err(download.obstacle());
+        }
+        let continuity = match &self.role {
+            Role::Leader(_) => Continuity::Continues,
+            Role::Follower(follower) => follower.continuity,
+            Role::Seeker | Role::Candidate(_) if self.has_nothing_to_join() => {
+                return Err(NoQuorum::NothingToJoin);
+            }
+            Role::Seeker | Role::Candidate(_) => {
+                return Err(self.mandate(|_, _| true).err().unwrap_or(NoQuorum::Forming));
+            }
+        };
+        match (&self.local.log, continuity) {
+            (Some(log), _) if log.latest().is_classic => Err(NoQuorum::Forming),
+            (_, Continuity::Contradicts) => Err(NoQuorum::OtherState),
+            (Some(log), Continuity::Continues)
+                if log.commit_term() == self.local.term && self.local.stored_header().is_holder =>
+            {
+                Ok(())
+            }
+            _ => Err(NoQuorum::CatchingUp),
+        }
+    }
+
+    fn has_nothing_to_join(&self) -> bool {
+        let is_empty =
+            self.local.log.is_none() && self.peers.present().all(|(_, status)| status.copy.is_none());
+        self.local.is_join_only && is_empty
+    }
+
+    pub(super) fn check_pace(&mut self) {
+        let leaders = self.leader().and_then(|leader| self.peers.status(leader)?.copy);
+        let commit = self.local.commit();
+        self.pace.check(self.now, self.local.applied, leaders.map_or(0, |copy| copy.commit).max(commit));
+        // What a follower has beyond its leader's log will never be committed.
+        self.health.commits.check(self.now, commit, leaders.map_or(self.local.last(), |copy| copy.end.index));
+        let (ended, proposed) = self.local.requests.progress();
+        self.health.proposals.check(self.now, ended, proposed);
+    }
+
+    /// Lets a leader append an empty entry if its log is idle while someone watches. Only a write shows a hung disk.
+    pub(super) fn try_disks(&mut self) {
+        let (sampled_at, last) = self.health.sampled;
+        if !matches!(self.role, Role::Leader(_)) || self.now.since(sampled_at) < LATE {
+            return;
+        }
+        let is_watched = self.is_watched()
+            || self.fellows().any(|(name, _)| self.peers.checks(name).is_some_and(|it| it.is_watched));
+        let is_idle = self.local.last() == last && self.local.commit() == last;
+        if is_watched && is_idle && self.local.storage.is_some() && self.local.is_used() {
+            self.append(None, Content::Mark { is_extended: false });
+        }
+        self.health.sampled = (self.now, self.local.last());
+    }
+}

@@ -1,0 +1,191 @@
+//! An operator who puts old, cloned, missing and swapped directories in place.
+//!
+//! That may lose acknowledged commands, so such a run is not linearizable. But no member may mix two histories or lose its
+//! own unasked, and members that have met never both report Ok with different states.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use decury::NoQuorum;
+use decury::base::time::Instant;
+use decury::replica::Stored;
+
+use super::journal::{Broken, Journal};
+use super::{CONVERGES_WITHIN, ReplicaRun};
+use crate::linearizable::Registers;
+use crate::sim::HostId;
+use crate::sim::network::{Hosts, NetworkRule};
+
+/// The time in one view after which members have met.
+const MEETING: Duration = Duration::from_secs(3);
+
+/// A command's value, index and time. A proposal that is sent again has another stamp.
+type Applied = (u64, (u64, u64));
+
+/// All histories of a run, as a tree.
+#[derive(Debug, Default)]
+pub(super) struct Histories {
+    /// The value of the command before each one.
+    parents: BTreeMap<Applied, u64>,
+    /// The writes of each running replica, and the initial value of the first state that was used.
+    pub(super) writes: BTreeMap<HostId, Vec<(u8, u64)>>,
+    first_start: Option<u64>,
+}
+
+impl Histories {
+    /// Checks a replica's state. Its first `checked` writes were checked before.
+    pub(super) fn observe(
+        &mut self,
+        host: HostId,
+        state: &Registers,
+        checked: usize,
+        is_join_only: bool,
+    ) -> Result<(), Broken> {
+        for place in checked.max(1)..state.writes.len() {
+            let (value, parent) = (state.writes[place].1, state.writes[place - 1].1);
+            if *self.parents.entry((value, state.stamps[place - 1])).or_insert(parent) != parent {
+                return Err(("no mixed histories", format!("{value} follows {parent} only at {host}")));
+            }
+        }
+        let former = self.writes.entry(host).or_default();
+        if checked == 0 && !state.writes.starts_with(former) {
+            return Err((
+                "a differing member keeps its data",
+                format!("{host} has lost commands to a snapshot"),
+            ));
+        }
+        former.extend(&state.writes[former.len()..]);
+        if *self.first_start.get_or_insert(state.writes[0].1) != state.writes[0].1 && is_join_only {
+            return Err(("join_only founds nothing", format!("{host} has a second state")));
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_state(&self) -> bool {
+        self.first_start.is_some()
+    }
+}
+
+impl ReplicaRun<'_> {
+    pub(super) fn make_backup(&mut self, host: HostId) {
+        self.computer(host, |it| it.backups.push(it.stored.clone()));
+    }
+
+    fn old_copy(&mut self, host: HostId) -> Stored {
+        let backups = self.computer(host, |it| it.backups.clone());
+        backups.get(self.rng.below(backups.len().max(1) as u64) as usize).cloned().unwrap_or_default()
+    }
+
+    fn put_in_place(&mut self, host: HostId, stored: Stored) {
+        self.cut_power(host);
+        self.computer(host, |it| it.stored = stored);
+    }
+
+    /// Lets a host find the others late.
+    fn isolate(&mut self, host: HostId) {
+        let time = self.rng.between(Duration::ZERO, 2 * MEETING);
+        self.add_rules(NetworkRule::partition(&[host.into(), Hosts::one(host).others()]), time);
+    }
+
+    /// A real directory also names its owner. Here, members must notice one of another member by its content alone.
+    pub(super) fn blunder(&mut self, host: HostId, other: HostId) {
+        // Members that have begun without `join_only` could still found a state.
+        if self.setup.is_join_only && !self.has_restarted_all() {
+            return;
+        }
+        let [own, theirs] = [host, other].map(|it| self.computer(it, |it| it.stored.clone()));
+        let situation = match self.rng.below(6) {
+            0 | 1 => {
+                // The one that starts late may have the newest copy.
+                let early = Vec::from_iter(self.world.hosts().filter(|&it| it != host));
+                self.cut_power(host);
+                for &host in &early {
+                    let old = self.old_copy(host);
+                    self.put_in_place(host, old);
+                }
+                for host in early {
+                    self.start(host);
+                }
+                self.world.run_for(self.rng.between(Duration::ZERO, 2 * MEETING));
+                "backups of different moments"
+            }
+            2 => {
+                let old = self.old_copy(host);
+                self.put_in_place(host, old);
+                self.isolate(host);
+                "old directories"
+            }
+            3 => {
+                self.put_in_place(host, theirs);
+                "cloned directories"
+            }
+            4 => {
+                self.make_backup(host);
+                self.put_in_place(host, Stored::default());
+                self.isolate(host);
+                "missing directories"
+            }
+            _ => {
+                self.put_in_place(host, theirs);
+                self.put_in_place(other, own);
+                self.start(other);
+                "swapped directories"
+            }
+        };
+        self.journal.borrow_mut().reach(situation);
+        self.start(host);
+    }
+
+    /// Restarts all members once there is a state, so that they have `join_only`. Returns whether that is done.
+    fn has_restarted_all(&mut self) -> bool {
+        if !self.has_join_only && self.journal.borrow().histories.has_state() {
+            self.has_join_only = true;
+            for host in self.world.hosts() {
+                self.cut_power(host);
+            }
+            self.start_all();
+        }
+        self.has_join_only
+    }
+
+    /// Waits until all members have met, and each of them works, has stopped, or says what the operator must do.
+    pub(super) fn check_meeting(&mut self) -> Result<(), Broken> {
+        let journal = self.journal.clone();
+        let has_met = |journal: &Journal, now: Instant| {
+            let mut views = journal.standings.values().map(|standing| standing.view);
+            let first = views.clone().next().flatten().map(|(id, _)| id);
+            views.all(|view| view.is_some_and(|(id, since)| Some(id) == first && now.since(since) > MEETING))
+        };
+        self.world.run_for(MEETING);
+        if !self.world.run_until(CONVERGES_WITHIN, |world| has_met(&journal.borrow(), world.now())) {
+            return Err(("liveness", "the members never meet".to_owned()));
+        }
+        journal.borrow().check_healthy_members_agree()?;
+        let is_clear =
+            |status| !matches!(status, Err(NoQuorum::Forming | NoQuorum::CatchingUp | NoQuorum::Slow));
+        self.wait("each member works or names an error", |all| {
+            all.standings.values().all(|it| is_clear(it.status))
+        })?;
+        let mut journal = journal.borrow_mut();
+        if journal.standings.values().any(|it| it.status == Err(NoQuorum::OtherState)) {
+            journal.reach("clashes of two states");
+        }
+        journal.check_healthy_members_agree()
+    }
+}
+
+impl Journal {
+    fn check_healthy_members_agree(&self) -> Result<(), Broken> {
+        let healthy = self.standings.iter().filter(|(_, standing)| standing.status.is_ok());
+        let healthy =
+            Vec::from_iter(healthy.filter_map(|(host, _)| self.histories.writes.get_key_value(host)));
+        for (host, own) in &healthy {
+            if let Some((other, _)) =
+                healthy.iter().find(|(_, theirs)| own.iter().zip(*theirs).any(|(a, b)| a != b))
+            {
+                return Err(("no silent divergence", format!("{host} and {other} report Ok, and differ")));
+            }
+        }
+        Ok(())
+    }
+}
