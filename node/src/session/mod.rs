@@ -181,6 +181,7 @@ impl Session {
         keeper,
         notifications,
         departures,
+        devices,
         key_news,
         renewal
     ];

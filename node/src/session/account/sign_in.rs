@@ -10,7 +10,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use super::tracker_token;
 use crate::model::account_notice::name_taken;
 use crate::model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
-use crate::session::context::{Core, Ending};
+use crate::session::context::{Core, Ending, SessionPhase};
 
 /// Time for a sign-in over a slow link, from the tracker's first bytes.
 const ENDS_WITHIN: Duration = Duration::from_secs(3);
@@ -47,7 +47,13 @@ impl SignInStatus {
         if is_adopted || self.signed_in_before || core.has_optional_tracker || has_new_key {
             log::warn!("the tracker refused to sign {user} in: {refusal}");
             match refusal {
-                TrackerRefusal::NameTaken => core.notice(None, Notice::NameTaken { user }),
+                TrackerRefusal::NameTaken => {
+                    // Groups are entered now, and their messages must not wait for a sign-in that will not come.
+                    if let SessionPhase::Starting { until } = &mut core.phase {
+                        *until = core.now;
+                    }
+                    core.notice(None, Notice::NameTaken { user });
+                }
                 TrackerRefusal::SignedInElsewhere if !core.devices.is_empty() => {
                     core.notice(None, DeviceNotice::SignedIn);
                 }

@@ -8,17 +8,19 @@ mod pairing;
 mod request;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
 
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
+use decury::machine::Wakeup;
 
 use crate::model::choice::{Choice, DatedChoice};
 use crate::model::payload::device::{CHOICES_MAX, DeviceNote, GroupChoice, Status};
 use crate::model::rows::Receipt;
 use crate::model::subscription::SUBSCRIPTIONS_MAX;
 use crate::model::{Chat, DeviceNotice, JournalRecord, Restored};
-use crate::session::context::{Core, Effect, OwnNode};
+use crate::session::context::{Core, Effect, OwnNode, Part};
 use choices::Choices;
 pub(crate) use pairing::Pairing;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
@@ -27,6 +29,9 @@ pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 const NODES_MAX: usize = 4;
 /// The number of notes that wait for one of them. Beyond that, it is told everything again.
 const UNSENT_MAX: usize = 1_024;
+/// The first and the longest time for which this node keeps the user's place in one half of a split group.
+const STAY_MIN: Duration = Duration::from_secs(20);
+const STAY_MAX: Duration = Duration::from_secs(3_600);
 
 /// The exchange with the user's other computers.
 #[derive(Clone, Debug)]
@@ -34,10 +39,18 @@ pub(crate) struct Devices {
     pub(crate) choices: Choices,
     started: Instant,
     links: BTreeMap<Incarnation, Link>,
-    /// The users of the view that this node has last given up in each group.
-    given_up: BTreeMap<GroupName, Vec<UserKey>>,
+    given_up: BTreeMap<GroupName, GivenUp>,
     /// The users whom the last notice about each followed group has named.
     following: BTreeMap<GroupName, Vec<UserName>>,
+}
+
+/// The view that this node has last given up in a group.
+#[derive(Clone, Debug)]
+struct GivenUp {
+    users: Vec<UserKey>,
+    /// How long it stays if the same users come back, and until when, once they have.
+    pause: Duration,
+    stays_until: Option<Instant>,
 }
 
 #[derive(Clone, Debug)]
@@ -159,8 +172,21 @@ impl Devices {
                     core.notice(None, DeviceNotice::Following(group, users.clone()));
                 }
                 self.following.insert(group, users);
-            } else if self.given_up.insert(group, company.clone()) != Some(company) {
-                // If the same users come back, they cannot reach the other computer.
+            } else {
+                self.give_way(core, group, company);
+            }
+        }
+    }
+
+    /// Leaves a view that has other users.
+    ///
+    /// If the same users come back, they may not reach the other computer, so this one stays. But if that has company too, the
+    /// user's two places keep the halves of the group from merging, so this one tries again later.
+    fn give_way(&mut self, core: &mut Core, group: GroupName, users: Vec<UserKey>) {
+        match self.given_up.get_mut(&group).filter(|former| former.users == users) {
+            Some(former) => _ = former.stays_until.get_or_insert(core.now + former.pause),
+            None => {
+                self.given_up.insert(group, GivenUp { users, pause: STAY_MIN, stays_until: None });
                 core.push(Effect::StepAside(group));
             }
         }
@@ -230,4 +256,27 @@ impl Devices {
         self.links.clear();
         core.push(Effect::ShareFacts);
     }
+}
+
+impl Part for Devices {
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
+        let split = self.given_up.iter().filter(|(group, _)| is_split(core, **group));
+        let at = split.filter_map(|(_, former)| former.stays_until).min()?;
+        Some(Wakeup { at, reason: "session: let a split group merge" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core) {
+        for (&group, former) in &mut self.given_up {
+            if is_split(core, group) && former.stays_until.take_if(|until| *until <= core.now).is_some() {
+                former.pause = STAY_MAX.min(2 * former.pause);
+                core.push(Effect::StepAside(group));
+            }
+        }
+    }
+}
+
+/// Whether this computer follows another one, and each of them is in a view with other users.
+fn is_split(core: &Core, group: GroupName) -> bool {
+    let has_company = || company(core, group).is_some_and(|users| !users.is_empty());
+    core.leader(group).is_some() && core.company_elsewhere(group).next().is_some() && has_company()
 }

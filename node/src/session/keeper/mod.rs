@@ -59,6 +59,8 @@ impl Keeper {
     }
 
     /// Takes over the subscriptions that another computer of the user knows. A full list may lack some.
+    ///
+    /// That computer may be new, and never have heard of a user who is away. So only those in its view can have stopped.
     pub(crate) fn adopt_subscribers(
         &mut self,
         core: &mut Core,
@@ -67,7 +69,7 @@ impl Keeper {
     ) {
         let mut changes = BTreeMap::new();
         if theirs.len() < SUBSCRIPTIONS_MAX {
-            changes.extend(core.subscribers(group).into_keys().map(|user| (user, None)));
+            changes.extend(core.names_elsewhere(group).into_iter().map(|user| (user, None)));
         }
         for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
             changes.insert(core.name_of(name.unmarked(), subscription.key), Some(subscription));

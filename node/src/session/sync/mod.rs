@@ -316,7 +316,11 @@ impl StoreSync {
         if !turn.is_last() {
             return turn == Turn::Worked;
         }
-        self.pulls.remove(&node);
+        let has_brought_messages = self.pulls.remove(&node).is_some_and(|pull| pull.changed_from.is_some());
+        // The conversation may be new here, and then also for the user's other computers.
+        if has_brought_messages && id.0.group().is_none() && !core.devices.is_empty() {
+            self.look(core);
+        }
         let Some(peer) = self.peers.get_mut(&id) else { return true };
         match turn {
             Turn::Finished => {

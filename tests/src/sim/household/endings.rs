@@ -136,6 +136,10 @@ impl HouseholdRun<'_> {
 
     /// The founder leaves without naming anyone, and the member who has joined first can remove others.
     fn hand_over(&mut self) -> Verdict {
+        // A computer that has not heard of its user's departure brings the user back (`docs/promises.md`), and so the heir.
+        if self.setup.twin_of.is_some_and(|user| self.diary.borrow().users[user.0].is_removed) {
+            return Ok(());
+        }
         let heir = self.modern_people()[1];
         self.meet(&self.members())?;
         self.night();
@@ -170,6 +174,8 @@ impl HouseholdRun<'_> {
         let founder = people[0];
         self.meet(&[founder])?;
         self.setup.outdated.into_iter().for_each(|host| self.count_out(host));
+        // A laptop that has just been opened still believes that the founder is there.
+        self.world.run_for(Duration::from_secs(10));
         self.run_line(founder, "!secret".to_owned());
         for (followers, &member) in (1..).zip(&people[1..]) {
             if let Some(host) = unattended.filter(|_| 2 * followers <= people.len()) {
