@@ -20,6 +20,7 @@ class StateMachine(Protocol):
 
     If it also has a method `before_apply(index, time)`, that is called before each `apply`. The index rises with every
     command, with gaps. The time is in seconds since 1970, and never goes back. Both are the same at all members.
+    `changed` and `info` count entries instead, and that of a command is `index >> 16`.
     """
 
     def apply(self, command: Any, /) -> object:
@@ -133,14 +134,22 @@ _keepers: "weakref.WeakKeyDictionary[object, dict[str, weakref.finalize[..., Any
 """For each node and group, what keeps the replica running even if the program keeps it in no variable."""
 
 
-def _release(node: object, group: str) -> None:
-    if keeper := _keepers.get(node, {}).pop(group, None):
-        keeper.detach()
+def _is_running(replica: _lifetime.Owned[_native.Replica]) -> bool:
+    with contextlib.suppress(Error):
+        replica.get().info()
+        return True
+    return False
+
+
+def _release(node: object, group: str) -> bool:
+    """Lets a replica stop unless a variable keeps it. Returns whether it was running."""
+    keeper = _keepers.get(node, {}).pop(group, None)
+    kept = keeper.detach() if keeper else None
+    return kept is not None and _is_running(kept[2][1])
 
 
 def _warn_of_end(group: str, replica: _lifetime.Owned[_native.Replica]) -> None:
-    with contextlib.suppress(Error):
-        replica.get().info()
+    if _is_running(replica):
         logging.getLogger("decury").warning("the replica of #%s stops, because no variable keeps it or its node", group)
 
 
@@ -161,7 +170,8 @@ class BaseReplica(Generic[S]):
     ) -> None:
         """Starts this node's replica, and returns once its directory is read. The first start needs all voters.
 
-        It runs until it is shut down, its `with` statement ends, or its node is closed.
+        It runs until it is shut down, its `with` statement ends, or its node is closed. If no variable keeps it, a
+        new replica for the same node and group replaces it, with a warning in the log.
 
         Args:
             node: This member's node.
@@ -179,11 +189,12 @@ class BaseReplica(Generic[S]):
         voters = _texts("voters", voters, "ann")
         version = unsigned("version", version, 32)
         adapter = _Adapter(state)
-        # A former replica of this group that the program has dropped makes room.
-        _release(node, group)
+        replaces = _release(node, group)
         replica = _native.Replica(
             node._node, group, adapter, voters, directory, version, key, give_up_after, join_only, keep_results
         )
+        if replaces:
+            logging.getLogger("decury").warning("a new replica of #%s replaces one that no variable keeps", group)
         self._node = node
         self._state = state
         self._owned = _lifetime.Owned(replica)

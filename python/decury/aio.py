@@ -170,9 +170,9 @@ class Replica(BaseReplica[S]):
     async def submit_once(self, caller: str, number: int, command: object) -> tuple[bool, Any]:
         """Submits a command that can be repeated after any error, also at another member. Returns True and its result.
 
-        If this or a higher number of the caller was applied before, it has no effect, and returns False and None,
-        or the first result with `keep_results`. A caller is remembered for five minutes, and while it is among the
-        latest 65,536.
+        If this or a higher number of the caller was applied before, it has no effect, and returns False and None.
+        With `keep_results`, the caller's last number gets its first result instead of None, after a trip through JSON.
+        A caller is remembered for five minutes, and while it is among the latest 65,536.
         """
         return await _finish(self._replica.submit_once(caller, unsigned("number", number), encode(command)))
 

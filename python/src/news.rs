@@ -58,19 +58,27 @@ struct Logger;
 
 impl Log for Logger {
     fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        metadata.level() <= Level::Warn
+        let is_of_replica = || metadata.target().split("::").any(|module| module == "replica");
+        metadata.level() <= Level::Warn || (metadata.level() == Level::Info && is_of_replica())
     }
 
     fn log(&self, record: &Record<'_>) {
-        post((if record.level() == Level::Error { 40 } else { 30 }, Some(record.args().to_string())));
+        let level = match record.level() {
+            Level::Error => 40,
+            Level::Warn => 30,
+            _ => 20,
+        };
+        if self.enabled(record.metadata()) {
+            post((level, Some(record.args().to_string())));
+        }
     }
 
     fn flush(&self) {}
 }
 
-/// Passes the library's warnings and errors on.
+/// Passes the library's warnings and errors on, and a replica's news.
 pub(crate) fn collect_logs() {
     if log::set_logger(&Logger).is_ok() {
-        log::set_max_level(LevelFilter::Warn);
+        log::set_max_level(LevelFilter::Info);
     }
 }

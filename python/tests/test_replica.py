@@ -133,6 +133,8 @@ def test_a_replica_without_a_variable_runs_with_its_node_and_warns_without_that(
     replica(ann).submit("kept")
     gc.collect()
     assert replica(start("bob", ann), join_only=True).read(lines) == ["kept"]
+    replica(ann, join_only=True)
+    assert "replaces one" in caplog.text
     replica(decury.Node("ann", bind="127.0.0.1:0"))
     gc.collect()
     assert "no variable keeps it" in caplog.text

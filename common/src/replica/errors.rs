@@ -54,9 +54,10 @@ pub enum NoQuorum {
          and start the members that have the other one empty"
     )]
     OtherState,
-    /// This member [may only join](crate::ReplicaOptions::join_only), and no member in reach has a state.
+    /// This member or a voter [may only join](crate::ReplicaOptions::join_only), and no member in reach has a state.
     #[error(
-        "no member in reach has a state to join; start or reconnect one, or leave out `join_only` for a first start"
+        "no member in reach has a state to join; start or reconnect one, or for a first start leave out `join_only` \
+         at all voters"
     )]
     NothingToJoin,
 }

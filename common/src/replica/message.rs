@@ -56,6 +56,7 @@ pub(super) struct Checks {
     pub(super) time_of_day: u64,
     /// Whether its application has just asked for its health.
     pub(super) is_watched: bool,
+    pub(super) is_join_only: bool,
 }
 
 /// What a member tells all others, with each heartbeat and when it changes. It also asks for votes, and gives them.
@@ -246,7 +247,13 @@ mod tests {
             is_fetching: false,
         };
         let probe = Some(Probe { index: n, leadership: Some(Leadership { term: n, leader: Some(Run(n)) }) });
-        let checks = Checks { committed: probe, continued: probe, time_of_day: n, is_watched: true };
+        let checks = Checks {
+            committed: probe,
+            continued: probe,
+            time_of_day: n,
+            is_watched: true,
+            is_join_only: true,
+        };
         let messages = [
             Message::Report(Box::new((status, checks)), Ping { sent_at: Instant::ZERO, echo: None }),
             Message::Appendix(Part {

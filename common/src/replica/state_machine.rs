@@ -12,7 +12,8 @@ use serde::de::DeserializeOwned;
 pub struct CommandStamp {
     /// A number that rises with every command, with gaps. It can serve as an id or a fencing token.
     ///
-    /// Its lowest 16 bits are the command's place in its entry, and the others are the entry's index.
+    /// Its lowest 16 bits are the command's place in its entry, and the others are the index of that entry,
+    /// which [`Replica::changed`](crate::Replica::changed) and [`ReplicaInfo`](crate::ReplicaInfo) use.
     pub index: u64,
     /// The time since 1970 at which the command was sent, by the median of the members' clocks. It never goes back.
     pub time: Duration,

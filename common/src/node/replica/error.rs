@@ -106,8 +106,8 @@ pub enum DirectoryProblem {
     System(String),
     /// It has other commands than most voters have, as after old copies of directories were put back.
     #[error(
-        "has other commands than most voters; rescue what you need with `peek`, then move it aside and start again, to \
-         get their state"
+        "has other commands than most voters; look at both states with `peek`, then move it aside and start again to \
+         get theirs, or restore this one as a backup"
     )]
     Diverged,
 }

@@ -206,7 +206,7 @@ impl Engine {
         if own.stance != Stance::Seeking
             || !own.is_voter
             || own.is_fetching
-            || (own.copy.is_none() && self.local.is_join_only)
+            || self.waits_to_join(me)
             || self.runs_classic()
             || self.shuns(me)
         {
@@ -229,7 +229,8 @@ impl Engine {
             (it.copy.map(|copy| (copy.lineage.era, copy.is_used, copy.end)), Reverse(name))
         };
         let has_better = self.fellows().any(|(name, status)| {
-            seeks(status) && status.is_voter && merit(name, status) > merit(me, &own) && !self.shuns(name)
+            let may_run = seeks(status) && status.is_voter && !self.shuns(name) && !self.waits_to_join(name);
+            may_run && merit(name, status) > merit(me, &own)
         });
         self.ballot.defers_since = Some(defers_since);
         let defers = match mandate {

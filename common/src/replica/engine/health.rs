@@ -3,6 +3,8 @@
 //! A leader and a quorum are not enough for that: disks may hang, or a link may lose all entries. So a member also watches
 //! whether entries and its own proposals get committed.
 
+use std::time::Duration;
+
 use super::divergence::Continuity;
 use super::peers::Pace;
 use super::{Engine, Role};
@@ -10,6 +12,9 @@ use crate::base::time::Instant;
 use crate::replica::entry::Content;
 use crate::replica::errors::NoQuorum;
 use crate::replica::limits::LATE;
+
+/// The time between two attempts to save a state that could not be saved.
+const SAVE_AGAIN_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Health {
@@ -20,6 +25,8 @@ pub(super) struct Health {
     watched_at: Option<Instant>,
     /// When a leader last looked whether its log is idle, and its last entry then.
     sampled: (Instant, u64),
+    /// When to try again to save a state that could not be saved.
+    save_again_at: Instant,
 }
 
 impl Engine {
@@ -90,10 +97,11 @@ impl Engine {
         }
     }
 
+    /// Whether all in reach are empty, and `join_only` here or at a voter rules out a first start.
     fn has_nothing_to_join(&self) -> bool {
         let is_empty =
             self.local.log.is_none() && self.peers.present().all(|(_, status)| status.copy.is_none());
-        self.local.is_join_only && is_empty
+        is_empty && (self.local.is_join_only || self.voters().iter().any(|name| self.waits_to_join(name)))
     }
 
     pub(super) fn check_pace(&mut self) {
@@ -104,6 +112,16 @@ impl Engine {
         self.health.commits.check(self.now, commit, leaders.map_or(self.local.last(), |copy| copy.end.index));
         let (ended, proposed) = self.local.requests.progress();
         self.health.proposals.check(self.now, ended, proposed);
+    }
+
+    /// Repeats a failed snapshot while someone watches, so that the status shows when `save` works again.
+    pub(super) fn try_saving(&mut self) {
+        if self.save_failure().is_none() || self.local.is_saving() {
+            self.health.save_again_at = self.now + SAVE_AGAIN_AFTER;
+        } else if self.is_watched() && self.health.save_again_at <= self.now {
+            self.health.save_again_at = self.now + SAVE_AGAIN_AFTER;
+            self.local.save();
+        }
     }
 
     /// Lets a leader append an empty entry if its log is idle while someone watches. Only a write shows a hung disk.

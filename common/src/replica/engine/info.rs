@@ -13,7 +13,8 @@ pub struct ReplicaInfo {
     pub voters: Vec<UserName>,
     /// The members in reach that hold the state, whether they vote or not. A new or empty one first has to catch up.
     pub holders: Vec<UserName>,
-    /// The voters out of reach, and the members that are over a second behind or answer much later than the rest.
+    /// The voters out of reach, and the members that are over a second behind, wait that long for their disks,
+    /// or answer much later than the rest.
     pub lagging: Vec<UserName>,
     /// The member that orders the commands. There is none without a quorum, or beside a member of Decury 0.2.0.
     pub leader: Option<UserName>,
@@ -48,7 +49,7 @@ impl Engine {
             let is_behind = if *name == self.local.me { self.pace.lags } else { self.peers.lags(*name) };
             let is_present = *name == self.local.me || self.peers.status(*name).is_some();
             let is_missing = !holds(name) && (self.knows_of_use || self.local.is_used() || !is_present);
-            is_missing || is_behind || self.shuns(*name)
+            is_missing || is_behind || !self.is_fit_member(*name) || self.shuns(*name)
         };
         ReplicaInfo {
             voters: self.voters().iter().collect(),
@@ -85,6 +86,14 @@ impl Engine {
         !self.local.is_clogged() && !self.local.storage.as_ref().is_some_and(|it| it.is_late(self.now))
     }
 
+    /// Whether a member is fit, as far as this one knows.
+    pub(super) fn is_fit_member(&self, name: UserName) -> bool {
+        match self.peers.status(name) {
+            Some(status) => status.is_fit,
+            None => name != self.local.me || self.is_fit(),
+        }
+    }
+
     pub(super) fn own_status(&self) -> Status {
         // A vote that a power cut could undo might be given twice.
         let is_term_stored = self.local.stored_header().term == self.local.term;
@@ -118,8 +127,13 @@ impl Engine {
             return Message::Status(Box::new(status), ping);
         }
         let (committed, continued) = self.probes_for(to);
-        let checks =
-            Checks { committed, continued, time_of_day: self.time_of_day(), is_watched: self.is_watched() };
+        let checks = Checks {
+            committed,
+            continued,
+            time_of_day: self.time_of_day(),
+            is_watched: self.is_watched(),
+            is_join_only: self.local.is_join_only,
+        };
         Message::Report(Box::new((status, checks)), ping)
     }
 

@@ -384,6 +384,7 @@ impl Engine {
         self.repeat_proposals();
         self.ballot.tick(self.now);
         self.try_disks();
+        self.try_saving();
         self.check_pace();
         self.flush();
         self.trim();

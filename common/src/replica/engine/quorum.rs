@@ -63,8 +63,17 @@ impl Engine {
 
     /// Whether this member knows that a state exists, and so rules out a first start. For a voter, `join_only` says so.
     pub(super) fn expects_state(&self) -> bool {
-        let is_joining = self.local.is_join_only && self.local.log.is_none() && self.is_voter(self.local.me);
-        self.knows_of_use || self.local.is_used() || is_joining
+        let me = self.local.me;
+        self.knows_of_use || self.local.is_used() || (self.waits_to_join(me) && self.is_voter(me))
+    }
+
+    /// Whether a member is empty, and has `join_only`.
+    pub(super) fn waits_to_join(&self, name: UserName) -> bool {
+        if name == self.local.me {
+            return self.local.is_join_only && self.local.log.is_none();
+        }
+        let is_empty = self.peers.status(name).is_some_and(|status| status.copy.is_none());
+        is_empty && self.peers.checks(name).is_some_and(|checks| checks.is_join_only)
     }
 
     /// Whether a member is in reach, and a holder of this one's lineage.
@@ -134,10 +143,7 @@ impl Engine {
 
     /// Whether a member is so unwell that a majority does much better without it. It should not lead then.
     pub(super) fn shuns(&self, member: UserName) -> bool {
-        let is_fit = |name| match self.peers.status(name) {
-            Some(status) => status.is_fit,
-            None => name != self.local.me || self.is_fit(),
-        };
+        let is_fit = |name| self.is_fit_member(name);
         let delay = if is_fit(member) { self.peers.delay(member) } else { Duration::MAX };
         let Some(bound) = delay.checked_sub(self.ballot.tolerance) else { return false };
         let is_better =

@@ -155,14 +155,11 @@ fn a_full_disk_stops_the_replica_and_loses_nothing() {
 fn the_status_says_when_the_state_cannot_be_saved() {
     let place = tempdir().unwrap();
     let replica = open(&node("ann", &[]), &["ann"], &place).unwrap();
-    let fill = |end: &str| {
-        for _ in 0..20 {
-            write(&replica, &("x".repeat(60_000) + end));
-        }
-    };
-    fill("secret");
+    for _ in 0..20 {
+        write(&replica, &("x".repeat(60_000) + "secret"));
+    }
     until(&replica, |it| matches!(it.status(), Err(ReplicaError::CannotSave(why)) if why == "it is secret"));
-    fill("");
+    write(&replica, " no more");
     until(&replica, |it| it.status().is_ok());
 }
 

@@ -111,3 +111,15 @@ fn a_comparison_names_the_member_whose_state_differs_and_those_that_do_not_answe
     assert_eq!(compare_after("?"), ("bob cid, ann".into(), "".into()));
     assert_eq!(compare_after("secret"), ("".into(), "ann bob cid".into()));
 }
+
+#[test]
+fn all_say_that_join_only_at_one_voter_rules_out_a_first_start() {
+    let [ann, bob, cid] = nodes();
+    let at_ann = Replica::start(&ann, "text", options(ABC).join_only(), Text::default()).unwrap();
+    let [at_bob, at_cid] = [&bob, &cid].map(|node| start(node, ABC));
+    for replica in [&at_ann, &at_bob, &at_cid] {
+        until_refused(replica, |reason| reason == NoQuorum::NothingToJoin);
+    }
+    at_cid.recover().wait().unwrap();
+    assert_eq!(text(&at_ann), "bob");
+}

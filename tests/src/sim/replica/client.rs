@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury::replica::{Change, CommandId, Engine, Outcome, Request};
 
 use super::journal::{Journal, Phase};
-use super::setup::{Kind, Setup, choose, names};
+use super::setup::{Kind, Setup, choose};
 use crate::linearizable::{Called, Registers, Seen, Swap};
 use crate::sim::HostId;
 use crate::sim::program::HostContext;
@@ -28,8 +28,8 @@ pub(super) struct Client {
     pub(super) call_at: Instant,
     /// The open calls by ticket, with their places in the journal.
     open: BTreeMap<u64, (usize, Attempt)>,
-    /// The ticket of its own removal.
-    resignation: Option<u64>,
+    /// The ticket of the change that the run has ordered.
+    ordered_change: Option<u64>,
     pub(super) successes: u64,
 }
 
@@ -40,7 +40,7 @@ impl Client {
             rng: Rng::from_seed(id),
             call_at: now,
             open: BTreeMap::new(),
-            resignation: None,
+            ordered_change: None,
             successes: 0,
         }
     }
@@ -61,9 +61,8 @@ impl Client {
         if journal.phase == Phase::Recovering && context.host == HostId(0) {
             engine.submit(now, Request::Recovery(1));
         }
-        if let Some(host) = journal.resigning.take_if(|host| *host == context.host) {
-            let change = Change::Remove(names(setup.hosts)[host.0]);
-            self.resignation = Some(engine.submit(now, Request::Change(Box::new(change))));
+        if let Some((_, change)) = journal.ordered_change.take_if(|(host, _)| *host == context.host) {
+            self.ordered_change = Some(engine.submit(now, Request::Change(Box::new(change))));
         }
         engine.watch_health(now);
         if journal.phase == Phase::Quiet || self.open.len() >= setup.open_max {
@@ -121,7 +120,8 @@ impl Client {
         state: &Registers,
         (ticket, outcome): (u64, Outcome<u64>),
     ) {
-        journal.has_resigned |= self.resignation == Some(ticket) && matches!(outcome, Outcome::Passed(_));
+        journal.is_change_done |=
+            self.ordered_change == Some(ticket) && matches!(outcome, Outcome::Passed(_));
         let Some((place, attempt)) = self.open.remove(&ticket) else { return };
         let now = world_now.as_micros() as i64;
         let call = &mut journal.calls[place];

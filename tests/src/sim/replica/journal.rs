@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{UserName, ViewId};
 use decury::base::time::Instant;
+use decury::replica::Change;
 use decury::{NoQuorum, ReplicaInfo};
 
 use super::computer::Computer;
@@ -52,9 +53,9 @@ pub(super) struct Arrival {
 #[derive(Debug, Default)]
 pub(super) struct Journal {
     pub(super) phase: Phase,
-    /// The host whose client is to remove it from the voters, and whether that was acknowledged.
-    pub(super) resigning: Option<HostId>,
-    pub(super) has_resigned: bool,
+    /// A change of the voters that a host's client is to make, and whether the last one was acknowledged.
+    pub(super) ordered_change: Option<(HostId, Change)>,
+    pub(super) is_change_done: bool,
     pub(super) calls: Vec<Called>,
     /// The places of the calls that some client should repeat.
     pub(super) unknown: Vec<usize>,

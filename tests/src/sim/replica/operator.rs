@@ -189,3 +189,79 @@ impl Journal {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::rc::Rc;
+
+    use decury::base::rng::Rng;
+    use decury::replica::{Change, LogLimits};
+
+    use super::*;
+    use crate::sim::World;
+    use crate::sim::replica::setup::{Setup, names};
+    use crate::sim::replica::sickness::{change_voters, setup};
+
+    /// Plays a story among three hosts, of which so many vote at first, and lets them meet.
+    fn leads_to(situation: &str, voters: usize, kept: u64, story: impl Fn(&mut ReplicaRun<'_>)) {
+        let mut rng = Rng::from_seed(1);
+        let mut world = World::new(1);
+        let limits = LogLimits { kept, ..LogLimits::default() };
+        let setup = Setup {
+            voters: names(voters),
+            limits,
+            is_careless: true,
+            is_join_only: false,
+            ..setup(&mut rng)
+        };
+        let mut run = ReplicaRun::new(setup, rng, &mut world, Rc::default());
+        run.start_all();
+        run.world.run_for(MEETING);
+        story(&mut run);
+        run.start_all();
+        let verdict = run.check_meeting();
+        assert_eq!(run.world.violation().map(ToString::to_string), None);
+        assert_eq!(verdict, Ok(()));
+        assert!(run.journal.borrow().reached.contains_key(situation));
+    }
+
+    /// Two members go on from old copies, through two elections, while the third has the newest one.
+    fn go_on_from_backups(run: &mut ReplicaRun<'_>) {
+        let early = [HostId(1), HostId(2)];
+        let copies = early.map(|host| run.computer(host, |it| it.stored.clone()));
+        run.world.run_for(MEETING / 3);
+        run.cut_power(HostId(0));
+        for (host, copy) in early.into_iter().zip(copies) {
+            run.put_in_place(host, copy);
+        }
+        for _ in 0..2 {
+            for host in early {
+                run.cut_power(host);
+                run.start(host);
+            }
+            run.world.run_for(2 * MEETING);
+        }
+    }
+
+    #[test]
+    fn the_newest_copy_stops_instead_of_taking_the_others_entries() {
+        leads_to("members that stop because they differ", 3, u64::MAX / 8, go_on_from_backups);
+    }
+
+    #[test]
+    fn the_newest_copy_stops_instead_of_taking_the_others_state() {
+        leads_to("members that stop because they differ", 3, 1_000, go_on_from_backups);
+    }
+
+    #[test]
+    fn a_founder_with_a_new_disk_and_the_others_report_their_clash() {
+        leads_to("clashes of two states", 1, 1 << 20, |run| {
+            for &name in &names(3)[1..] {
+                change_voters(run, HostId(0), Change::Add(name));
+            }
+            run.put_in_place(HostId(0), Stored::default());
+            let alone = Hosts::one(HostId(0));
+            run.add_rules(NetworkRule::partition(&[alone, alone.others()]), 2 * MEETING);
+        });
+    }
+}

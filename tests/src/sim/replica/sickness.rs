@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use decury::base::rng::Rng;
-use decury::replica::LogLimits;
+use decury::replica::{Change, LogLimits};
 
 use super::ReplicaRun;
 use super::setup::{Kind, Setup, names};
@@ -14,7 +14,7 @@ const STEP: Duration = Duration::from_millis(100);
 const SECOND: Duration = Duration::from_secs(1);
 const FOR_EVER: Duration = Duration::from_secs(3_600);
 
-fn setup(rng: &mut Rng) -> Setup {
+pub(super) fn setup(rng: &mut Rng) -> Setup {
     Setup {
         kind: Kind::Durable,
         hosts: 3,
@@ -107,6 +107,12 @@ fn heavy_loss() {
     others_go_on(|run, host, _| run.spoil_link(host, STEP));
 }
 
+pub(super) fn change_voters(run: &mut ReplicaRun<'_>, host: HostId, change: Change) {
+    run.journal.borrow_mut().ordered_change = Some((host, change));
+    run.journal.borrow_mut().is_change_done = false;
+    run.wait("the voters change", |journal| journal.is_change_done).unwrap();
+}
+
 fn commits_within(run: &mut ReplicaRun<'_>, host: HostId, time: Duration) -> bool {
     let successes = || run.journal.borrow().standings[&host].successes;
     let before = successes();
@@ -190,8 +196,7 @@ fn the_remaining_voter_starts_alone_after_a_power_cut_right_after_a_removal() {
     run.start_all();
     run.world.run_for(3 * SECOND);
     let leader = run.journal.borrow().leader().unwrap();
-    run.journal.borrow_mut().resigning = Some(leader);
-    run.wait("the leader is removed", |journal| journal.has_resigned).unwrap();
+    change_voters(&mut run, leader, Change::Remove(names(2)[leader.0]));
     for host in run.world.hosts() {
         run.computer(host, |it| it.cached = None);
         run.cut_power(host);
