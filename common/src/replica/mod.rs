@@ -5,6 +5,7 @@
 
 mod applier;
 mod classic;
+mod comparison;
 mod engine;
 mod entry;
 mod errors;
@@ -25,7 +26,8 @@ mod voters;
 
 pub use applier::{Applier, Done, Job, decode_command};
 pub use classic::Note;
-pub use engine::{Engine, ReplicaInfo, Settings, StateComparison};
+pub use comparison::StateComparison;
+pub use engine::{Engine, ReplicaInfo, Settings};
 pub use entry::Entry;
 pub use errors::{BadChange, Broken, NoQuorum};
 pub use limits::{COMMAND_MAX, LogLimits, REPEAT_WITHIN};

@@ -10,7 +10,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::engine::StateComparison;
+use super::comparison::StateComparison;
 use super::entry::Batch;
 use super::errors::{BadChange, NoQuorum};
 use super::limits::{BATCHES_MAX, COMMAND_MAX, LATE};

@@ -12,8 +12,6 @@ use super::scene::Scene;
 use super::trace::Fate;
 use super::{ORDERS, Playground};
 
-const SEEDS: u64 = 60;
-
 fn random_action(rng: &mut Rng, run: &Run, has_faults: bool) -> Action {
     let running = Vec::from_iter((0..run.members.len()).filter(|member| run.members[*member].is_running));
     let member = running[rng.below(running.len() as u64) as usize];
@@ -82,9 +80,18 @@ fn check_reasons(run: &Run, member: usize) -> Result<usize, String> {
 
 #[test]
 fn random_schedules_keep_their_order_give_true_reasons_and_replay_exactly() {
-    let seeds = std::env::var("PLAYGROUND_SEEDS").map_or(SEEDS, |seeds| seeds.parse().unwrap());
+    play_random_schedules(0..24);
+}
+
+#[test]
+#[ignore = "long: scripts/release-check"]
+fn many_more_random_schedules() {
+    play_random_schedules(24..400);
+}
+
+fn play_random_schedules(seeds: std::ops::Range<u64>) {
     let (mut anomalies, mut waits) = (Vec::new(), 0);
-    for seed in 0..seeds {
+    for seed in seeds {
         let mut rng = Rng::from_seed(seed);
         let (order, members, has_faults) =
             (ORDERS[seed as usize % 4], 2 + rng.below(4) as usize, rng.chance(1, 2));

@@ -79,7 +79,7 @@ fn work<S: StateMachine>(
         desk.answer(ticket, outcome, woken);
     }
     if has_changed {
-        desk.watchers.wake(woken);
+        desk.wake_watchers(woken);
     }
     drop(desk);
     if let Some(reason) = failure {

@@ -1,10 +1,9 @@
 //! Requests between the application and a replica's threads, and their answers.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::task::{Context, Poll, Waker};
 
 use super::error::{DirectoryError, ReplicaError};
-use super::watching::Watchers;
 use crate::node::limits::{OPEN_BYTES, OPEN_REQUESTS};
 use crate::node::queues::{Shared, Waiters};
 use crate::replica::{Outcome, Request};
@@ -56,7 +55,9 @@ pub(super) struct Desk<T> {
     open: VecDeque<Option<(Answer<T>, usize)>>,
     first: u64,
     bytes: usize,
-    pub(super) watchers: Watchers,
+    /// The calls that wait for a change, each under its number, and how many there have been.
+    pub(super) watchers: BTreeMap<u64, Waker>,
+    pub(super) watches: u64,
     /// The calls that wait for a short time to pass, or for the directory to close.
     pub(super) sleepers: Waiters,
     /// Whether the replica's directory is open.
@@ -71,7 +72,8 @@ impl<T> Desk<T> {
             open: VecDeque::new(),
             first: 0,
             bytes: 0,
-            watchers: Watchers::default(),
+            watchers: BTreeMap::new(),
+            watches: 0,
             sleepers: Waiters::default(),
             has_directory: false,
             end: None,
@@ -108,10 +110,15 @@ impl<T> Desk<T> {
         }
     }
 
+    /// Moves the watchers to a list that is woken once no lock is held.
+    pub(super) fn wake_watchers(&mut self, woken: &mut Vec<Waker>) {
+        woken.extend(std::mem::take(&mut self.watchers).into_values());
+    }
+
     /// Ends all requests, now and later.
     pub(super) fn close(&mut self, end: End, woken: &mut Vec<Waker>) {
         self.end = Some(end);
-        self.watchers.wake(woken);
+        self.wake_watchers(woken);
         self.sleepers.wake(woken);
         self.new = Vec::new();
         self.open.drain(..).flatten().for_each(|(answer, _)| answer.give(Outcome::Unknown, woken));

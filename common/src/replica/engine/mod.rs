@@ -48,7 +48,6 @@ use leading::Leader;
 use peers::{Pace, Peers};
 use serving::Uploads;
 use settling::Hashes;
-pub use settling::StateComparison;
 
 /// The settings of an [`Engine`].
 #[derive(Clone, Debug)]

@@ -6,21 +6,10 @@ use std::collections::BTreeMap;
 use super::Engine;
 use crate::base::id::UserName;
 use crate::replica::applier::StateHash;
+use crate::replica::comparison::StateComparison;
 use crate::replica::entry::Author;
 use crate::replica::message::Message;
 use crate::replica::requests::{Committed, Outcome};
-
-/// The result of [`Replica::compare_states`](crate::Replica::compare_states). All names are sorted.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct StateComparison {
-    /// The index of the entry after which the states were compared.
-    pub index: u64,
-    /// The members that have answered, grouped by their states, the largest group first. If all agree, there is one.
-    pub groups: Vec<Vec<UserName>>,
-    /// The members that are out of reach, too slow or still loading, cannot save their state, or run Decury 0.3.0.
-    pub unanswered: Vec<UserName>,
-}
 
 /// The members' answers to one comparison.
 pub(super) type Hashes = BTreeMap<UserName, Option<StateHash>>;

@@ -6,7 +6,7 @@ use super::people::{ANN, BOB, CID, camp, come_back, remove, start, stop};
 use super::stories::{download, has_notice, offer, run, stored};
 use super::world::{SessionWorld, address, group};
 use super::*;
-use crate::user_files::ScratchDir;
+use crate::user_files::{ScratchDir, is_same};
 
 fn joined(world: &SessionWorld, node: usize) -> Vec<String> {
     world.nodes[node].session.core.groups.joined().map(|group| group.to_string()).collect()
@@ -122,9 +122,7 @@ fn a_name_in_any_script_becomes_the_title() {
 #[test]
 fn the_users_own_file_comes_from_the_first_computer_or_from_a_member() {
     let (mut world, directory) = (camp(), ScratchDir::new());
-    let photos = ["one.jpg", "two.jpg"].map(|name| directory.join(name));
-    std::fs::write(&photos[0], [1; 5_000]).unwrap();
-    std::fs::write(&photos[1], [2; 5_000]).unwrap();
+    let photos = [directory.write("one.jpg", 5_000), directory.write("two.jpg", 5_001)];
     let laptop = second(&mut world, ANN);
     world.submit(
         ANN,
@@ -145,5 +143,5 @@ fn the_users_own_file_comes_from_the_first_computer_or_from_a_member() {
     let number = files.iter().find(|file| file.offer.name == "two.jpg").unwrap().number;
     let fetched = ScratchDir::new();
     run(&mut world, moved, &format!("!accept {number} {}", fetched.display()));
-    assert_eq!(std::fs::read(fetched.join("two.jpg")).unwrap(), [2; 5_000]);
+    assert!(is_same(&fetched.join("two.jpg"), &photos[1]));
 }

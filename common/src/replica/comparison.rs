@@ -1,0 +1,15 @@
+//! Which members have the same state.
+
+use crate::base::id::UserName;
+
+/// The result of [`Replica::compare_states`](crate::Replica::compare_states). All names are sorted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StateComparison {
+    /// The index of the entry after which the states were compared.
+    pub index: u64,
+    /// The members that have answered, grouped by their states, the largest group first. If all agree, there is one.
+    pub groups: Vec<Vec<UserName>>,
+    /// The members that are out of reach, too slow or still loading, cannot save their state, or run Decury 0.3.0.
+    pub unanswered: Vec<UserName>,
+}
