@@ -21,9 +21,10 @@ const burst = (page, ...lines) => page.locator('#line').evaluate((line, lines) =
 
 test('text after a join goes to that group, or nowhere', async () => {
   const [[node], [page]] = await lobby('ann');
-  await burst(page, 'before', '!j no/name', 'secret');
+  const refused = `!j ${'n'.repeat(101)}`;
+  await burst(page, 'before', refused, 'secret');
   await page.getByRole('heading', { name: 'No conversation is open' }).waitFor();
-  await page.waitForFunction(() => document.querySelector('#line').value === '!j no/name\nsecret');
+  await page.waitForFunction((text) => document.querySelector('#line').value === text, `${refused}\nsecret`);
   await write(page, 'still secret');
   await page.waitForFunction(() => document.querySelector('#line').value === 'still secret');
   await isAccessible(page);

@@ -1,6 +1,6 @@
 //! A member's vector clock and hold-back queue, with the reason for each wait. All numbers are the endpoint's own.
 
-use decury::endpoint::{HeldMessage, MissingNumber, Priority, QueuedMessage, VectorClock, WaitsFor};
+use decury::endpoint::{HeldMessage, MissingNumber, Priority, QueuedMessage, WaitsFor};
 use decury::order::Order;
 use serde::Serialize;
 
@@ -33,19 +33,10 @@ pub(super) enum Cause {
     CatchingUp,
 }
 
-/// Writes a clock with an entry for each member, in the order of the columns. One outside of the view has a dash.
-pub(super) fn written(run: &Run, clock: &VectorClock) -> String {
-    let mut entries = vec!["–".to_owned(); run.members.len()];
-    for (name, count) in clock.iter() {
-        entries[index_of(name)] = count.to_string();
-    }
-    format!("[{}]", entries.join(", "))
-}
-
 /// Returns a member's vector clock. `fifo` has none.
 pub(super) fn clock_of(run: &Run, member: usize) -> Option<String> {
     let state = run.members[member].endpoint.order_state(run.group)?;
-    (!state.clock.is_empty()).then(|| written(run, &state.clock))
+    (!state.clock.is_empty()).then(|| run.clock_text(&state.clock))
 }
 
 /// Returns a member's hold-back queue. In total order, it is sorted by priority.
@@ -85,7 +76,7 @@ fn waiting(run: &Run, member: usize, held: &HeldMessage, queue: &[QueuedMessage]
             let so_far = queued(other).and_then(|other| other.agreed.or(other.proposed));
             match (own, so_far) {
                 (Some(own), _) if run.order == Order::Causal => {
-                    let (needs, has) = (written(run, &own.needs), clock_of(run, member)?);
+                    let (needs, has) = (run.clock_text(&own.needs), clock_of(run, member)?);
                     format!("needs {needs}, has {has}: waits for message {number} from {}", NAMES[from])
                 }
                 (_, Some(priority)) if from != author => {
@@ -108,7 +99,7 @@ fn waiting(run: &Run, member: usize, held: &HeldMessage, queue: &[QueuedMessage]
     };
     Some(Waiting {
         message,
-        clock: own.map(|own| written(run, &own.clock)),
+        clock: own.map(|own| run.clock_text(&own.clock)),
         proposed: own.and_then(|own| own.proposed).as_ref().map(Priority::to_string),
         agreed: own.and_then(|own| own.agreed).as_ref().map(Priority::to_string),
         proposals: own.iter().flat_map(|own| &own.proposals).map(Priority::to_string).collect(),

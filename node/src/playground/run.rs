@@ -7,14 +7,13 @@ use std::time::Duration;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
-use decury::endpoint::{Config, Endpoint, Event, Protection, ViewInfo};
+use decury::endpoint::{Config, Endpoint, Event, Protection, VectorClock, ViewInfo};
 use decury::machine::Machine as _;
 use decury::order::Order;
 use decury::wire::{Header, QUIET};
 
 use super::action::{Action, MESSAGES_MAX, NAMES, PacketKind, PacketName, Refusal, TEXT_MAX};
 use super::packets::Numbering;
-use super::queues;
 use super::trace::{Fate, Happening, Packet, Trace, Written};
 
 /// The time that an action takes. It is enough for an acknowledgement, and all actions together get no one suspected.
@@ -155,6 +154,15 @@ impl Run {
         };
         let mut running = self.members.iter().enumerate().filter(|(_, member)| member.is_running);
         self.trace.in_flight().next().is_none() && running.all(is_done)
+    }
+
+    /// Writes a clock with an entry for each member, in the order of the columns. One outside of the view has a dash.
+    pub(super) fn clock_text(&self, clock: &VectorClock) -> String {
+        let mut entries = vec!["–".to_owned(); self.members.len()];
+        for (name, count) in clock.iter() {
+            entries[index_of(name)] = count.to_string();
+        }
+        format!("[{}]", entries.join(", "))
     }
 
     pub(super) fn is_cut(&self) -> bool {
@@ -378,8 +386,7 @@ impl Run {
                 Event::Message(delivered) => {
                     let Some(message) = self.trace.index_of(delivered.id) else { continue };
                     if !delivered.caught_up {
-                        let clock =
-                            (!delivered.clock.is_empty()).then(|| queues::written(self, &delivered.clock));
+                        let clock = (!delivered.clock.is_empty()).then(|| self.clock_text(&delivered.clock));
                         self.trace.messages[message].clock = clock;
                         self.trace.messages[message].view = Some(delivered.view);
                     }

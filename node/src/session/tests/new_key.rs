@@ -8,6 +8,7 @@ use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, 
 use super::stories::{has_notice, run, typed};
 use super::world::SessionWorld;
 use super::*;
+use crate::model::{Change, PeopleCommand, Response};
 use crate::session::context::BadStatement;
 
 /// Returns the name with the mark of a node's present key.
@@ -213,7 +214,9 @@ fn a_deletion_by_a_new_key_takes_effect_once_that_is_trusted() {
     run(&mut world, BOB, "before");
     run(&mut world, BOB, "!newkey");
     run(&mut world, ANN, "!trust bob");
-    run(&mut world, BOB, "!unsend last");
+    let response = Response::Amend(Change::Unsend);
+    world.submit(BOB, Command::People(PeopleCommand::Respond { chat: None, message: None, response }));
+    world.pass(SECOND);
     run(&mut world, BOB, "after");
     assert!(is_proven(&mut world, CID, "before") && !is_proven(&mut world, CID, "after"));
     run(&mut world, CID, "!trust bob");

@@ -12,8 +12,9 @@ use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
 use decury::replica::{Applier, Broken as Stop, Engine, Job, Links, Outcome, Settings};
 
+use super::Broken;
 use super::client::Client;
-use super::journal::{Arrival, Broken, Journal, Standing};
+use super::journal::{Arrival, Journal, Standing};
 use super::setup::{Kind, Setup};
 use crate::linearizable::Registers;
 use crate::sim::HostId;

@@ -7,14 +7,12 @@ use decury::base::time::Instant;
 use decury::replica::Change;
 use decury::{NoQuorum, ReplicaInfo};
 
+use super::Broken;
 use super::computer::Computer;
-use super::operator::Histories;
+use super::histories::Histories;
 use crate::linearizable::{Called, Registers};
 use crate::sim::HostId;
 use crate::sim::people::Reached;
-
-/// A broken promise, and how it is broken.
-pub(super) type Broken = (&'static str, String);
 
 /// The orders of a run to all its hosts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -7,6 +7,7 @@
 mod client;
 mod computer;
 mod faults;
+mod histories;
 mod host;
 mod journal;
 mod operator;
@@ -30,8 +31,11 @@ use super::run::{RunOutcome, conduct_with};
 use crate::linearizable::{Seen, judge};
 use computer::Computer;
 use host::ReplicaHost;
-use journal::{Broken, Journal, Phase};
+use journal::{Journal, Phase};
 use setup::{Kind, Setup};
+
+/// A broken promise, and how it is broken.
+type Broken = (&'static str, String);
 
 /// Time after healing within which all must commit. It covers the membership's longest back-off, and a lost transfer.
 const CONVERGES_WITHIN: Duration = Duration::from_secs(120);
