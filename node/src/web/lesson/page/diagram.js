@@ -2,7 +2,7 @@
 // Colours and fonts are attributes, so that a saved diagram looks the same in other programs.
 
 import { isMarked } from './compare.js';
-import { byId } from './dom.js';
+import { byId, update } from './dom.js';
 
 /**
  * @import { Arrow, Mark, Scene } from './types.js'
@@ -18,13 +18,21 @@ const [STEP_MIN, STEP_MAX] = [46, 120];
 const FONT_SIZE = 15;
 
 /**
+ * @param {Element} target
+ * @param {Attributes} attributes
+ */
+function setAttributes(target, attributes) {
+  for (const [name, value] of Object.entries(attributes)) target.setAttribute(name, `${value}`);
+}
+
+/**
  * @param {string} tag
  * @param {Attributes} attributes
  * @param {(Node | string)[]} children
  */
 function shape(tag, attributes, ...children) {
   const made = document.createElementNS('http://www.w3.org/2000/svg', tag);
-  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, `${value}`);
+  setAttributes(made, attributes);
   made.append(...children);
   return made;
 }
@@ -171,15 +179,21 @@ export function drawDiagram(scene) {
   const description = scene.marks.map((mark) => describe(scene, mark)).join(' ') || 'Nothing has happened yet.';
   const size = { width: Math.floor(width * scale), height: Math.ceil(height * scale), viewBox: `0 0 ${width} ${height}` };
   const style = { fill: 'none', 'stroke-width': 2, 'font-family': 'system-ui, sans-serif', 'font-size': 12, 'text-anchor': 'middle' };
-  const diagram = shape('svg', { role: 'img', 'aria-label': description, ...size, ...style },
-    shape('rect', { width, height, fill: colour('bg') }),
-    ...lanes,
-    ...drawNames(sheet),
-    ...drawWaits(sheet),
-    ...scene.arrows.flatMap((arrow) => drawArrow(sheet, arrow)),
-    ...scene.marks.flatMap((mark) => drawMark(sheet, mark)));
+  const layers = [
+    [shape('rect', { width: '100%', height, fill: colour('bg') }), ...lanes, ...drawNames(sheet)],
+    drawWaits(sheet),
+    scene.arrows.flatMap((arrow) => drawArrow(sheet, arrow)),
+    scene.marks.flatMap((mark) => drawMark(sheet, mark)),
+  ];
+  if (!frame.children.length) {
+    frame.append(shape('svg', { role: 'img', ...style }, ...layers.map(() => shape('g', {}))), shape('svg', { class: 'names', 'aria-hidden': 'true', ...style }));
+  }
+  const [diagram, margin] = frame.children;
+  setAttributes(diagram, { 'aria-label': description, ...size });
+  // Most of a long run stays as it is, and the browser need not lay that out again.
+  for (const [index, shapes] of layers.entries()) update(diagram.children[index], shapes);
   // A copy of the names stays in sight while the diagram scrolls.
-  const margin = { class: 'names', 'aria-hidden': 'true', width: NAMES_WIDTH * scale, height: size.height, viewBox: `0 0 ${NAMES_WIDTH} ${height}` };
-  frame.replaceChildren(diagram, shape('svg', { ...margin, ...style }, ...drawNames(sheet)));
+  setAttributes(margin, { width: NAMES_WIDTH * scale, height: size.height, viewBox: `0 0 ${NAMES_WIDTH} ${height}` });
+  update(margin, drawNames(sheet));
   frame.scrollLeft = size.width;
 }
