@@ -112,11 +112,16 @@ impl ReplicaRun<'_> {
             return Err(("liveness", "the members never meet".to_owned()));
         }
         journal.borrow().check_healthy_members_agree()?;
-        let is_clear =
-            |status| !matches!(status, Err(NoQuorum::Forming | NoQuorum::CatchingUp | NoQuorum::Slow));
-        self.wait("each member works or names an error", |all| {
-            all.standings.values().all(|it| is_clear(it.status))
-        })?;
+        // A member with an old list of voters may keep trying an election that the others know to be hopeless.
+        let is_clear = |all: &Journal| {
+            let needs_recovery = all.standings.values().any(|it| it.status == Err(NoQuorum::Forgotten));
+            all.standings.values().all(|it| match it.status {
+                Err(NoQuorum::Forming) => needs_recovery,
+                Err(NoQuorum::CatchingUp | NoQuorum::Slow) => false,
+                _ => true,
+            })
+        };
+        self.wait("each member works or names an error", is_clear)?;
         let mut journal = journal.borrow_mut();
         if journal.standings.values().any(|it| it.status == Err(NoQuorum::OtherState)) {
             journal.reach("clashes of two states");
