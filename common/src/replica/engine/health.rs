@@ -82,7 +82,9 @@ impl Engine {
                 return Err(NoQuorum::NothingToJoin);
             }
             Role::Seeker | Role::Candidate(_) => {
-                return Err(self.mandate(|_, _| true).err().unwrap_or(NoQuorum::Forming));
+                // Two histories can keep each other from winning the votes of those who have only their common part.
+                let waiting = if self.has_strange_voter() { NoQuorum::OtherState } else { NoQuorum::Forming };
+                return Err(self.mandate(|_, _| true).err().unwrap_or(waiting));
             }
         };
         match (&self.local.log, continuity) {

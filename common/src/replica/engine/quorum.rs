@@ -115,9 +115,13 @@ impl Engine {
         forced.map(Mandate::Forced).ok_or_else(|| self.discord().unwrap_or(lack))
     }
 
+    pub(super) fn has_strange_voter(&self) -> bool {
+        self.peers.present().any(|(name, _)| self.is_voter(name) && self.is_stranger(name))
+    }
+
     /// Returns why members in reach do not count, if there are such.
     fn discord(&self) -> Option<NoQuorum> {
-        if self.peers.present().any(|(name, _)| self.is_voter(name) && self.is_stranger(name)) {
+        if self.has_strange_voter() {
             Some(NoQuorum::OtherState)
         } else if self.view.as_ref().is_some_and(|view| view.classic.is_needed()) {
             Some(NoQuorum::OtherVersion)

@@ -112,11 +112,13 @@ impl ReplicaRun<'_> {
             return Err(("liveness", "the members never meet".to_owned()));
         }
         journal.borrow().check_healthy_members_agree()?;
-        // A member with an old list of voters may keep trying an election that the others know to be hopeless.
+        // A member with an old directory may keep trying an election that the others know to be hopeless.
         let is_clear = |all: &Journal| {
-            let needs_recovery = all.standings.values().any(|it| it.status == Err(NoQuorum::Forgotten));
+            let mut errors = all.standings.values().filter_map(|it| it.status.err());
+            let needs_operator =
+                errors.any(|error| matches!(error, NoQuorum::Forgotten | NoQuorum::OtherState));
             all.standings.values().all(|it| match it.status {
-                Err(NoQuorum::Forming) => needs_recovery,
+                Err(NoQuorum::Forming) => needs_operator,
                 Err(NoQuorum::CatchingUp | NoQuorum::Slow) => false,
                 _ => true,
             })
