@@ -39,6 +39,8 @@ pub(super) struct KeptGroup {
     saved: BTreeMap<UserName, Option<MessageId>>,
     /// When to tell new members the subscriptions.
     pub(super) report_at: Option<Instant>,
+    /// How often the report of this user's subscription has been repeated since.
+    pub(super) repeats: u8,
 }
 
 /// Whether a user may read a message with this sort time, and may lack it. Sync also brings the messages of years ago.

@@ -35,6 +35,8 @@ use report::KeeperReport;
 
 /// Time for all members to be in a new view.
 const REPORT_AFTER: Duration = Duration::from_millis(500);
+/// A report is a single datagram, which may be lost. So this node repeats that of its own subscription a few times.
+const REPEATS: u8 = 3;
 /// Time for others to report which messages the user has of those that this member gets as history.
 const HISTORY_AFTER: Duration = Duration::from_secs(1);
 
@@ -112,6 +114,7 @@ impl Keeper {
         kept.update(core, group, view, left);
         let has_subscriptions = core.is_subscribed(group) || !core.subscribers(group).is_empty();
         kept.report_at = has_subscriptions.then_some(core.now + REPORT_AFTER);
+        kept.repeats = 0;
     }
 
     /// Handles a message of a group, by whichever route it has come.
@@ -153,7 +156,9 @@ impl Keeper {
     pub(crate) fn set_own(&mut self, core: &mut Core, group: GroupName, id: Option<GroupId>) {
         core.subscribe(group, core.config.name, id.map(|id| core.letters.subscription(id)));
         report(core, group, core.config.name, &[]);
-        self.groups.entry(group).or_default().report_at = Some(core.now + REPORT_AFTER);
+        let kept = self.groups.entry(group).or_default();
+        kept.report_at = Some(core.now + REPORT_AFTER);
+        kept.repeats = 0;
     }
 
     fn subscribe(&mut self, core: &mut Core, group: GroupName, user: UserName, wish: Option<Subscription>) {
@@ -329,7 +334,15 @@ impl Part for Keeper {
         }
         for (&group, kept) in &mut self.groups {
             if kept.report_at.take_if(|at| *at <= core.now).is_some() {
-                kept.report_subscriptions(core, group);
+                match kept.repeats {
+                    0 => kept.report_subscriptions(core, group),
+                    _ => report(core, group, core.config.name, &[]),
+                }
+                let has_company = core.endpoint.members(group).len() > 1;
+                if kept.repeats < REPEATS && has_company && core.is_subscribed(group) {
+                    kept.repeats += 1;
+                    kept.report_at = Some(core.now + REPORT_AFTER);
+                }
             }
             for (&user, absent) in &mut kept.absent {
                 if core.is_signed_in() && absent.due(kept.rank).is_some_and(|at| at <= core.now) {
