@@ -290,7 +290,7 @@ impl Local {
         saved.unwrap_or(0).max(self.log.as_ref().map_or(0, |log| log.latest().version))
     }
 
-    /// Whether the disk keeps a former version's snapshot for now, so that an upgrade can be rolled back.
+    /// Whether the disk keeps a former version's snapshot, so that an upgrade can be rolled back.
     fn keeps_way_back(&self) -> bool {
         let has_room = |storage: &Storage| !storage.wants_snapshot(self.limits.kept);
         self.storage.as_ref().is_some_and(has_room) && self.oldest_version() < self.version

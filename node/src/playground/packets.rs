@@ -99,7 +99,8 @@ impl Numbering {
                 let message =
                     datagram.trace.index_of(MessageId { sender, count: data.head.as_ref()?.count })?;
                 self.messages.insert((view, author, data.seq), message);
-                let frames = number.filter(|_| author == datagram.from).into_iter().chain([frame]);
+                let number = if author == datagram.from { number } else { None };
+                let frames = number.into_iter().chain([frame]);
                 datagram.add(section, (PacketKind::Message, Some(message)), 1 << message, None, frames);
                 return Some(());
             }

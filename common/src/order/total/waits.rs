@@ -67,8 +67,11 @@ impl Total {
         if let Some(silent) = self.lacks_acknowledgement(sender, index) {
             return Awaited::Acknowledgement(silent);
         }
+        if sender != self.me {
+            return Awaited::Decision(sender);
+        }
         let mut others = self.proposed.iter().enumerate().filter(|&(rank, _)| rank != self.me);
-        let silent = others.find(|(_, runs)| runs.upto() < index).filter(|_| sender == self.me);
+        let silent = others.find(|(_, runs)| runs.upto() < index);
         silent.map_or(Awaited::Decision(sender), |(rank, _)| Awaited::Proposal(rank))
     }
 }
