@@ -32,6 +32,7 @@ test('Firefox shows the conversation, writes, and sends a photo', { skip: !FIREF
     dataTransfer.items.add(new File([new Uint8Array(bytes)], 'photo.jpg'));
     document.dispatchEvent(new DragEvent('drop', { dataTransfer }));
   }, [...readFileSync(new URL('photos/tagged.jpg', import.meta.url))]);
+  await page.click('#send');
   await bob.says(/"name":"photo.jpg"/);
   await page.waitForSelector('.file img[src]');
   await page.$eval('.file img', (image) => image.decode());
@@ -45,7 +46,7 @@ test('the page works without what iOS 15.0 lacks', async () => {
     delete HTMLFormElement.prototype.requestSubmit;
   });
   const phone = await world.page(await world.node('ann'), { ...PHONE, prepare });
-  await button(phone, 'Join or start a group').tap();
+  await button(phone, 'New group').tap();
   await phone.keyboard.type('camp\n');
   await sees(phone, 'ann');
   await button(phone, 'Details').tap();

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { button, changingUpdates, isAccessible, says, sees, world, write } from './steps.js';
+import { button, changingUpdates, isAccessible, says, sees, showOrder, world, write } from './steps.js';
 
 const about = (page, text) => page.locator('header').getByText(text).waitFor();
 
-async function startGroup(page, name) {
-  await page.locator('#join').click();
-  await page.locator('[name=group]').fill(name);
+async function enter(page, how, name) {
+  await button(page.getByRole('navigation'), how).click();
+  await page.getByRole('dialog').getByRole('textbox').fill(name);
   await page.keyboard.press('Enter');
 }
 
@@ -31,12 +31,12 @@ test('people and open groups nearby are listed, and a click joins one', async ()
   assert.equal(await ann.locator('#nearby li').count(), 0);
 });
 
-test('a new group is by invitation, but the name of an open one means that one', async () => {
+test('a new group is by invitation, and an open one is joined by its name', async () => {
   await (await world.node('bob', '--join', 'camp')).says(/"joined"/);
   const ann = await world.page(await world.node('ann'));
-  await startGroup(ann, 'surprise');
+  await enter(ann, 'New group', 'surprise');
   await about(ann, 'ann · by invitation');
-  await startGroup(ann, 'Camp');
+  await enter(ann, 'Join a group', 'Camp');
   await about(ann, 'ann, bob · open to all');
 });
 
@@ -46,7 +46,7 @@ test('an invitation is pending until a member answers, also after a reload', asy
   const [invitation] = await bob.says(/decury:\w+/);
   await bob.kill();
   const ann = await world.page(await world.node('ann'));
-  await startGroup(ann, invitation);
+  await enter(ann, 'Join a group', invitation);
   await about(ann, 'invitation pending');
   await ann.reload();
   await ann.getByRole('heading', { name: 'Your invitation is pending' }).waitFor();
@@ -83,7 +83,7 @@ test('the order claims nothing about earlier messages of different views', async
   bob.types('!e\n!j camp');
   await talk(bob, ann, 'back again');
   const cid = await world.page(await world.node('cid', '--join', 'camp'));
-  await button(cid, 'Order').click();
+  await showOrder(cid);
   await cid.locator('#diagram [role=button]', { hasText: 'back again' }).click();
   await cid.locator('#picked').getByText('is not known here').waitFor();
 });

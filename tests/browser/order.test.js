@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+import { button, isAccessible, lobby, log, says, sees, showOrder, world, write } from './steps.js';
 
 test('a killed member is named, and the conversation continues', async () => {
   const nodes = await Promise.all(['ann', 'bob', 'cid'].map((name) => world.node(name, '--join', 'lobby', '--suspect-after', '8s')));
@@ -32,7 +32,7 @@ test('five people see who is cut off, and get what was said meanwhile', async ()
   nodes[4].types('!fault clear');
   await Promise.all([says(ann, 'Is anybody there?'), says(eve, 'Where is eve?')]);
   await sees(ann, ...names);
-  await button(ann, 'Order').click();
+  await showOrder(ann);
   await button(ann, /^eve [\d.]+ ms/).waitFor();
   await isAccessible(ann);
 });
@@ -79,13 +79,13 @@ test('a chosen message shows what its author had read', async () => {
   bob.types('answer');
   await says(page, 'answer');
   assert.ok(await page.locator('#diagram').isHidden());
-  await button(page, 'Order').click();
+  await showOrder(page);
   await page.locator('.text').getByText('answer').click();
   await page.getByText('bob had read everything above when writing this.').waitFor();
   await page.locator('.past').getByText('question').waitFor();
   await page.locator('.about').getByText('everyone here has it').waitFor();
   await isAccessible(page);
-  await button(page, 'Order').click();
+  await button(page, 'Hide the diagram').click();
   await page.locator('#diagram').waitFor({ state: 'hidden' });
 });
 
@@ -98,7 +98,7 @@ test('the page and the log for ShiViz know what was read, also after a change of
   bob.types('question');
   await says(page, 'question');
   ann.types('answer');
-  await button(page, 'Order').click();
+  await showOrder(page);
   await page.locator('.text').getByText('answer').click();
   await page.getByText('ann had read everything above when writing this.').waitFor();
   ann.types(`!export shiviz ${world.path('log')}`);
@@ -117,7 +117,7 @@ test('messages that crossed on the way are named', async () => {
   ann.types('tea?');
   bob.types('coffee?');
   await says(page, 'coffee?');
-  await button(page, 'Order').click();
+  await showOrder(page);
   await button(page.locator('#diagram'), 'bob: coffee?').press('Enter');
   await page.getByText('It crossed a message from ann on the way').waitFor();
   assert.equal(await page.locator('.past').count(), 0);

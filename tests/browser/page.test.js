@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { button, isAccessible, lobby, log, says, sees, wholeLog, world, write } from './steps.js';
+import { attach, button, isAccessible, lobby, log, says, sees, wholeLog, world, write } from './steps.js';
 
 test('a private message arrives, is counted, and is confirmed', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
@@ -139,6 +139,7 @@ test('search finds a message and shows it where it was said', async () => {
   for (let number = 1; number <= 250; number++) nodes[1].types(`line ${number}`);
   await nodes[0].says(/"message".*"line 250"/);
   const page = await world.page(nodes[0]);
+  await button(page, 'Latest messages').click();
   await says(page, 'line 250');
   await button(page, 'Search').click();
   await page.keyboard.type('mooring');
@@ -153,54 +154,64 @@ test('search finds a message and shows it where it was said', async () => {
   await says(page, 'line 250');
 });
 
-test('a page without the focus notifies of mentions and private messages, and one switch turns this off', async () => {
+test('one setting decides about notifications, and each comes once', async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   // Chromium without a screen shows no notifications, and all its pages have the focus.
   const prepare = (page) => page.addInitScript(() => {
     window.notified = [];
     window.Notification = class {
+      static permission = 'granted';
       static requestPermission = async () => 'granted';
-      constructor(title, { body }) { window.notified.push(`${title}: ${body}`); }
+      constructor(title, { body, renotify }) { window.notified.push(`${title}: ${body}${renotify ? '' : ' (silent)'}`); }
     };
     document.hasFocus = () => !window.isAway;
   });
   const page = await world.page(ann, { prepare });
-  await sees(page, 'ann', 'bob');
+  const tab = await world.page(ann, { prepare, beside: page });
+  await Promise.all([sees(page, 'ann', 'bob'), sees(tab, 'ann', 'bob')]);
   await button(page, 'Settings').click();
-  await button(page, 'Notifications: off').click();
-  await button(page, 'Notifications: on').waitFor();
-  await page.evaluate(() => { window.isAway = true; });
-  let unread = 0;
-  const say = async (...lines) => {
-    lines.forEach((line) => bob.types(line));
-    unread += lines.length;
-    await page.waitForFunction((count) => document.title.startsWith(`(${count})`), unread);
+  await page.getByLabel('Show notifications in this browser').check();
+  await page.keyboard.press('Escape');
+  const setAway = (isAway) => Promise.all([page, tab].map((each) => each.evaluate((isAway) => {
+    window.isAway = isAway;
+    dispatchEvent(new Event('blur'));
+  }, isAway)));
+  await setAway(true);
+  const all = [];
+  const say = async (line, notification) => {
+    bob.types(line);
+    all.push(notification);
+    const notified = async () => [...await page.evaluate('notified'), ...await tab.evaluate('notified')];
+    while ((await notified()).length < all.length) await page.waitForTimeout(50);
+    assert.deepEqual((await notified()).sort(), all.sort());
   };
-  await say('Joann is late', 'tea, Ann?');
-  await say('!p ann psst');
-  const all = ['bob in #lobby: tea, Ann?', 'bob: psst'];
-  assert.deepEqual(await page.evaluate('notified'), all);
-  await button(page, 'Notifications: on').click();
-  await say('!p ann hello');
-  assert.deepEqual(await page.evaluate('notified'), all);
-  assert.match(await page.title(), /^\(4\)/);
-  await page.locator('.mention').getByText('tea, Ann?').waitFor();
-  await page.evaluate(() => { window.isAway = false; dispatchEvent(new Event('focus')); });
+  await say('Joann is late\ntea, *Ann*?', 'bob in #lobby: tea, Ann?');
+  await say('!p ann psst', 'bob: psst');
+  await button(page, 'Details').click();
+  await page.getByRole('radio', { name: 'All' }).check();
+  await ann.says(/"kind":"alerts"/);
+  ann.types('!notify off @bob');
+  await ann.says(/the bell is off/);
+  await say('!p ann unheard\nfor everyone', 'bob in #lobby: for everyone');
+  ann.types('!notify off #lobby');
+  await page.getByRole('radio', { name: 'Off', checked: true }).waitFor();
+  await page.keyboard.press('Escape');
+  await page.waitForFunction(() => document.title.startsWith('(5)'));
+  await setAway(false);
   await page.waitForFunction(() => document.title.startsWith('(2)'));
 });
 
 test('a file is offered, fetched and shown', async () => {
   const [nodes, [ann, bob]] = await lobby('ann', 'bob');
-  const chosen = ann.waitForEvent('filechooser');
-  await button(ann, 'File').click();
   // A picture of a dot.
   const buffer = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
-  await (await chosen).setFiles({ name: 'a dot.gif', mimeType: 'image/gif', buffer });
+  await attach(ann, { name: 'a dot.gif', mimeType: 'image/gif', buffer });
   const isShown = (page) => page.waitForFunction(() => document.querySelector('.file img')?.naturalWidth === 1);
   await Promise.all([isShown(ann), isShown(bob)]);
+  await button(bob, 'a dot.gif').click();
   const [download] = await Promise.all([bob.waitForEvent('download'), button(bob, 'Download').click()]);
   assert.deepEqual([download.suggestedFilename(), readFileSync(await download.path())], ['a dot.gif', buffer]);
-  await ann.getByText('bob has it').waitFor();
+  await bob.keyboard.press('Escape');
   await isAccessible(bob);
   // After a new start of the page, all is as before.
   await bob.reload();
@@ -212,6 +223,7 @@ test('a file is offered, fetched and shown', async () => {
     dataTransfer.items.add(new File([new Uint8Array(200_000)], 'zeros.bin'));
     document.querySelector('#log').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }));
   });
+  await button(ann, 'Send').click();
   await says(bob, 'zeros.bin (200.0 kB)');
   await button(bob, 'Get this file').waitFor();
   assert.equal(await bob.getByText('Saved as').count(), 0, 'only a small image is fetched before bob wants it');
@@ -259,6 +271,7 @@ test('a long history is read in parts, and what came meanwhile is counted', asyn
   for (let number = 1; number <= 250; number++) nodes[1].types(`line ${number}`);
   await nodes[0].says(/"message".*"line 250"/);
   const page = await world.page(nodes[0]);
+  await button(page, 'Latest messages').click();
   await says(page, 'line 250');
   assert.ok((await log(page)).length <= 150);
   const lines = await wholeLog(page);

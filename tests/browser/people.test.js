@@ -30,7 +30,7 @@ test('names, titles, reactions and edits reach everyone, and stay text', async (
 
   await write(ann, 'at seven');
   await choose(bob, 'at seven');
-  assert.equal(await button(bob, /Edit|Withdraw/).count(), 0);
+  assert.equal(await button(bob, /Edit|Delete/).count(), 0);
   await button(bob, 'React with 👍').click();
   await button(ann, '👍 from bob').click();
   await button(bob, /👍 from.*nne/).click();
@@ -43,12 +43,12 @@ test('names, titles, reactions and edits reach everyone, and stay text', async (
   assert.equal(await ann.locator('#line').inputValue(), 'a draft');
   await write(ann, 'oops');
   await choose(ann, 'oops');
-  await button(ann, 'Withdraw').click();
-  await button(dialog(ann), 'Withdraw').click();
+  await button(ann, 'Delete for everyone').click();
+  await button(dialog(ann), 'Delete').click();
   for (const isReloaded of [false, true]) {
     if (isReloaded) await bob.reload();
-    await Promise.all([says(bob, 'This message was withdrawn.'), button(bob, `👍 from ${name}`).waitFor(), bob.getByText('edited ·').waitFor()]);
-    assert.deepEqual(await log(bob), ['<img src=x> at eight', 'This message was withdrawn.']);
+    await Promise.all([says(bob, 'This message was deleted.'), button(bob, `👍 from ${name}`).waitFor(), bob.getByText('edited ·').waitFor()]);
+    assert.deepEqual(await log(bob), ['<img src=x> at eight', 'This message was deleted.']);
     assert.deepEqual([await bob.locator('img').count(), await bob.locator('#title').textContent()], [0, title]);
   }
 
@@ -108,7 +108,8 @@ test('a member is blocked, and removed from a group that is made secret for that
   await page.reload();
   await button(page, 'Settings').click();
   await button(page, 'Unblock eve').click();
-  await page.getByText('No one is blocked.').waitFor();
+  await page.getByText('Blocked people').waitFor({ state: 'detached' });
+  await button(page, 'Advanced').click();
   const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Export as JSON').click()]);
   assert.match(readFileSync(await download.path(), 'utf8'), /spam/);
   await page.keyboard.press('Escape');
@@ -124,6 +125,7 @@ test('a member is blocked, and removed from a group that is made secret for that
   await sees(bobs, 'ann', 'bob');
   await about('bob', 'Remove from the group', 'Remove');
   await bobs.getByRole('log').getByText('you have been removed').waitFor();
+  await bobs.locator('#line').waitFor({ state: 'hidden' });
   await sees(page, 'ann');
   await page.reload();
   await page.getByRole('heading', { name: 'Camp', exact: true }).waitFor();
@@ -139,11 +141,12 @@ test('a pasted image is sent only after it was shown', async () => {
     line.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
   }, name);
   await paste('wrong.png');
-  await page.waitForFunction(() => document.querySelector('.preview')?.naturalWidth === 2);
+  await page.waitForFunction(() => document.querySelector('#attached img')?.naturalWidth === 2);
   await isAccessible(page);
-  await button(dialog(page), 'Cancel').click();
+  await button(page, 'Remove wrong.png').click();
   await paste('right.png');
-  await button(dialog(page), 'Send').click();
+  await button(page, 'Remove right.png').waitFor();
+  await button(page, 'Send').click();
   await node.says(/"message".*right.png/);
   await page.locator('.file img').waitFor();
   assert.doesNotMatch((await log(page)).join(), /wrong/);

@@ -108,6 +108,8 @@ export async function visitor(page) {
 export async function attach(page, ...files) {
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
   await chooser.setFiles(files.map((file) => ({ ...file, mimeType: 'application/octet-stream' })));
+  await button(page, `Remove ${files.at(-1).name}`).waitFor();
+  await page.locator('#send').click();
 }
 
 /**

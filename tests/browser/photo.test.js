@@ -5,17 +5,11 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { host, suitsFingers, visitor } from './phone.js';
+import { attach, host, suitsFingers, visitor } from './phone.js';
 import { hasPosition, photo } from './samples.js';
 import { button, lobby, sees, world, write } from './steps.js';
 
 /** @typedef {import('playwright-core').Page} Page */
-
-/** @type {(page: Page, name: string, buffer: Buffer) => Promise<void>} */
-async function attach(page, name, buffer) {
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
-  await chooser.setFiles({ name, mimeType: 'application/octet-stream', buffer });
-}
 
 /** @type {(node: { says: Function }, number: number) => Promise<Buffer>} */
 const offered = async (node, number) => readFileSync(JSON.parse((await node.says(new RegExp(`.*"event":"file".*"number":${number},.*`)))[0]).path);
@@ -39,7 +33,7 @@ test('a photo loses its metadata and looks the same, unless the sender chooses t
   const [[node], [page]] = await lobby('ann');
   const names = ['tagged.jpg', 'tagged.png', 'packed.png', 'tagged.webp', 'tagged.avif', 'signed.avif', 'signed.gif', 'signed.jpg'];
   for (const [index, name] of names.entries()) {
-    await attach(page, name, photo(name));
+    await attach(page, { name, buffer: photo(name) });
     await page.getByRole('status').getByText(`${name} was sent without its GPS position, if any, and other hidden details.`).waitFor();
     const sent = await offered(node, index + 1);
     assert.deepEqual([hasPosition(photo(name)), hasPosition(sent)], [true, false], name);
@@ -52,12 +46,14 @@ test('a photo loses its metadata and looks the same, unless the sender chooses t
 test('a screenshot is sent without a notice, and a photo that cannot be checked only if the sender chooses so', async () => {
   const [[node], [page]] = await lobby('ann');
   const screenshot = await page.screenshot();
-  await attach(page, 'screenshot.png', screenshot);
+  await attach(page, { name: 'screenshot.png', buffer: screenshot });
   assert.deepEqual(await offered(node, 1), screenshot);
   await page.locator('#log > :not(.sending) .file img').waitFor();
-  await attach(page, 'tagged.tif', photo('tagged.tif'));
-  await page.getByRole('status').getByText('tagged.tif was not sent: the browser cannot check it for a GPS position.').waitFor();
-  await button(page, 'Send the original').click();
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
+  await chooser.setFiles({ name: 'tagged.tif', mimeType: 'image/tiff', buffer: photo('tagged.tif') });
+  await page.getByRole('status').getByText('tagged.tif was not attached: the browser cannot check it for a GPS position.').waitFor();
+  await button(page, 'Attach the original').click();
+  await button(page, 'Send').click();
   assert.deepEqual(await offered(node, 2), photo('tagged.tif'));
   assert.equal(await page.getByText('was sent without').count(), 0);
 });
@@ -68,7 +64,7 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   const phone = await visitor(page);
   const bob = await world.node('bob', '--join', 'lobby');
   await sees(phone, 'ann', 'bob', 'Pia');
-  await attach(phone, 'regret.jpg', photo('tagged.jpg'));
+  await attach(phone, { name: 'regret.jpg', buffer: photo('tagged.jpg') });
   await button(phone, 'Send the original').waitFor();
   await suitsFingers(phone);
   for (const screen of [page, phone]) await screen.waitForFunction(() => document.querySelector('.file img')?.naturalWidth > 0);
@@ -77,7 +73,7 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   await bob.says(/"state":"complete"/);
   assert.equal(traces(world.path('ann'), photo('tagged.jpg').subarray(-32)).length, 2);
   await write(phone, '!unsend last');
-  await Promise.all([bob.says(/"event":"unsent"/), page.getByText('This message was withdrawn.').waitFor()]);
+  await Promise.all([bob.says(/"event":"unsent"/), page.getByText('This message was deleted.').waitFor()]);
   // No event says when the disk has done its work.
   for (let attempts = 300; ; attempts--) {
     try {

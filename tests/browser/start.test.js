@@ -16,17 +16,24 @@ async function start(name, ...options) {
   return [node, await world.page(node)];
 }
 
+async function create(page, group) {
+  await page.locator('#new-group').click();
+  await page.getByLabel('Anyone nearby').check();
+  await page.getByLabel('Name of the group').fill(group);
+  await page.keyboard.press('Enter');
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+}
+
 async function join(page, group) {
   await page.locator('#join').click();
-  await page.getByLabel('Anyone nearby').check();
-  await page.locator('[name=group]').fill(group);
+  await page.getByLabel('Invitation, or the name').fill(group);
   await page.keyboard.press('Enter');
-  await page.locator('#join-dialog').waitFor({ state: 'hidden' });
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
 test('--web alone leads to a group with a friend on another computer, also after a restart', { skip }, async () => {
   const [node, ann] = await start('ann');
-  await join(ann, 'boat');
+  await create(ann, 'boat');
   await write(ann, 'hello');
   await says(ann, 'hello');
   await write(ann, '!invite');
@@ -51,7 +58,7 @@ test('nodes on one computer meet by name, and take turns to run the tracker', { 
   await first.kill();
   await ann.close();
   await second.says(/"tracker_lost"/);
-  await join(bob, 'boat');
+  await create(bob, 'boat');
   // Ann accepts the tracker's key, although bob runs it now.
   const [, again] = await start('ann');
   await join(again, 'boat');
@@ -61,7 +68,7 @@ test('nodes on one computer meet by name, and take turns to run the tracker', { 
 test('a node that stores nothing starts a group without a tracker', { skip }, async () => {
   const [node, page] = await start('ann', '--data', ':memory:');
   await node.says(/"tracker":null/);
-  await join(page, 'boat');
+  await create(page, 'boat');
   await sees(page, 'ann');
 });
 
@@ -69,7 +76,7 @@ test('a newcomer starts a group, and a friend joins with the invitation', async 
   const [ann, bob] = await Promise.all(['ann', 'bob'].map(async (name) => world.page(await world.node(name))));
   await ann.getByRole('heading', { name: 'Welcome, ann' }).waitFor();
   await isAccessible(ann);
-  await ann.getByRole('log').getByRole('button').click();
+  await button(ann.getByRole('log'), 'New group').click();
   await ann.keyboard.type('Boat trip');
   await isAccessible(ann);
   await ann.keyboard.press('Enter');

@@ -17,6 +17,7 @@ test('all that came while no page was open is unread, until a tab shows it', asy
   await first.locator('#line').fill('a draft');
   await second.waitForFunction(() => document.querySelector('#line').value === 'a draft');
   await button(first, 'bob 120 new').click();
+  await button(first, 'Mark as read').click();
   await second.waitForFunction(() => document.title === '#lobby');
   // Another browser learns it from the node.
   await ann.says(/"event":"read".*"with":"bob"/);
@@ -73,6 +74,8 @@ test('each offer has its own state, which follows the disk', async () => {
   const data = { items: [], files: ['photos', "it's $HOME.txt"].map((name) => world.path(name)), dragOperationsMask: 1 };
   for (const type of ['dragEnter', 'dragOver', 'drop']) await debug.send('Input.dispatchDragEvent', { type, x: 500, y: 300, data });
   await page.getByRole('status').getByText('photos is a folder').waitFor();
+  await button(page, "Remove it's $HOME.txt").waitFor();
+  await button(page, 'Send').click();
   await bob.says(/"name":"it's \$HOME.txt"/);
   assert.equal(statSync(world.path('ann/uploads')).mode & 0o777, 0o700);
 });
@@ -119,7 +122,7 @@ test('the page works through a proxy, over plain HTTP and without storage, and s
   await page.getByText('others in the network can read this page').waitFor();
   await page.getByRole('status').getByText('The browser stores nothing').waitFor();
   await button(page, 'Settings').click();
-  await button(page, 'Notifications: blocked').click();
+  await page.getByLabel('Show notifications in this browser').click();
   await page.getByRole('status').getByText('or over HTTPS').waitFor();
   await page.keyboard.press('Escape');
   await page.locator('#invite').click();

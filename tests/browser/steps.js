@@ -28,6 +28,20 @@ export async function write(page, text) {
   else await page.keyboard.press('Enter');
 }
 
+/** Attaches files, as `setFiles` takes them, and sends them. */
+export async function attach(page, files, caption = '') {
+  const chosen = page.waitForEvent('filechooser');
+  await page.locator('#attach').click();
+  await (await chosen).setFiles(files);
+  await page.locator('#attached li').first().waitFor();
+  await write(page, caption);
+}
+
+/** Opens the diagram of the order. */
+export async function showOrder(page) {
+  for (const name of ['Details', 'Advanced', 'Order of messages']) await button(page, name).click();
+}
+
 /** Scrolls from the end up to the start, and returns the texts of all messages. The page holds only some at a time. */
 export const wholeLog = (page) => page.locator('#log').evaluate(async (box) => {
   const { shown } = await import(new URL('scene.js', document.querySelector('[type=module]').src));

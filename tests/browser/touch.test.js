@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PHONE, host, suitsFingers, visitor } from './phone.js';
+import { PHONE, attach, host, suitsFingers, visitor } from './phone.js';
 import { button, log, says, sees, world, write } from './steps.js';
 import { World, startBrowser } from './world.js';
 
@@ -105,8 +105,7 @@ test('a linked phone sends a file and downloads it again, each with its progress
   const releaseDownload = await stall(phone, '**/files/*');
   const hasProgress = () => phone.waitForFunction(() => document.querySelector('progress')?.position % 1 > 0);
   const buffer = randomBytes(400_000);
-  const [chooser] = await Promise.all([phone.waitForEvent('filechooser'), button(phone, 'File').tap()]);
-  await chooser.setFiles({ name: 'song.bin', mimeType: 'application/octet-stream', buffer });
+  await attach(phone, { name: 'song.bin', buffer });
   await hasProgress();
   await write(phone, 'text goes first');
   await says(phone, 'text goes first');
@@ -118,7 +117,7 @@ test('a linked phone sends a file and downloads it again, each with its progress
   assert.deepEqual(readFileSync(await download.path()), buffer);
 });
 
-test('over HTTPS, a service worker notifies, and the manifest keeps the secret', async (t) => {
+test('over HTTPS, a service worker notifies, and the page has a manifest', async (t) => {
   const browser = await startBrowser();
   const withNotifications = new World(browser);
   t.after(() => withNotifications.end().then(() => browser.close()));
@@ -137,8 +136,8 @@ test('over HTTPS, a service worker notifies, and the manifest keeps the secret',
   const phone = await withNotifications.page(ann, { ...PHONE, prepare, permissions: ['notifications'] });
   await button(phone, 'Settings').tap();
   await phone.getByText('A closed page gets no notifications').waitFor();
-  await button(phone, 'Notifications: off').tap();
-  await button(phone, 'Notifications: on').waitFor();
+  await phone.getByLabel('Show notifications in this browser').tap();
+  await phone.waitForFunction(() => Object.keys(localStorage).some((key) => key.includes('browser')));
   await button(phone, 'Close').tap();
   bob.types('!p ann psst');
   await phone.waitForFunction(() => window.hasNotified);
@@ -151,5 +150,5 @@ test('over HTTPS, a service worker notifies, and the manifest keeps the secret',
   assert.equal(shown, 'bob: psst');
   await says(phone, 'psst');
   const { errors, manifest } = await (await phone.context().newCDPSession(phone)).send('Page.getAppManifest');
-  assert.deepEqual([errors, manifest.name, manifest.startUrl], [[], 'Decury', ann.url]);
+  assert.deepEqual([errors, manifest.name, manifest.startUrl], [[], 'Decury', ann.url.split('#')[0]]);
 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PHONE, host, knock, showCode, suitsFingers, visitor } from './phone.js';
+import { PHONE, attach, host, knock, showCode, suitsFingers, visitor } from './phone.js';
 import { button, isAccessible, log, says, sees, world, write } from './steps.js';
 
 const DOT = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
@@ -31,9 +31,7 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   await phone.getByRole('img', { name: 'Delivered' }).waitFor();
   assert.equal(await button(phone, /Invite|Join/).count(), 0);
 
-  const chosen = phone.waitForEvent('filechooser');
-  await button(phone, 'File').tap();
-  await (await chosen).setFiles({ name: 'photo.gif', mimeType: 'image/gif', buffer: DOT });
+  await attach(phone, { name: 'photo.gif', buffer: DOT });
   await page.waitForFunction(() => document.querySelector('.file img')?.naturalWidth === 1);
   const drawing = `<svg xmlns="http://www.w3.org/2000/svg">${' '.repeat(300_000)}</svg>`;
   writeFileSync(world.path('map.svg'), drawing);
@@ -45,7 +43,7 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   await phone.reload();
   await phone.locator('.msg', { hasText: 'hello' }).getByRole('img', { name: 'Delivered' }).waitFor();
   await phone.getByText('hello', { exact: true }).tap();
-  await button(phone, 'Withdraw').waitFor();
+  await button(phone, 'Delete for everyone').waitFor();
   await suitsFingers(phone);
   await button(phone, 'Copy').tap();
   await button(phone, 'Copied').waitFor();
@@ -74,6 +72,8 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   assert.equal(await button(phone, 'Open on my phone').count(), 0);
   await suitsFingers(phone);
   await button(phone, 'Help').tap();
+  await suitsFingers(phone);
+  await button(phone, 'Commands').tap();
   await heading(phone, 'Commands');
   await suitsFingers(phone);
 });

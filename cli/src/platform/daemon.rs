@@ -48,6 +48,11 @@ mod system {
         }
     }
 
+    /// Continues as another command, with the same terminal and the same parent. Returns only if that fails.
+    pub fn become_command(command: &mut Command) -> io::Error {
+        std::os::unix::process::CommandExt::exec(command)
+    }
+
     fn open_descriptors() -> Vec<RawFd> {
         match fs::read_dir("/dev/fd") {
             Ok(entries) => {
@@ -123,6 +128,18 @@ mod system {
     }
 
     pub fn leave_caller() {}
+
+    /// A process cannot change its program here, so this one stands in for its child. It holds nothing that the child needs.
+    pub fn become_command(command: &mut Command) -> io::Error {
+        const CREATE_NO_WINDOW: u32 = 0x0800_0000;
+        if crossterm_winapi::Handle::current_out_handle().is_err() {
+            command.creation_flags(CREATE_NO_WINDOW);
+        }
+        match command.status() {
+            Ok(status) => std::process::exit(status.code().unwrap_or(1)),
+            Err(error) => error,
+        }
+    }
 
     /// A pipe cannot be deleted, so no one needs the number of the process.
     pub fn mark(path: &Path) -> io::Result<File> {

@@ -54,6 +54,11 @@ mod system {
         tcgetpgrp(io::stdin()).is_ok_and(|foreground| foreground != getpgrp())
     }
 
+    /// Whether the system has opened this terminal for a double click on the program. Only Windows does that.
+    pub fn is_started_by_click() -> bool {
+        false
+    }
+
     /// Standard input without a buffer. In a background job, reading waits until the job is in the foreground.
     #[derive(Debug)]
     pub struct Stdin;
@@ -185,6 +190,12 @@ mod system {
 
     pub fn is_in_background() -> bool {
         false
+    }
+
+    /// A shell has printed its prompt, so only a new console has its cursor in the first cell.
+    pub fn is_started_by_click() -> bool {
+        let cursor = || Some(ScreenBuffer::current().ok()?.info().ok()?.cursor_pos());
+        super::is_interactive() && cursor().is_some_and(|cursor| (cursor.x, cursor.y) == (0, 0))
     }
 
     #[derive(Debug)]

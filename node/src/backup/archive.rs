@@ -95,11 +95,13 @@ fn header(bytes: u64) -> Header {
 }
 
 /// Reads an archive to its checksum, and writes its files into a new directory if there is one. Returns its user.
-pub(super) fn unpack(content: impl Read, into: Option<&Path>) -> io::Result<UserName> {
-    read_entries(GzDecoder::new(content), into)
+///
+/// The files may have `room` bytes together.
+pub(super) fn unpack(content: impl Read, room: u64, into: Option<&Path>) -> io::Result<UserName> {
+    read_entries(GzDecoder::new(content), room, into)
 }
 
-pub(super) fn read_entries(tar: impl Read, into: Option<&Path>) -> io::Result<UserName> {
+pub(super) fn read_entries(tar: impl Read, mut room: u64, into: Option<&Path>) -> io::Result<UserName> {
     let bad = |why: &str| io::Error::new(ErrorKind::InvalidData, why);
     // The messages of `tar` quote the damaged bytes.
     let unreadable = |_| bad("it is cut short, or has been changed");
@@ -120,6 +122,7 @@ pub(super) fn read_entries(tar: impl Read, into: Option<&Path>) -> io::Result<Us
         if !is_inside || !entry.header().entry_type().is_file() {
             return Err(bad("it has a foreign file"));
         }
+        room = room.checked_sub(entry.size()).ok_or(ErrorKind::FileTooLarge)?;
         has_store |= name == Path::new(STORE_FILE) && entry.size() > 0;
         if let Some(path) = into.map(|directory| directory.join(name)) {
             path.parent().map(private_file::create_dir_all).transpose()?;

@@ -1,11 +1,14 @@
 //! `decury backup` and `decury restore`: all data of a user in one file.
 //!
-//! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `source` reads it again.
+//! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `source` reads it again,
+//! and `unpacked` puts it in place. `on_screen` has the same tasks for a user who gives no command.
 
 mod archive;
 mod interruption;
+pub(crate) mod on_screen;
 mod sealed;
 mod source;
+mod unpacked;
 
 use std::fs;
 use std::io::{self, BufWriter, IsTerminal as _, Write};
@@ -16,21 +19,22 @@ use decury::base::id::UserName;
 use decury::io::{NoEntropy, random_bytes};
 use decury_cli::data_dir::{self, DataDir, DataError};
 use decury_cli::database::DatabaseError;
+use decury_cli::pipe;
 use decury_cli::platform::files::{rename_to_new, sync_name};
 use decury_cli::platform::owner;
-use decury_cli::{pipe, private_file};
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
-use tempfile::{NamedTempFile, TempDir};
+use tempfile::NamedTempFile;
 use thiserror::Error;
 
 use crate::identity::file::cipher;
 use crate::identity::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
+use crate::store::STORE_FILE;
 use crate::store::data_dir::lasting_path;
 use crate::store::snapshot::SnapshotError;
-use crate::store::{FORMAT, STORE_FILE};
 use interruption::Interruption;
 use sealed::{Opener, Sealer};
 use source::Source;
+pub(crate) use unpacked::Unpacked;
 
 /// A task with all data of the user.
 #[derive(Clone, Debug, Subcommand)]
@@ -82,6 +86,10 @@ pub(crate) enum BackupError {
     Read(PathBuf, io::Error),
     #[error("{0} is damaged, or no backup of decury ({1}); nothing was changed")]
     Damaged(PathBuf, io::Error),
+    #[error("{0} holds more than 8 GiB, which only the command decury restore takes; nothing was changed")]
+    TooLarge(PathBuf),
+    #[error("this is a backup of another user, {0}; nothing was changed")]
+    NotYours(UserName),
     #[error("wrong pass phrase for {0}, or it is damaged; nothing was changed")]
     WrongPassPhrase(PathBuf),
     #[error("this is a backup of {0}; restore it without --name")]
@@ -135,18 +143,28 @@ pub(crate) fn write(
     if let Some(mut pipe) = pipe {
         pack(&mut pipe)?;
     } else {
-        let mut part =
-            NamedTempFile::with_prefix_in(".decury-", &beside).map_err(|it| unwritable(it.kind().into()))?;
-        pack(&mut part)?;
-        part.as_file().sync_all().map_err(unwritable)?;
-        let part = part.into_temp_path();
-        rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)?;
+        write_new(file, &beside, pack)?;
     }
     let advice = match phrase {
         Some(_) => "only the pass phrase opens it",
         None => "it has your secret key and no pass phrase, so keep it to yourself",
     };
     Ok(format!("wrote the data of {name} to {}; {advice}", shown.display()))
+}
+
+/// Fills a temporary file in the directory `beside`, and gives it its name once it is whole.
+fn write_new(
+    file: &Path,
+    beside: &Path,
+    fill: impl FnOnce(&mut dyn Write) -> Result<(), BackupError>,
+) -> Result<(), BackupError> {
+    let unwritable = |error| BackupError::Write(file.to_owned(), error);
+    let mut part =
+        NamedTempFile::with_prefix_in(".decury-", beside).map_err(|it| unwritable(it.kind().into()))?;
+    fill(&mut part)?;
+    part.as_file().sync_all().map_err(unwritable)?;
+    let part = part.into_temp_path();
+    rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)
 }
 
 /// Writes a user's data to `out`, which goes to the file `shown`.
@@ -172,9 +190,9 @@ pub(crate) fn restore(
     data: Option<&Path>,
     ask: &Ask,
 ) -> Result<(UserName, String), BackupError> {
-    let source = Source::open(&args.file, &args.phrase, ask)?;
-    let name = archive::unpack(source.content()?, None)
-        .map_err(|error| BackupError::Damaged(pipe::input_name(&args.file), error))?;
+    let source =
+        Source::open(&args.file, pipe::input_name(&args.file), |file| args.phrase.for_import(file, ask))?;
+    let name = source.check(u64::MAX)?;
     if given.is_some_and(|given| given != name) {
         return Err(BackupError::OtherUser(name));
     }
@@ -190,19 +208,12 @@ pub(crate) fn restore(
         return Err(BackupError::Occupied(name, directory));
     }
     let interruption = Interruption::catch().map_err(unwritable)?;
-    let unpacked = TempDir::with_prefix_in(".restore-", &directory).map_err(unwritable)?;
-    let content = interruption.guard(source.content()?);
-    interruption.overrule(archive::unpack(content, Some(unpacked.path())).map_err(unwritable))?;
-    FORMAT.open(&unpacked.path().join(STORE_FILE), |_| Ok(()))?;
+    let unpacked = interruption.overrule(Unpacked::new(interruption.guard(source.content()?), &directory))?;
 
     let mut words = format!("restored the data of {name} in {}", directory.display());
-    if !former.is_empty() {
-        let aside = TempDir::with_prefix_in("replaced-", &directory).map_err(unwritable)?.keep();
-        private_file::repair(&aside);
-        move_profile(&directory, &aside).map_err(unwritable)?;
+    if let Some(aside) = unpacked.install()? {
         words += &format!("; the former data is in {}", aside.display());
     }
-    move_profile(unpacked.path(), &directory).map_err(unwritable)?;
     if let Some(command) = handover {
         words += &format!("; only you can read it, so give it to the owner of that place with: {command}");
     }
@@ -213,15 +224,9 @@ pub(crate) fn restore(
 #[doc(hidden)]
 pub fn check(bytes: &[u8]) -> Option<UserName> {
     let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &[0; 32]).ok()?);
-    let opened = archive::unpack(Opener::new(bytes, key), None);
-    opened.or_else(|_| archive::read_entries(bytes, None)).or_else(|_| archive::unpack(bytes, None)).ok()
-}
-
-fn move_profile(from: &Path, to: &Path) -> io::Result<()> {
-    for name in archive::profile(from)? {
-        fs::rename(from.join(&name), to.join(&name))?;
-    }
-    sync_name(&to.join(STORE_FILE))
+    let opened = archive::unpack(Opener::new(bytes, key), u64::MAX, None);
+    let opened = opened.or_else(|_| archive::read_entries(bytes, u64::MAX, None));
+    opened.or_else(|_| archive::unpack(bytes, u64::MAX, None)).ok()
 }
 
 fn directory(data: Option<&Path>, name: UserName) -> Result<PathBuf, BackupError> {

@@ -4,27 +4,32 @@ use std::fs::File;
 use std::io::{self, BufReader, IsTerminal as _, Read, Seek as _};
 use std::path::{Path, PathBuf};
 
+use decury::base::id::UserName;
 use decury_cli::pipe;
 use ring::aead::LessSafeKey;
 
 use super::sealed::{self, Opener};
 use super::{BackupError, archive};
 use crate::identity::file::cipher;
-use crate::identity::pass_phrase::{Ask, PassPhraseArgs};
+use crate::identity::pass_phrase::PassPhraseError;
 
 /// The bytes before the first piece of a sealed backup.
 const SEALED_HEAD: u64 = (sealed::HEAD.len() + sealed::SALT) as u64;
 
 pub(super) struct Source {
     /// What messages call it.
-    name: PathBuf,
+    pub(super) name: PathBuf,
     file: File,
     key: Option<LessSafeKey>,
 }
 
 impl Source {
-    pub(super) fn open(path: &Path, phrases: &PassPhraseArgs, ask: &Ask) -> Result<Source, BackupError> {
-        let name = pipe::input_name(path);
+    /// Opens a backup. If it is sealed, `phrases` returns the pass phrases to try.
+    pub(super) fn open(
+        path: &Path,
+        name: PathBuf,
+        phrases: impl FnOnce(&Path) -> Result<Vec<String>, PassPhraseError>,
+    ) -> Result<Source, BackupError> {
         let unreadable = |error| BackupError::Read(name.clone(), error);
         let mut file = pipe::open(path).map_err(unreadable)?;
         if file.is_terminal() {
@@ -37,13 +42,21 @@ impl Source {
         }
         let mut source = Source { name, file, key: None };
         let Some(salt) = head.strip_prefix(sealed::HEAD) else { return Ok(source) };
-        for phrase in phrases.for_import(&source.name, ask)? {
+        for phrase in phrases(&source.name)? {
             source.key = Some(cipher(&phrase, salt));
             if source.content()?.read(&mut [0]).is_ok() {
                 return Ok(source);
             }
         }
         Err(BackupError::WrongPassPhrase(source.name))
+    }
+
+    /// Reads all of the backup, whose files may have `room` bytes together. Returns its user.
+    pub(super) fn check(&self, room: u64) -> Result<UserName, BackupError> {
+        archive::unpack(self.content()?, room, None).map_err(|error| match error.kind() {
+            io::ErrorKind::FileTooLarge => BackupError::TooLarge(self.name.clone()),
+            _ => BackupError::Damaged(self.name.clone(), error),
+        })
     }
 
     /// Returns the archive from its beginning.

@@ -10,7 +10,7 @@ pub(super) const SHORT_HELP: &str = "\
 Chat in groups of up to ten people, from computer to computer.
 
   decury                   talk with the people in your local network
-  decury --web             the same in your browser
+  decury open              the same in your browser, without this terminal
   decury 'decury:...'      join with an invitation, or add a computer
 
   decury start | stop      keep it running in the background, or end it
@@ -34,7 +34,7 @@ decury --help has all options. While it runs, F1 or !help shows the commands.
 const AFTER_HELP: &str = "\
 Examples:
   decury                talk with the people in your local network
-  decury --web          the same in your browser
+  decury open           the same in your browser, without this terminal
   decury 'decury:...'   join with an invitation (!invite), or add a computer (!device)
   decury start          keep it running in the background; decury then opens its screen
   decury send ops hi    post a line from a script

@@ -4,6 +4,7 @@ mod decury_args;
 pub mod limit_args;
 mod own_name;
 pub(crate) mod remembered;
+pub(crate) mod repeated;
 mod task_args;
 mod values;
 mod version;
@@ -345,7 +346,7 @@ impl NodeArgs {
     ///
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a line on stderr.
     pub fn read(program: Program, arguments: Vec<OsString>) -> NodeArgs {
-        let Parts { options, subcommand, starts } = Parts::of(arguments);
+        let Parts { options, subcommand, start } = Parts::of(arguments);
         if program == Program::Decury && options.iter().any(|option| option == "-h") {
             _ = io::stdout().write_all(decury_args::SHORT_HELP.as_bytes());
             std::process::exit(0);
@@ -363,8 +364,8 @@ impl NodeArgs {
         if args.data.as_deref().is_some_and(data_dir::is_memory) {
             args.data = Some(":memory:".into());
         }
-        if starts {
-            args.command.get_or_insert(NodeCommand::Task(TaskCommand::Start));
+        if let Some(start) = start {
+            args.command.get_or_insert(NodeCommand::Task(start));
         }
         args.stay |= args.background.is_some();
         NodeArgs { device, options: options.into_iter().skip(1).collect(), ..args }

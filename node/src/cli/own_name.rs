@@ -42,7 +42,8 @@ impl OwnName {
         }
     }
 
-    fn of_person(text: &str) -> Result<OwnName, String> {
+    /// Parses what a person has answered.
+    pub(crate) fn of_person(text: &str) -> Result<OwnName, String> {
         if let Ok(login) = UserName::unmarked_from(text) {
             return Ok(OwnName { login, display: text.parse().ok().filter(|_| text != login.as_str()) });
         }

@@ -15,7 +15,7 @@ use decury_cli::small_text::{self, TextError, trim};
 use decury_tracker::protocol::token::TrackerToken;
 use serde::{Deserialize, Serialize};
 
-use crate::cli::NodeArgs;
+use crate::cli::{NodeArgs, NodeCommand, TaskCommand};
 use crate::model::{AlertRules, HostName, Program, TRACKER_PORT};
 use crate::status::print_status;
 use crate::store::data_dir::{SETTINGS, default_path};
@@ -136,6 +136,15 @@ impl Remembered {
     }
 }
 
+/// Lets the next start serve the page where a browser has it open now.
+pub(crate) fn keep_page(directory: &Path, port: u16, secret: &[u8; 32]) -> Result<(), DataError> {
+    let mut settings = Remembered::read(directory)?;
+    settings.web_port = Some(port);
+    settings.web_secret = Some(HEXLOWER.encode(secret));
+    settings.save(directory);
+    Ok(())
+}
+
 /// Gives the `known` token to options that have none. Returns the one to remember.
 fn complete_token(args: &mut NodeArgs, known: Option<String>) -> Option<String> {
     let known = known.and_then(|token| HEXLOWER.decode(token.as_bytes()).ok()?.try_into().ok());
@@ -169,8 +178,8 @@ pub(crate) fn check_name(args: &NodeArgs) -> Result<(), DataError> {
 
 /// Remembers the name for the next start. A script's run never replaces that of a person.
 pub(crate) fn keep_name(args: &NodeArgs, user: UserName) {
-    let is_person =
-        io::stdin().is_terminal() && io::stdout().is_terminal() || args.web.is_some() && !args.stay;
+    let has_page = args.web.is_some() || matches!(args.command, Some(NodeCommand::Task(TaskCommand::Open)));
+    let is_person = io::stdin().is_terminal() && io::stdout().is_terminal() || has_page && !args.stay;
     if let Some(path) = name_file(args).filter(|path| is_person || !path.exists()) {
         write(&path, user.as_str());
     }
@@ -182,8 +191,13 @@ fn remembered_name_file(args: &NodeArgs) -> Option<PathBuf> {
 }
 
 fn name_file(args: &NodeArgs) -> Option<PathBuf> {
+    Some(home(args)?.join(NAME))
+}
+
+/// Returns the directory for what belongs to no user.
+pub(crate) fn home(args: &NodeArgs) -> Option<PathBuf> {
     let own = args.data.clone().filter(|directory| !is_memory(directory));
-    Some(own.or_else(|| Some(state_dir().ok()?.join("decury")))?.join(NAME))
+    own.or_else(|| Some(state_dir().ok()?.join("decury")))
 }
 
 fn read(path: &Path) -> Option<String> {

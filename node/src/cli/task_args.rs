@@ -12,6 +12,9 @@ use super::NodeArgs;
 /// A task for the running node.
 #[derive(Clone, Debug, Subcommand)]
 pub enum TaskCommand {
+    /// Open Decury in your browser, and start it in the background if necessary. It needs no terminal, and takes the options
+    /// of a usual start
+    Open,
     /// Keep your node running in the background. It takes the options of a usual start
     Start,
     /// End your running node
@@ -65,6 +68,8 @@ pub enum Background {
     Lasting,
     /// While it has clients.
     Transient,
+    /// Until it is stopped, but first its page asks who the user is.
+    Welcome,
 }
 
 /// The parts of a command line.
@@ -72,10 +77,10 @@ pub enum Background {
 pub(super) struct Parts {
     /// The program's name and the node's options.
     pub(super) options: Vec<OsString>,
-    /// The subcommand with its arguments, unless it is `start`.
+    /// The subcommand with its arguments, unless it is `start` or `open`.
     pub(super) subcommand: Vec<OsString>,
-    /// Whether it is `start`, which may stand anywhere among the options.
-    pub(super) starts: bool,
+    /// One of these two, which may stand anywhere among the options.
+    pub(super) start: Option<TaskCommand>,
 }
 
 /// Returns the subcommand of which a word is a misspelling.
@@ -102,10 +107,14 @@ impl Parts {
         let place = (1..options.len()).find(is_subcommand).unwrap_or(options.len());
         let mut subcommand = options.split_off(place);
         let wants_help = subcommand.iter().any(|word| word == "-h" || word == "--help");
-        let starts = subcommand.first().is_some_and(|word| word == "start") && !wants_help;
-        if starts {
+        let start = match subcommand.first().and_then(|word| word.to_str()) {
+            Some("start") if !wants_help => Some(TaskCommand::Start),
+            Some("open") if !wants_help => Some(TaskCommand::Open),
+            _ => None,
+        };
+        if start.is_some() {
             options.extend(subcommand.drain(..).skip(1));
         }
-        Parts { options, subcommand, starts }
+        Parts { options, subcommand, start }
     }
 }

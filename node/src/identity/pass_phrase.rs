@@ -85,7 +85,7 @@ impl PassPhraseArgs {
     /// The user cannot see the differences: release 0.1 has sealed files with the byte order mark or the carriage return
     /// of the phrase's source, and systems compose accents in two ways.
     pub fn for_import(&self, file: &Path, ask: &Ask) -> Result<Vec<String>, PassPhraseError> {
-        let GivenPhrase { meant, verbatim } = match self.given()? {
+        let given = match self.given()? {
             Some(GivenPhrase { meant, verbatim }) if verbatim.is_empty() => {
                 GivenPhrase { meant: self.not_empty(meant)?, verbatim }
             }
@@ -97,15 +97,7 @@ impl PassPhraseArgs {
                 GivenPhrase { meant: as_meant(&verbatim), verbatim }
             }
         };
-        let (composed, decomposed) = (meant.nfc().collect(), meant.nfd().collect());
-        let (marked, with_return) = (format!("{BOM}{meant}"), format!("{meant}\r"));
-        let mut spellings = Vec::new();
-        for spelling in [meant, verbatim, composed, decomposed, marked, with_return] {
-            if !spelling.is_empty() && !spellings.contains(&spelling) {
-                spellings.push(spelling);
-            }
-        }
-        Ok(spellings)
+        Ok(given.spellings())
     }
 
     fn given(&self) -> Result<Option<GivenPhrase>, PassPhraseError> {
@@ -130,6 +122,26 @@ impl PassPhraseArgs {
             None => Err(PassPhraseError::Blank),
         }
     }
+}
+
+impl GivenPhrase {
+    fn spellings(self) -> Vec<String> {
+        let GivenPhrase { meant, verbatim } = self;
+        let (composed, decomposed) = (meant.nfc().collect(), meant.nfd().collect());
+        let (marked, with_return) = (format!("{BOM}{meant}"), format!("{meant}\r"));
+        let mut spellings = Vec::new();
+        for spelling in [meant, verbatim, composed, decomposed, marked, with_return] {
+            if !spelling.is_empty() && !spellings.contains(&spelling) {
+                spellings.push(spelling);
+            }
+        }
+        spellings
+    }
+}
+
+/// Returns the spellings that a pass phrase may have had, as [`PassPhraseArgs::for_import`] does for one from a screen.
+pub(crate) fn spellings(typed: &str) -> Vec<String> {
+    GivenPhrase { meant: as_meant(typed), verbatim: typed.to_owned() }.spellings()
 }
 
 /// Removes the blanks around a phrase, and makes a no-break space from a web page the one that the user would type.

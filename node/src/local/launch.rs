@@ -37,13 +37,28 @@ pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Command) -> Res
         client.first_words = has_started.then_some(said);
         return Ok(client);
     }
-    let said = if has_started || said.is_empty() {
-        fs::read_to_string(directory.join(LOG)).unwrap_or_default()
-    } else {
-        said
-    };
-    let last = said.lines().last().unwrap_or("the node has not started");
-    Err(ClientError::NotStarted(last.split_once(": ").map_or(last, |(_, why)| why).to_owned()))
+    Err(failure(directory, if has_started { "" } else { &said }))
+}
+
+/// Starts a process that has no socket, unless it `is_running`. Its log goes into this directory.
+pub(crate) fn start_once(
+    directory: &Path,
+    is_running: impl Fn() -> bool,
+    node: Command,
+) -> Result<(), ClientError> {
+    let _turn = take_turn(directory)?;
+    if is_running() {
+        return Ok(());
+    }
+    let (said, has_started) = start(directory, node)?;
+    if has_started { Ok(()) } else { Err(failure(directory, &said)) }
+}
+
+/// Returns the last words of a node that has ended: of those that it has `said`, or else of its log.
+fn failure(directory: &Path, said: &str) -> ClientError {
+    let log = fs::read_to_string(directory.join(LOG)).unwrap_or_default();
+    let last = said.lines().last().or(log.lines().last()).unwrap_or("the node has not started");
+    ClientError::NotStarted(last.split_once(": ").map_or(last, |(_, why)| why).to_owned())
 }
 
 /// Waits until no other client starts a node. On a full disk they race instead, and the directory's lock decides.

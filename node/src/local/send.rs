@@ -46,7 +46,11 @@ pub(super) fn run(
     let deadline = Instant::now() + wait;
     let mut posting = Posting::default();
     if let Some(path) = file {
-        let line = connection.run(Command::SendFile { chats: vec![chat], path: path.into() });
+        let line = connection.run(Command::SendFile {
+            chats: vec![chat],
+            path: path.into(),
+            note: Default::default(),
+        });
         posting.open.insert(line, None);
         posting.unfetched = connection.surroundings.is_transient.then_some((line, None));
         // A large file takes long to read, and the text must not go out if that fails.

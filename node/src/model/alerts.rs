@@ -1,4 +1,4 @@
-//! The messages for which the terminal's bell rings, and the desktop shows a notification.
+//! The messages for which the terminal's bell rings, and a page or the desktop shows a notification.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,11 +7,12 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use strum::AsRefStr;
 use thiserror::Error;
+use ts_rs::TS;
 
 use super::chat::Chat;
 
 /// The messages of others for which the bell rings.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, AsRefStr)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, AsRefStr, TS)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Alerts {
@@ -34,6 +35,11 @@ pub struct AlertRules {
 }
 
 impl AlertRules {
+    /// Returns the choice for the conversations that have none of their own.
+    pub fn usual(&self) -> Alerts {
+        self.usual
+    }
+
     /// Returns the choice for a conversation.
     pub fn of(&self, chat: Chat) -> Alerts {
         self.exceptions.get(&chat).copied().unwrap_or(self.usual)

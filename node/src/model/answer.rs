@@ -12,6 +12,7 @@ macro_rules! re_of {
             | SessionEvent::Talking { re, .. }
             | SessionEvent::Read { re, .. }
             | SessionEvent::Door { re, .. }
+            | SessionEvent::Upkeep { re, .. }
             | SessionEvent::Entrance { re, .. }
             | SessionEvent::Sent { re, .. }
             | SessionEvent::PrivateSent { re, .. }

@@ -23,6 +23,7 @@ use super::roster::AwayMember;
 use super::rows::Quote;
 use super::short_text::{DisplayName, Title};
 use super::text::Text;
+use super::upkeep::Upkeep;
 
 /// An event that a session reports. `re` is the number of the input line that it answers.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -140,6 +141,13 @@ pub enum SessionEvent {
         re: Option<u64>,
         /// The request.
         request: DoorRequest,
+    },
+    /// A task for the program around the session, which answers it. No front end gets this.
+    Upkeep {
+        /// The input line to answer.
+        re: Option<u64>,
+        /// The task.
+        task: Upkeep,
     },
     /// Browsers in the network can come in at an address, or no longer.
     Entrance {
@@ -352,13 +360,22 @@ pub enum SessionEvent {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DoorRequest {
     /// Let browsers ask to join a group, or no longer.
-    Visitors(GroupName, bool),
+    Visitors(GroupName, Option<Encryption>),
     /// Admit the person with this login name or display name.
     Admit(String),
     /// Refuse such a person, or send such a visitor away.
     Deny(String),
     /// Let the user's other devices open the user's own page, or no longer.
-    Link(bool),
+    Link(Option<Encryption>),
+}
+
+/// What the user wants of the connections that a code for phones opens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encryption {
+    /// Plain HTTP will do, unless there is a code for HTTPS already.
+    Optional,
+    /// HTTPS, with a self-signed certificate if the user has no other.
+    Required,
 }
 
 /// A group in a list of groups.

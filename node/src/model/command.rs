@@ -8,16 +8,18 @@ use decury::order::Order;
 
 use super::alerts::Alerts;
 use super::amendment::Change;
-use super::api::{DoorRequest, SessionEvent};
+use super::api::{DoorRequest, Encryption, SessionEvent};
 use super::chat::Chat;
 use super::error_code::ErrorCode;
 use super::fault_rule::FaultRule;
+use super::file_offer::FileNote;
 use super::host_name::HostName;
 use super::invitation::Invitation;
 use super::journal_record::{ExportFormat, HistoryPart};
 use super::message_ref::MessageRef;
 use super::name_pattern::Pattern;
 use super::short_text::{DisplayName, Title};
+use super::upkeep::Upkeep;
 
 /// One line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -138,6 +140,8 @@ pub enum Command {
         chats: Vec<Chat>,
         /// The file.
         path: PathBuf,
+        /// What goes with it.
+        note: FileNote,
     },
     /// List the known files.
     Files,
@@ -223,6 +227,8 @@ pub enum Command {
     NewKey,
     /// Add another computer of the user.
     Device(DeviceCommand),
+    /// Look after the user's data or the program. The session only keeps it in its place among the lines.
+    Upkeep(Upkeep),
     /// Show the statistics of this run.
     Figures,
     /// Show the injected faults, after applying a change if there is one.
@@ -330,7 +336,9 @@ pub enum Management {
     /// Move to the group with which a member continues it. The member matters only if there are several.
     Follow(Option<UserName>),
     /// Let browsers ask to join it, or no longer.
-    Visitors(bool),
+    Visitors(Option<Encryption>),
+    /// Send this user an invitation in private.
+    Invite(UserName),
 }
 
 impl Command {

@@ -1,14 +1,22 @@
 //! The offer of a file: an ordinary message with the file's name, size and hash.
+//!
+//! A caption and the id of an answered message stand before the name, as `\x1e{id} {caption}/{name}`. Releases up to 0.3.0
+//! take that for a directory, which they drop.
 
 use std::fmt;
 
 use bytes::Bytes;
+use decury::base::id::MessageId;
 use serde::{Serialize, Serializer};
 
 use super::sanitise::sanitise;
 
 /// The first byte of an offer. No typed text can begin with it.
 const FILE: u8 = 0x1c;
+/// The first character of a [`FileNote`]. No file's name has it.
+const NOTE: char = '\x1e';
+/// Bytes of a caption.
+pub const CAPTION_MAX: usize = 8 * 1024;
 /// Bytes of a file's name.
 const NAME_MAX: usize = 200;
 
@@ -39,19 +47,47 @@ pub struct FileOffer {
     pub hash: FileHash,
 }
 
+/// What a user sends together with a file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FileNote {
+    /// The message that the file answers.
+    pub reply_to: Option<MessageId>,
+    /// The user's words: sanitised, and at most [`CAPTION_MAX`] bytes.
+    pub caption: String,
+}
+
+impl FileNote {
+    fn encode(&self) -> String {
+        if *self == FileNote::default() {
+            return String::new();
+        }
+        let id = self.reply_to.map(|id| id.to_string()).unwrap_or_default();
+        format!("{NOTE}{id} {}/", self.caption)
+    }
+
+    fn decode(path: &str) -> Option<FileNote> {
+        let (note, _name) = path.strip_prefix(NOTE)?.rsplit_once('/')?;
+        let (id, caption) = note.split_once(' ')?;
+        Some(FileNote { reply_to: id.parse().ok(), caption: caption.to_owned() })
+    }
+}
+
 impl FileOffer {
     /// Encodes the offer as a message.
-    pub fn encode(&self) -> Bytes {
-        [&[FILE][..], &self.hash.0, &self.bytes.to_le_bytes(), self.name.as_bytes()].concat().into()
+    pub fn encode(&self, note: &FileNote) -> Bytes {
+        let path = note.encode() + &self.name;
+        [&[FILE][..], &self.hash.0, &self.bytes.to_le_bytes(), path.as_bytes()].concat().into()
     }
 
     /// Decodes a message, if it is an offer.
-    pub(super) fn decode(message: &[u8]) -> Option<FileOffer> {
+    pub(super) fn decode(message: &[u8]) -> Option<(FileOffer, FileNote)> {
         let [FILE, rest @ ..] = message else { return None };
         let (&hash, rest) = rest.split_first_chunk()?;
-        let (&bytes, name) = rest.split_first_chunk()?;
-        let name = file_name(&String::from_utf8_lossy(name));
-        Some(FileOffer { name, bytes: u64::from_le_bytes(bytes), hash: FileHash(hash) })
+        let (&bytes, path) = rest.split_first_chunk()?;
+        let path = String::from_utf8_lossy(path);
+        let offer =
+            FileOffer { name: file_name(&path), bytes: u64::from_le_bytes(bytes), hash: FileHash(hash) };
+        Some((offer, FileNote::decode(&path).unwrap_or_default()))
     }
 
     /// Returns the name for a further file of this name in one directory, as in `photos (2).tar.gz`.
@@ -133,10 +169,26 @@ mod tests {
     #[test]
     fn an_offer_survives_and_texts_are_none() {
         let offer = FileOffer { name: "grüße.pdf".to_owned(), bytes: 2_100_000, hash: FileHash([7; 32]) };
-        assert_eq!(FileOffer::decode(&offer.encode()), Some(offer.clone()));
+        let plain = offer.encode(&FileNote::default());
+        assert_eq!(FileOffer::decode(&plain), Some((offer.clone(), FileNote::default())));
         assert_eq!(offer.title(), "grüße.pdf (2.1 MB)");
-        for other in [&b""[..], b"hello", b"\x1cshort", &offer.encode()[1..]] {
+        for other in [&b""[..], b"hello", b"\x1cshort", &plain[1..]] {
             assert_eq!(FileOffer::decode(other), None);
+        }
+    }
+
+    proptest::proptest! {
+        #![proptest_config(proptest::test_runner::Config {
+            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+            ..Default::default()
+        })]
+
+        /// Earlier releases find the name with the same function.
+        #[test]
+        fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool) {
+            let offer = FileOffer { name: "cat.png".to_owned(), bytes: 5, hash: FileHash([7; 32]) };
+            let note = FileNote { reply_to: is_reply.then(|| "0123456789abcdef.7-99".parse().unwrap()), caption };
+            assert_eq!(FileOffer::decode(&offer.encode(&note)), Some((offer, note)));
         }
     }
 

@@ -31,7 +31,11 @@ impl Me {
     pub fn is_mentioned(&self, from: UserName, text: &Text) -> bool {
         let mut names =
             self.login.iter().map(UserName::as_str).chain(self.display.iter().map(DisplayName::as_str));
-        !self.is(from) && markup::applies_to(text) && names.any(|name| mentions(&text.safe(), name))
+        if self.is(from) {
+            return false;
+        }
+        let words = if markup::applies_to(text) { text.safe() } else { text.caption().into() };
+        names.any(|name| mentions(&words, name))
     }
 }
 

@@ -22,6 +22,7 @@ use super::membership_notice::MembershipNotice;
 use super::obstacle::Obstacle;
 use super::people_notice::PeopleNotice;
 use super::sync::SyncProgress;
+use super::upkeep::UpkeepNotice;
 
 /// A notice for the user.
 #[derive(Clone, Debug, PartialEq, Eq, From, IntoStaticStr)]
@@ -245,6 +246,9 @@ pub enum Notice {
     /// Something about another computer of the user.
     #[from]
     Device(DeviceNotice),
+    /// Something about a backup, or the start at login.
+    #[from]
+    Upkeep(UpkeepNotice),
     /// Something about a retired key.
     #[from]
     Key(KeyNotice),
@@ -328,6 +332,7 @@ impl Notice {
             Notice::Account(account) => account.kind(),
             Notice::People(people) => people.kind(),
             Notice::Device(device) => device.kind(),
+            Notice::Upkeep(upkeep) => upkeep.kind(),
             Notice::Key(key) => key.into(),
             Notice::Membership(membership) => membership.into(),
             _ => self.into(),

@@ -1,5 +1,7 @@
 //! What follows for a stored message from its amendments.
 
+use std::borrow::Cow;
+
 use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
 use unicode_segmentation::UnicodeSegmentation as _;
@@ -12,6 +14,7 @@ use super::markup;
 use super::payload::extra::Extra;
 use super::payload::group_codec;
 use super::rows::{Key, Quote};
+use super::text::Text;
 
 /// The number of bytes after which a quote ends.
 const QUOTE_BYTES: usize = 240;
@@ -35,7 +38,7 @@ pub struct Review {
 
 impl HistoryEntry {
     pub(crate) fn quote(&self) -> Quote {
-        let text = self.text.safe();
+        let text = self.text.gist();
         let starts = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
         let (start, rest) = text.split_at(starts.take_while(|at| *at <= QUOTE_BYTES).last().unwrap_or(0));
         let plain: String = match markup::applies_to(&self.text) {
@@ -84,5 +87,24 @@ impl HistoryEntry {
             void: void.iter().map(|one| one.id).collect(),
             file: self.text.file().filter(|_| is_unsent),
         }
+    }
+}
+
+impl Text {
+    /// Returns the words that stand for the message elsewhere. A list or a notification is no place for a group's key.
+    fn gist(&self) -> Cow<'_, str> {
+        match self.invitation() {
+            Some(line) => format!("Invitation to {}", line.name()).into(),
+            None => self.safe(),
+        }
+    }
+
+    /// Returns these words without the delimiters of markup.
+    pub(crate) fn without_markup(&self) -> String {
+        let text = self.gist();
+        if !markup::applies_to(self) {
+            return text.into_owned();
+        }
+        markup::parts(&text).into_iter().map(|part| &text[part.range]).collect()
     }
 }

@@ -7,7 +7,7 @@ use decury::base::id::{MessageId, UserName};
 use super::chat::Chat;
 use super::journal_record::HistoryEntry;
 use super::mentions::Me;
-use super::rows::{Placement, Position, Quote, Receipt, SystemLine, Unread};
+use super::rows::{Placement, Position, Quote, Receipt, SystemLine};
 
 /// A stored item.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,6 +61,16 @@ pub struct RowQuery {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowAnswer {
     pub(crate) windows: BTreeMap<Position, Rows>,
-    pub(crate) unread: BTreeMap<Chat, Unread>,
-    pub(crate) latest: BTreeMap<Chat, Quote>,
+    /// The messages behind each conversation's read mark, in the order of their arrival.
+    pub(crate) unread: BTreeMap<Chat, Vec<UnreadMessage>>,
+    /// The last message of each conversation, and its time of writing.
+    pub(crate) latest: BTreeMap<Chat, (Quote, u64)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct UnreadMessage {
+    pub(crate) id: MessageId,
+    /// Its place among the unread messages on a screen. A late message stands above those that have arrived before it.
+    pub(crate) rank: usize,
+    pub(crate) is_mention: bool,
 }

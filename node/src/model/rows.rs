@@ -155,7 +155,7 @@ impl Quote {
     }
 }
 
-/// The messages of others that have arrived after the last one that the user has read. Withdrawn ones do not count.
+/// The messages of others that no screen has shown to the user. Withdrawn ones do not count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, TS)]
 pub struct Unread {
     /// Their number, up to [`UNREAD_MAX`].

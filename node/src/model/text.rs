@@ -11,7 +11,8 @@ use decury::base::id::{MessageId, UserName};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::amendment::Change;
-use super::file_offer::{FileHash, FileOffer};
+use super::file_offer::{FileHash, FileNote, FileOffer};
+use super::invitation_line::InvitationLine;
 use super::rows::Quote;
 use super::sanitise::is_unsafe;
 use super::short_text::{DisplayName, Emoji};
@@ -50,15 +51,17 @@ struct Revision {
 }
 
 impl Text {
-    /// Creates a text from arbitrary bytes. The offer of a file becomes a description of the file.
+    /// Creates a text from arbitrary bytes. The offer of a file becomes a line about the file, and then its caption.
     pub fn new(bytes: Bytes) -> Text {
-        match FileOffer::decode(&bytes) {
-            None => Text::plain(bytes),
-            Some(offer) => {
-                let title = Text::plain(format!("file: {}", offer.title()).into());
-                Text { offer: Some(Box::new(offer)), ..title }
-            }
+        let Some((offer, FileNote { reply_to, caption })) = FileOffer::decode(&bytes) else {
+            return Text::plain(bytes);
+        };
+        let mut words = format!("file: {}", offer.title());
+        if !caption.is_empty() {
+            words += "\n";
+            words += &caption;
         }
+        Text { offer: Some(Box::new(offer)), reply_to, ..Text::plain(words.into()) }
     }
 
     /// Creates a text that offers no file, whatever it looks like.
@@ -114,6 +117,19 @@ impl Text {
     /// Returns the file that this message offers, if any.
     pub fn offer(&self) -> Option<&FileOffer> {
         self.offer.as_deref()
+    }
+
+    /// Returns what the author has written with a file, in a form that is safe to show.
+    pub fn caption(&self) -> String {
+        if self.offer.is_none() {
+            return String::new();
+        }
+        self.safe().split_once('\n').map(|(_, caption)| caption.to_owned()).unwrap_or_default()
+    }
+
+    /// Returns the invitation that this message consists of, if any.
+    pub(crate) fn invitation(&self) -> Option<InvitationLine> {
+        InvitationLine::read(&self.bytes)
     }
 
     /// Returns the hash of the file that this message offers, if any.

@@ -1,17 +1,17 @@
 //! The part of the program that has a task for the user's running node, and is no node itself.
 
-use std::io::{self, Write as _};
+use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::DataError;
+use decury_cli::data_dir::{DataError, is_memory};
 use decury_cli::platform::{desktop, terminal};
 use decury_cli::{pipe, small_text};
 use thiserror::Error;
 
 use super::posting::{self, PostingError};
-use super::{front_end, start};
+use super::{front_end, start, welcome};
 use crate::cli::{NodeArgs, NodeCommand, TaskCommand, Ui, remembered};
 use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
@@ -62,25 +62,80 @@ fn conclude(args: &NodeArgs, done: Result<Exit, TaskError>) -> ExitCode {
             ExitCode::SUCCESS
         }
         Ok(Exit { code, words, .. }) => {
-            words.inspect(|words| print_status(&format!("{}: {words}", args.program)));
+            words.inspect(|words| complain(args, words));
             ExitCode::from(code)
         }
         Err(error) => {
-            print_status(&format!("{}: {error}", args.program));
+            complain(args, &error.to_string());
             ExitCode::from(REFUSED)
         }
     }
 }
 
-/// Answers `status` and `stop` without a user's name: before the first start, or for the node in the directory of `--data`.
+fn complain(args: &NodeArgs, why: &str) {
+    print_status(&format!("{}: {why}", args.program));
+    // No one reads the output behind an icon.
+    let is_unread = !io::stderr().is_terminal() || cfg!(windows);
+    if is_unread
+        && matches!(args.command, Some(NodeCommand::Task(TaskCommand::Open)))
+        && let Err(error) = desktop::notify("Decury cannot start", why, None)
+    {
+        log::info!("cannot show the failure on the desktop: {error}");
+    }
+}
+
+/// Answers `open`, `status` and `stop` without a user's name: before the first start, or for the node in the directory of `--data`.
 pub(super) fn run_without_user(args: &NodeArgs) -> Option<ExitCode> {
     let Some(NodeCommand::Task(command)) = &args.command else { return None };
     let done = match *command {
-        TaskCommand::Stop => stop(args, None, args.data.as_deref()),
+        // The first page has no certificate and no proxy.
+        TaskCommand::Open
+            if args.program == Program::Decury && args.web_cert.is_none() && args.web_url.is_none() =>
+        {
+            open_first(args)
+        }
+        TaskCommand::Stop => match remembered::home(args).map(|home| welcome::stop(&home)) {
+            Some(Ok(true)) => Ok(after("decury has stopped", Exit::default())),
+            Some(Err(error)) => Err(error.into()),
+            Some(Ok(false)) | None => stop(args, None, args.data.as_deref()),
+        },
         TaskCommand::Status { json } => status(args, None, args.data.as_deref(), json),
         _ => return None,
     };
     Some(conclude(args, done))
+}
+
+/// Opens the page that asks who the user is.
+fn open_first(args: &NodeArgs) -> Result<Exit, TaskError> {
+    if args.data.as_deref().is_some_and(is_memory) {
+        return Err(TaskError::Memory);
+    }
+    let home = remembered::home(args).ok_or_else(|| io::Error::other("there is no home directory"))?;
+    launch::start_once(&home, || welcome::is_running(&home), node(args, args.data.as_deref(), "welcome")?)?;
+    show_page(args, &welcome::url(&home)?);
+    Ok(Exit::default())
+}
+
+/// Opens the user's page, and starts the node for it if necessary.
+fn open(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskError> {
+    let node = node(args, Some(directory), "lasting")?;
+    let client = launch::call_or_start(directory, &call(args, Task::Page), node)?;
+    if args.program == Program::Decury {
+        remembered::keep_name(args, name);
+    }
+    let was_running = client.first_words.is_none();
+    let exit = client.finish(|url| show_page(args, url))?;
+    if was_running && let Some(note) = ignored_options(args) {
+        print_status(&note);
+    }
+    Ok(exit)
+}
+
+fn show_page(args: &NodeArgs, url: &str) {
+    print_status(&format!("open {url} in your browser"));
+    if !args.stay {
+        start::show(url);
+    }
 }
 
 /// Opens the screen or the page of a node that runs already, if that is what the options ask for.
@@ -120,10 +175,11 @@ fn run_command(args: &NodeArgs, name: UserName, command: &TaskCommand) -> Result
         return Err(TaskError::Device);
     }
     let serve = |task| -> Result<Exit, TaskError> {
-        let node = node(args, &directory, "transient")?;
+        let node = node(args, Some(&directory), "transient")?;
         Ok(launch::call_or_start(&directory, &call(args, task), node)?.finish(|_| {})?)
     };
     match command {
+        TaskCommand::Open => open(args, name, &directory),
         TaskCommand::Start => start(args, name, &directory),
         TaskCommand::Stop => stop(args, Some(name), Some(&directory)),
         &TaskCommand::Status { json } => status(args, Some(name), Some(&directory), json),
@@ -166,7 +222,7 @@ fn check_data(args: &NodeArgs, name: UserName, directory: &Path) -> Result<(), T
 
 fn start(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskError> {
     let client =
-        launch::call_or_start(directory, &call(args, Task::Start), node(args, directory, "lasting")?)?;
+        launch::call_or_start(directory, &call(args, Task::Start), node(args, Some(directory), "lasting")?)?;
     let first_words = client.first_words.clone();
     let exit = client.finish(|_| {})?;
     if exit.code != 0 {
@@ -253,11 +309,13 @@ fn directory(args: &NodeArgs, name: UserName) -> Result<PathBuf, TaskError> {
 }
 
 /// Returns the command that starts this program as a node in the background.
-fn node(args: &NodeArgs, directory: &Path, background: &str) -> io::Result<Command> {
+fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> io::Result<Command> {
     let mut node = Command::new(std::env::current_exe()?);
     node.args(["--background", background]).args(&args.options);
     // These may have stood behind the subcommand.
-    node.env("DECURY_DATA", std::path::absolute(directory)?);
+    if let Some(directory) = directory {
+        node.env("DECURY_DATA", std::path::absolute(directory)?);
+    }
     if let Some(name) = &args.name {
         node.env("DECURY_NAME", name.display.as_ref().map_or(name.login.as_str(), |it| it.as_str()));
     }

@@ -40,6 +40,9 @@ pub(crate) enum RunError {
     /// That key cannot be stored.
     #[error(transparent)]
     Identity(#[from] crate::identity::IdentityError),
+    /// A backup cannot be put in place.
+    #[error(transparent)]
+    Backup(#[from] crate::backup::BackupError),
     /// The store's thread has ended, so no more records can be saved.
     #[error("internal error: the storage thread has ended, so messages cannot be saved")]
     StoreEnded,

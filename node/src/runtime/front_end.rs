@@ -167,6 +167,9 @@ pub(crate) fn start(
         let (file, typed) = typed_before(data);
         let open = group.or(restored.groups.last().map(|place| place.group));
         let mut app = tui::App::new(settings, open.map(Chat::Group), typed);
+        if args.web.is_some() {
+            app.start_behind_browser();
+        }
         app.set_join_links(beginning.join_links.clone());
         let (screen, output, input) = FullScreen::start(app, file, driver.waker())?;
         let notes = screen.clone();

@@ -2,6 +2,7 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 
 use decury::base::list::List;
 use decury::base::time::Instant;
@@ -14,8 +15,9 @@ use super::error::RunError;
 use super::main_loop::{MainLoop, User};
 use super::network::MachineNetwork;
 use crate::cli::NodeArgs;
+use crate::cli::remembered::Remembered;
 use crate::model::{
-    Command, HostName, InputLine, Invitation, PeopleCommand, Program, Restored, SessionEvent,
+    Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
 };
 use crate::session::Session;
 use crate::store::{HistoryLimit, STORE_FILE, Store};
@@ -27,6 +29,8 @@ struct Visitor {
     pages: Connector,
     first: Vec<Command>,
     shown: u64,
+    /// The visitor's choices of `!notify`, and the directory that remembers them.
+    settings: (Remembered, PathBuf),
 }
 
 impl User for Visitor {
@@ -46,6 +50,11 @@ impl User for Visitor {
     }
 
     fn show(&mut self, node: &mut MainLoop, at: u64, event: SessionEvent) {
+        if let SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } = event {
+            let (settings, directory) = &mut self.settings;
+            settings.notify.set(chat, of);
+            settings.save(directory);
+        }
         // A page that is not there reads the history later.
         self.pages.show(at, event);
         self.shown += 1;
@@ -75,7 +84,9 @@ pub(super) fn run(
     let uploads = guest.home.join(UPLOADS);
     open_uploads(&uploads, &mut restored.files);
     pages.start(&restored);
-    let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0 };
+    let settings = (Remembered::read(&guest.home)?, guest.home.clone());
+    config.alerts = settings.0.notify.clone();
+    let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
     let session = Session::new(config, restored, driver.now());
     let files = UserFiles::start(driver.waker(), uploads)?;
     let mut node = MainLoop { driver, network, session, store, files };

@@ -22,9 +22,12 @@ use super::guest;
 use super::main_loop::{LINES_PER_TURN, MainLoop, User};
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
+use super::upkeep::{Caretaker, Restart};
 use crate::cli::remembered::Remembered;
 use crate::local::{LocalServer, Wish};
-use crate::model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent};
+use crate::model::{
+    Change, Command, InputLine, KeyNotice, Notice, Notification, Program, SessionEvent, UpkeepNotice,
+};
 use crate::session::{Ending, Session};
 use crate::status::{self, print_status};
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
@@ -75,6 +78,7 @@ pub(super) struct Host {
     /// Until when a node that was started for a client waits for it, once it is ready.
     pub(super) awaits_client_until: Option<Instant>,
     pub(super) notifier: Option<Notifier>,
+    pub(super) caretaker: Caretaker,
     /// The settings, and the directory that remembers them.
     pub(super) settings: Option<(Remembered, PathBuf)>,
     /// The user, and the data directory.
@@ -144,10 +148,22 @@ impl User for Host {
         node.session.set_own_tracker(self.own_tracker.address());
         let now = node.driver.now();
         self.take_input(node, now);
+        let answer = self.caretaker.poll();
+        self.report(answer);
         self.check_data(node, now);
         self.serve_clients(node, now);
         self.watch_reader(node, now);
         ControlFlow::Continue(())
+    }
+
+    fn has_desktop(&self) -> bool {
+        self.notifier.is_some()
+    }
+
+    fn notify_desktop(&self, notification: Notification) {
+        if let Some(notifier) = &self.notifier {
+            notifier.show(notification);
+        }
     }
 
     fn quits_in_page(&mut self) {
@@ -159,11 +175,6 @@ impl User for Host {
         if node.session.is_over() {
             self.pages.close();
             self.local.close();
-        }
-        while let Some((notification, notifier)) =
-            node.session.poll_notification().zip(self.notifier.as_ref())
-        {
-            notifier.show(notification);
         }
         node.network.transmit(now, &mut node.session);
         self.streams.transmit(&mut node.driver, &mut node.session);
@@ -188,6 +199,11 @@ impl User for Host {
         self.note(node, &mut event);
         // The page's server answers a request to itself, and needs the number of the line for that.
         let own = match event {
+            SessionEvent::Upkeep { re, task } => {
+                let answer = self.caretaker.begin(re, task);
+                self.report(answer);
+                None
+            }
             SessionEvent::Door { .. } => {
                 self.pages.show(at, event).and_then(|event| self.local.show(at, event))
             }
@@ -211,6 +227,11 @@ impl Host {
             self.quit(node, now);
         }
         ControlFlow::Continue(())
+    }
+
+    /// Gives an event its place among those of the session.
+    fn report(&mut self, event: Option<SessionEvent>) {
+        self.first.extend(event.map(|event| Command::Report(Box::new(event))));
     }
 
     fn quit(&mut self, node: &mut MainLoop, now: Instant) {
@@ -289,6 +310,13 @@ impl Host {
                 Wish::Page(client) => {
                     let url = self.pages.own_url().map_err(|error| format!("cannot serve the page: {error}"));
                     self.local.show_page(client, url);
+                    // A browser keeps its drafts by address.
+                    if let Some(((settings, directory), (address, _))) =
+                        self.settings.as_mut().zip(self.pages.own_place())
+                    {
+                        settings.web_port = Some(address.port());
+                        settings.save(directory);
+                    }
                 }
                 Wish::Stay(desktop) => {
                     self.open_cache(&mut node.session, now);
@@ -335,7 +363,7 @@ impl Host {
     }
 
     /// Does what follows from an event outside of the session.
-    fn note(&mut self, node: &MainLoop, event: &mut SessionEvent) {
+    fn note(&mut self, node: &mut MainLoop, event: &mut SessionEvent) {
         self.own_tracker.handle_event(event);
         if self.offer_groups && knows_tracker(event) {
             self.offer_groups = false;
@@ -349,10 +377,10 @@ impl Host {
             SessionEvent::Notice { notice: Notice::Key(KeyNotice::KeyReplaced(key)), .. } => {
                 *self.key.lock().unwrap_or_else(PoisonError::into_inner) = *key;
             }
-            SessionEvent::Bye { why, .. } => *why = self.why.take(),
-            SessionEvent::Notice { notice: Notice::AlertChoices(rules), .. } => {
-                rules.clone_from(&self.local.surroundings.screen.lines.alerts);
+            SessionEvent::Notice { notice: Notice::Upkeep(UpkeepNotice::Restoring), .. } => {
+                self.quit(node, node.driver.now());
             }
+            SessionEvent::Bye { why, .. } => *why = self.why.take(),
             SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
                 let groups = node.session.endpoint().groups();
                 for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
@@ -377,7 +405,7 @@ impl Host {
     }
 
     /// Runs the loop, and ends the program once all output is written or the time for that is over.
-    pub(super) fn run(mut self, mut node: MainLoop) -> Result<(), RunError> {
+    pub(super) fn run(mut self, mut node: MainLoop) -> Result<Option<Restart>, RunError> {
         let show_until = node.run(&mut self)?;
         if let Some(taken_terminal) = &mut self.taken_terminal {
             taken_terminal.clear();
@@ -387,6 +415,9 @@ impl Host {
         let has_more = node.session.has_events();
         let (output, shown) = self.output.close(show_until.since(node.driver.clock().now()));
         node.close(shown);
+        if let Some(restart) = self.caretaker.finish(self.pages.own_place()) {
+            return Ok(Some(restart));
+        }
         match (output, ending) {
             (OutputEnd::Failed(error), _) => return Err(RunError::Output(error)),
             (_, Some(Ending::Refused(why))) => return Err(RunError::Refused(why)),
@@ -397,6 +428,6 @@ impl Host {
         if let Some(why) = self.why {
             print_status(&format!("{}: {why}", self.program));
         }
-        Ok(())
+        Ok(None)
     }
 }

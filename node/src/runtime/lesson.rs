@@ -9,7 +9,7 @@ use decury_tracker::tcp::Streams;
 use super::error::RunError;
 use super::start::show;
 use crate::status::print_status;
-use crate::web::lesson::LessonServer;
+use crate::web::lesson;
 
 /// The port is the same on all computers, so that a link to a run works on each of them.
 const USUAL_PORT: u16 = 7466;
@@ -27,7 +27,7 @@ pub(crate) fn run(stay: bool) -> Result<(), RunError> {
         log::info!("the lesson takes another port than {USUAL_PORT}: {error}");
         streams.listen((Ipv4Addr::LOCALHOST, 0).into())
     })?;
-    let (mut server, url) = (LessonServer::new(bound), format!("http://{bound}/"));
+    let (mut server, url) = (lesson::server(bound), format!("http://{bound}/"));
     print_status(&format!("open {url} in your browser"));
     print_status("Ctrl-C ends the lesson");
     if !stay {

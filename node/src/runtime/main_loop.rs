@@ -11,7 +11,7 @@ use super::error::RunError;
 use super::network::MachineNetwork;
 use crate::local::LocalServer;
 use crate::model::line_number::LOCAL_CLIENTS;
-use crate::model::{Command, SessionEvent};
+use crate::model::{Command, Notification, SessionEvent};
 use crate::session::Session;
 use crate::store::Store;
 use crate::timeline::ScreenId;
@@ -48,6 +48,13 @@ pub(super) trait User {
 
     /// Passes on all input that does not come from a page. `Break` ends the loop at once.
     fn receive(&mut self, node: &mut MainLoop, now: Instant) -> ControlFlow<()>;
+
+    /// Whether this computer's desktop shows the notifications that no page shows there.
+    fn has_desktop(&self) -> bool {
+        false
+    }
+
+    fn notify_desktop(&self, _notification: Notification) {}
 
     fn quits_in_page(&mut self) {}
 
@@ -89,6 +96,7 @@ impl MainLoop {
                 return Err(RunError::StoreEnded);
             }
             self.session.set_epoch(now, super::config::epoch(&self.driver));
+            self.session.set_notifying(user.has_desktop() || user.pages().is_some_and(Connector::notifies));
             self.driver.receive(&mut self.session);
             self.network.receive(&mut self.driver, &mut self.session);
             let now = self.driver.now();
@@ -196,6 +204,12 @@ impl MainLoop {
     }
 
     fn update_screens(&mut self, user: &impl User) {
+        while let Some(notification) = self.session.poll_notification() {
+            let is_shown_here = user.pages().is_some_and(|pages| pages.notify(&notification));
+            if !is_shown_here {
+                user.notify_desktop(notification);
+            }
+        }
         while let Some((screen, update)) = self.session.poll_update() {
             if screen == TERMINAL
                 && let Some(terminal) = user.full_screen()

@@ -17,6 +17,7 @@ mod own_tracker;
 mod posting;
 pub mod program;
 mod start;
+mod upkeep;
+mod welcome;
 
 pub use config::config_of_options;
-pub(crate) use start::run;

@@ -18,7 +18,7 @@ use crate::status::print_status;
 /// The poll token of the local discovery socket.
 const LOCAL_NETWORK: Token = Token(5);
 /// The UDP port that `decury` tries first, so that a firewall's rule can name it.
-const USUAL_PORT: u16 = 7467;
+pub(super) const USUAL_PORT: u16 = 7467;
 /// Time between two checks of the machine's addresses.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 

@@ -16,14 +16,26 @@ use crate::model::{HostName, Program, TRACKER_PORT};
 use crate::session::{KeyRequest, KeyRequestStep};
 use crate::status::print_status;
 
-/// Stores the user's key in a locked data directory, and adds to the options what leads to the other computer.
+/// Asks for the user's key at a terminal, and keeps it.
 pub(super) fn adopt(
     args: &mut NodeArgs,
     code: &DeviceCode,
     directory: Option<&Path>,
 ) -> Result<(), RunError> {
     let directory = directory.ok_or(identity::IdentityError::Memory)?;
-    let Welcome { secret, trackers, token } = ask(args, code)?;
+    print_status(&format!("asking the other computer of {} for the key", code.name));
+    let welcome =
+        ask(args.bind, code, |digits| print_status(&format!("on that computer, type: !device {digits}")))?;
+    keep(args, code, welcome, directory)
+}
+
+/// Stores the user's key in a locked data directory, and adds to the options what leads to the other computer.
+pub(super) fn keep(
+    args: &mut NodeArgs,
+    code: &DeviceCode,
+    Welcome { secret, trackers, token }: Welcome,
+    directory: &Path,
+) -> Result<(), RunError> {
     let secret = UserSecret::from_bytes(&secret);
     if let Some(kept) = identity::replace(directory, code.name, &secret, &secret)? {
         print_status(&format!(
@@ -41,21 +53,17 @@ pub(super) fn adopt(
     Ok(())
 }
 
-fn ask(args: &NodeArgs, code: &DeviceCode) -> Result<Welcome, RunError> {
+/// Waits for the key. `show` gets the digits that the user must type on the other computer.
+pub(super) fn ask(bind: SocketAddr, code: &DeviceCode, show: impl Fn(String)) -> Result<Welcome, RunError> {
     let mut driver = Driver::new()?;
-    let any_port = SocketAddr::new(args.bind.ip(), 0);
+    let any_port = SocketAddr::new(bind.ip(), 0);
     let bound = driver.bind_udp(any_port).map_err(|error| RunError::Bind(any_port, error))?;
     let mut request = KeyRequest::new(code.clone(), dialable(bound, &[]), random_bytes()?, driver.now());
-    print_status(&format!("asking the other computer of {} for the key", code.name));
     let result = loop {
         driver.receive(request.endpoint());
         match request.poll(driver.now()) {
             Some(KeyRequestStep::Confirm(number)) => {
-                print_status(&format!(
-                    "on that computer, type: !device {:03} {:03}",
-                    number / 1_000,
-                    number % 1_000
-                ));
+                show(format!("{:03} {:03}", number / 1_000, number % 1_000))
             }
             Some(KeyRequestStep::Granted(welcome)) => break Ok(*welcome),
             Some(KeyRequestStep::Failed(failure)) => break Err(failure.into()),

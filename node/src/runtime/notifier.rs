@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crossbeam_channel::{Sender, bounded};
 use decury_cli::platform::desktop;
 
-use crate::session::Notification;
+use crate::model::Notification;
 
 /// The number of notifications that wait for the desktop.
 const WAITING_MAX: usize = 16;

@@ -10,13 +10,12 @@ use decury_cli::{pipe, platform};
 use env_logger::Target;
 use log::LevelFilter;
 
-use super::client;
+use super::{client, lesson, start, welcome};
 use crate::backup::{self, BackupCommand};
-use crate::cli::{NodeArgs, NodeCommand, OwnName, TaskCommand, ask_name, remembered};
+use crate::cli::{Background, NodeArgs, NodeCommand, OwnName, TaskCommand, ask_name, remembered};
 use crate::identity::{self, pass_phrase};
 use crate::local::launch;
 use crate::model::Program;
-use crate::runtime;
 use crate::status::{StatusLog, hide_secrets, print_status};
 use crate::store::data_dir;
 
@@ -29,6 +28,9 @@ pub fn main(program: Program) -> ExitCode {
     if program == Program::Decury && arguments.get(1).is_some_and(|first| first == "tracker") {
         arguments.remove(0);
         return decury_tracker::program::main(arguments);
+    }
+    if program == Program::Decury && arguments.len() == 1 && platform::terminal::is_started_by_click() {
+        arguments.push("open".into());
     }
     // A client puts this option first.
     if arguments.get(1).is_some_and(|first| first == "--background") {
@@ -53,7 +55,7 @@ pub fn main(program: Program) -> ExitCode {
     };
     let identity_task = match args.command.clone() {
         Some(NodeCommand::Lesson { stay }) => {
-            let done = runtime::lesson::run(stay || args.stay);
+            let done = lesson::run(stay || args.stay);
             return done.map_or_else(|error| failed(&error.to_string(), 1), |()| ExitCode::SUCCESS);
         }
         Some(NodeCommand::Identity { command }) => Some(command),
@@ -65,6 +67,13 @@ pub fn main(program: Program) -> ExitCode {
         }
         _ => None,
     };
+    if args.background == Some(Background::Welcome) {
+        match welcome::run(&mut args) {
+            Ok(true) => {}
+            Ok(false) => return ExitCode::SUCCESS,
+            Err(error) => return failed(&error.to_string(), 1),
+        }
+    }
     if args.background.is_some() {
         leave_working_directory(&mut args);
     }
@@ -94,7 +103,11 @@ pub fn main(program: Program) -> ExitCode {
         return code;
     }
     let Some(name) = args.name.as_ref().map(|name| name.login) else {
-        let or = if program == Program::Decury { ", or start decury once in a terminal" } else { "" };
+        let or = if program == Program::Decury {
+            ", or start decury once in a terminal or with decury open"
+        } else {
+            ""
+        };
         return failed(&format!("no user name given; use --name USER{or}"), USAGE);
     };
     if let Some(warning) = args.warning() {
@@ -119,7 +132,7 @@ pub fn main(program: Program) -> ExitCode {
         return code;
     }
     let done = match &identity_task {
-        None => runtime::run(args, name).map_err(|error| error.to_string()),
+        None => start::run(args, name).map_err(|error| error.to_string()),
         Some(command) => {
             identity::run(command, name, args.data.as_deref(), &pass_phrase::ask, &mut io::stdout())
                 .map_err(|error| error.to_string())
@@ -130,7 +143,9 @@ pub fn main(program: Program) -> ExitCode {
 
 /// Lets go of the caller's working directory, which may be on a disk that must be unmounted.
 fn leave_working_directory(args: &mut NodeArgs) {
-    for path in [&mut args.data, &mut args.web_cert, &mut args.web_key].into_iter().flatten() {
+    for path in
+        [&mut args.data, &mut args.config, &mut args.web_cert, &mut args.web_key].into_iter().flatten()
+    {
         *path = pipe::absolute(path);
     }
     if let Some(root) = args.data.as_deref().and_then(|data| data.ancestors().last())

@@ -21,6 +21,7 @@ use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
+use super::upkeep::{Caretaker, Restart};
 use super::{guest, new_device};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
@@ -34,7 +35,14 @@ use crate::user_files::{UserFiles, open_uploads};
 use crate::web::{Certificate, Guest, Guests, PagePlace, Pages};
 
 /// Runs a node until it is asked to end or cannot continue.
-pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
+pub(super) fn run(args: NodeArgs, name: UserName) -> Result<(), RunError> {
+    match run_node(args, name)? {
+        Some(restart) => Err(restart.run()),
+        None => Ok(()),
+    }
+}
+
+fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunError> {
     let mut data = match DataLocation::open(&args, name) {
         Err(RunError::DataTaken(_)) if args.program == Program::Decury => {
             return Err(RunError::Running(name));
@@ -119,7 +127,7 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
     let local = LocalServer::start(socket, front_end::surroundings(args, &beginning), driver.waker())?;
     let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
     let files = UserFiles::start(driver.waker(), data.uploads())?;
-    config.alerts = notifies.then_some(alerts);
+    config.alerts = alerts;
     config.resolves_quotes = ui == Ui::Line;
     let mut session = Session::new(config, restored, driver.now());
     let has_lost_reader = Arc::new(AtomicBool::new(false));
@@ -145,6 +153,7 @@ pub(crate) fn run(mut args: NodeArgs, name: UserName) -> Result<(), RunError> {
         local,
         awaits_client_until: None,
         notifier: notifies.then(Notifier::start).transpose()?,
+        caretaker: Caretaker::new(args, name, data.path(), driver.waker()),
         settings: remembering.map(|directory| (settings, directory)),
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,

@@ -47,7 +47,6 @@ use decury::group::HistoryBounds;
 pub use context::{Ending, SessionConfig, TrackerChoice};
 pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 pub use files::{CacheContents, FileReply, FileTask, FoundFile};
-pub use notifications::Notification;
 
 use crate::model::{Invitation, Restored, SessionEvent, journal_record};
 use account::deletion::AccountDeletion;

@@ -10,8 +10,8 @@ use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::number;
 use crate::model::journal_record::HistoryEntry;
-use crate::model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows};
-use crate::model::rows::{Key, Position, SystemLine, UNREAD_MAX, Unread};
+use crate::model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
+use crate::model::rows::{Key, Position, SystemLine, UNREAD_MAX};
 
 /// The rows, and the bytes of text, on each side of a position.
 const REACH_MAX: usize = 300;
@@ -32,7 +32,9 @@ pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error
         if query.counted.as_ref().is_none_or(|chats| chats.contains(&talk.chat)) && talk.has_begun()? {
             answer.unread.insert(talk.chat, talk.unread(query)?);
             let latest = talk.latest(1, &query.hidden, |entry| entry.text.announcement.is_none())?;
-            answer.latest.extend(latest.first().map(|entry| (talk.chat, entry.quote())));
+            if let Some(entry) = latest.first() {
+                answer.latest.insert(talk.chat, (entry.quote(), entry.text.written_at.unwrap_or(entry.at)));
+            }
         }
     }
     Ok(answer)
@@ -194,21 +196,22 @@ impl Talk<'_> {
         Ok((unread, latest.map(|(_, line)| line)))
     }
 
-    fn unread(self, query: &RowQuery) -> Result<Unread, Error> {
+    fn unread(self, query: &RowQuery) -> Result<Vec<UnreadMessage>, Error> {
         let (rows, read_time) = self.unread_bounds()?;
-        let mut unread = Unread::default();
-        let mut first = Place::END;
+        let mut found = Vec::new();
         self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
             if counts(&entry) && !query.me.is(entry.from) && place.sort_time() > read_time {
-                unread.count += 1;
-                unread.mentions += usize::from(query.me.is_mentioned(entry.from, &entry.text));
-                if place < first {
-                    first = place;
-                    unread.first = Some(Key::Message(entry.id));
-                }
+                found.push((place, entry.id, query.me.is_mentioned(entry.from, &entry.text)));
             }
-            unread.count < UNREAD_MAX
+            found.len() < UNREAD_MAX
         })?;
+        let mut places: Vec<Place> = found.iter().map(|(place, ..)| *place).collect();
+        places.sort_unstable();
+        let mut unread = Vec::new();
+        for (place, id, is_mention) in found.into_iter().rev() {
+            let rank = places.partition_point(|other| *other < place);
+            unread.push(UnreadMessage { id, rank, is_mention });
+        }
         Ok(unread)
     }
 }
@@ -269,7 +272,7 @@ mod tests {
         let window = &answer.windows[&position];
         assert!(matches!(window.rows.last(), Some(Row::Line { .. })) && !window.has_start);
         assert_eq!(
-            (window.ids().count(), answer.unread[&position.chat].count),
+            (window.ids().count(), answer.unread[&position.chat].len()),
             (REACH_BYTES / 4_096, UNREAD_MAX)
         );
     }

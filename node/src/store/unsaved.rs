@@ -59,7 +59,7 @@ fn combine(saved: StoreReply, unsaved: Option<StoreReply>, why: StoreTrouble) ->
     match (saved, unsaved) {
         (StoreReply::Rows(saved), Some(StoreReply::Rows(Ok(unsaved)))) => {
             let mut answer = saved.unwrap_or_default();
-            answer.unread.extend(unsaved.unread.into_iter().filter(|(_, unread)| unread.count > 0));
+            answer.unread.extend(unsaved.unread.into_iter().filter(|(_, unread)| !unread.is_empty()));
             for (position, mut window) in unsaved.windows {
                 if window.latest.is_none() && answer.windows.contains_key(&position) {
                     continue;

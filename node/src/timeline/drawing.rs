@@ -8,16 +8,17 @@ use decury::base::time::Instant;
 use decury::endpoint::{HeldMessage, Reached};
 
 use super::reported::Reported;
+use super::seen::Seen;
 use super::{
-    Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, Item, Membership, Message, NearbyGroup,
-    Person, Route, Scene, Transfer, Window, lines,
+    Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
+    NearbyGroup, Person, Route, Scene, Transfer, Window, lines,
 };
 use crate::model::markup::{self, Style};
 use crate::model::mentions::Me;
 use crate::model::roster::AwayMember;
 use crate::model::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::model::rows::{Key, Receipt};
-use crate::model::{Chat, FileOffer, FileReport, MemberSummary, Names, Text};
+use crate::model::rows::{Key, Receipt, Unread};
+use crate::model::{AlertRules, Chat, FileOffer, FileReport, MemberSummary, Names, Text};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -30,6 +31,7 @@ pub(crate) struct Present {
     /// A visitor learns nothing about its host's disk or network.
     pub(crate) is_visitor: bool,
     pub(crate) names: Names,
+    pub(crate) alerts: AlertRules,
     pub(crate) blocked: Vec<UserName>,
     pub(crate) verified: BTreeSet<UserName>,
     pub(crate) groups: BTreeMap<GroupName, Membership>,
@@ -53,13 +55,14 @@ pub(super) struct Drawing<'a> {
     pub(super) present: &'a Present,
     pub(super) reported: &'a Reported,
     pub(super) stored: &'a RowAnswer,
+    pub(super) seen: &'a Seen,
     pub(super) pending: &'a [Pending],
 }
 
 impl Drawing<'_> {
     pub(super) fn scene(&self, window: Option<Window>, items: Vec<Item>) -> Scene {
         let Drawing { present, reported, .. } = self;
-        let conversations = self.conversations();
+        let (conversations, former) = self.conversations();
         let mut users = BTreeSet::from([present.me]);
         users.extend(reported.nearby_users.iter().chain(&present.blocked));
         let chats = conversations.iter().map(|it| it.chat).chain(window.map(|it| it.position.chat));
@@ -79,6 +82,8 @@ impl Drawing<'_> {
         let nearby = reported.nearby_groups.iter().filter(|group| !present.groups.contains_key(&group.name));
         Scene {
             conversations,
+            former,
+            alerts: present.alerts.usual(),
             people: users.into_iter().map(|user| self.person(user)).collect(),
             nearby: nearby
                 .map(|it| NearbyGroup { chat: Chat::Group(it.name), members: it.members })
@@ -89,20 +94,34 @@ impl Drawing<'_> {
         }
     }
 
-    fn conversations(&self) -> Vec<Conversation> {
+    pub(super) fn unread(&self, chat: Chat, coming: &BTreeSet<Key>) -> Unread {
+        self.stored.unread.get(&chat).map(|unread| self.seen.rest(chat, unread, coming)).unwrap_or_default()
+    }
+
+    /// Returns the user's conversations, and the groups of which only the messages are left.
+    fn conversations(&self) -> (Vec<Conversation>, Vec<Conversation>) {
         let groups = self.present.groups.keys().chain(self.reported.groups.keys());
         let mut chats: BTreeSet<Chat> = groups.copied().map(Chat::Group).collect();
         chats.extend(self.stored.unread.keys().chain(self.pending.iter().map(|pending| &pending.chat)));
-        let listed = |chat| {
-            let group = if let Chat::Group(name) = chat { Some(self.group(name)?) } else { None };
-            Some(Conversation {
+        let mut current = Vec::new();
+        let mut former = Vec::new();
+        for chat in chats {
+            let (latest, latest_at) = self.stored.latest.get(&chat).cloned().unzip();
+            let conversation = Conversation {
                 chat,
-                unread: self.stored.unread.get(&chat).copied().unwrap_or_default(),
-                latest: self.stored.latest.get(&chat).cloned(),
-                group,
-            })
-        };
-        chats.into_iter().filter_map(listed).collect()
+                unread: self.unread(chat, &BTreeSet::new()),
+                latest,
+                latest_at,
+                alerts: self.present.alerts.of(chat),
+                group: chat.group().and_then(|name| self.group(name)),
+            };
+            if chat.user().is_some() || conversation.group.is_some() {
+                current.push(conversation);
+            } else if conversation.latest.is_some() && !self.present.is_visitor {
+                former.push(conversation);
+            }
+        }
+        (current, former)
     }
 
     fn group(&self, name: GroupName) -> Option<Group> {
@@ -212,7 +231,12 @@ impl Drawing<'_> {
             quote: text.quote.as_deref().cloned(),
             reactions: Vec::new(),
             flags: Vec::new(),
-            file: text.offer().map(|offer| self.file(chat, author, offer)),
+            file: text.offer().map(|offer| self.file(chat, author, offer, &text.caption())),
+            invitation: text.invitation().map(|line| GroupInvitation {
+                chat: Chat::Group(line.invitation.group),
+                name: line.name(),
+                code: line.invitation.to_string(),
+            }),
             clock: BTreeMap::new(),
             delivery: Some(Delivery::Pending),
             receipts: BTreeMap::new(),
@@ -260,7 +284,7 @@ impl Drawing<'_> {
     }
 
     /// Returns the file that a message offers. If the same one is offered again, the latest offer counts.
-    fn file(&self, chat: Chat, author: UserName, offer: &FileOffer) -> File {
+    fn file(&self, chat: Chat, author: UserName, offer: &FileOffer, caption: &str) -> File {
         let to = if chat == Chat::User(author) { Chat::User(self.present.me) } else { chat };
         let is_it = |file: &FileReport| (file.from, file.to, &file.offer) == (author, to, offer);
         let states = self.reported.files.values().rfind(|states| states.get(&None).is_some_and(is_it));
@@ -277,6 +301,8 @@ impl Drawing<'_> {
         File {
             name: offer.name.clone(),
             bytes: offer.bytes,
+            caption: caption.to_owned(),
+            caption_parts: parts(caption),
             number: here.map(|file| file.number),
             path: here
                 .filter(|file| is_host && !file.is_elsewhere())

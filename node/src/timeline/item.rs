@@ -8,7 +8,7 @@ use ts_rs::TS;
 
 use crate::model::markup::Style;
 use crate::model::rows::{Key, Quote, Receipt};
-use crate::model::{Emoji, FileState};
+use crate::model::{Chat, Emoji, FileState};
 
 /// One entry of a conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
@@ -62,6 +62,8 @@ pub struct Message {
     pub flags: Vec<Flag>,
     /// The file that it offers.
     pub file: Option<File>,
+    /// The invitation that it consists of.
+    pub invitation: Option<GroupInvitation>,
     /// How many messages of each member its author had read in its view. Empty in `fifo` and in private.
     #[ts(type = "Record<string, number>")]
     pub clock: BTreeMap<UserName, u64>,
@@ -110,6 +112,17 @@ pub enum Delivery {
     Unknown,
 }
 
+/// An invitation to a group.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct GroupInvitation {
+    /// The group. On this computer it may get another name.
+    pub chat: Chat,
+    /// What the inviter calls it.
+    pub name: String,
+    /// The argument for `!j`.
+    pub code: String,
+}
+
 /// An offered file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
 pub struct File {
@@ -117,6 +130,11 @@ pub struct File {
     pub name: String,
     /// Its size.
     pub bytes: u64,
+    /// What its author has written with it, if anything.
+    pub caption: String,
+    /// The pieces to show in the caption's place, if it has markup.
+    #[ts(type = "[string, string[]][]")]
+    pub caption_parts: Vec<(String, Vec<Style>)>,
     /// Its number at this node, unless the offer is forgotten.
     pub number: Option<u32>,
     /// Its place on this node's disk. A visitor does not learn it.

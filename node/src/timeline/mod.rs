@@ -10,6 +10,7 @@ mod item;
 pub(crate) mod lines;
 mod overview;
 mod reported;
+mod seen;
 pub(crate) mod standing;
 mod subscription;
 #[cfg(test)]
@@ -22,7 +23,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 
 pub(crate) use drawing::{Pending, Present};
-pub use item::{Content, Delivery, File, Flag, Item, Message, Transfer};
+pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing};
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
@@ -30,9 +31,10 @@ use crate::model::journal_record::StoreTrouble;
 use crate::model::mentions::Me;
 use crate::model::row_query::{Row, RowAnswer, RowQuery, Rows};
 use crate::model::rows::{Key, Position, SystemLine, Unread};
-use crate::model::{Chat, FileReport, JournalRecord, Notice, SessionEvent};
+use crate::model::{Chat, FileReport, JournalRecord, Notice, SessionEvent, Title};
 use drawing::Drawing;
 use reported::Reported;
+use seen::Seen;
 
 /// The shortest pause between two refreshes. It is longer if the store has taken longer.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -42,6 +44,8 @@ const PAUSE_MAX: Duration = Duration::from_millis(500);
 const IDLE_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// The number of a window's last messages that show which members still lack them.
 const FOLLOWED: usize = 16;
+/// The number of messages that a screen can show at once.
+const VISIBLE_MAX: usize = 600;
 
 /// The screens of one session, and what they show.
 #[derive(Clone, Debug, Default)]
@@ -52,6 +56,7 @@ pub(crate) struct Timeline {
     /// What the store has answered, and for which user and blocks.
     stored: RowAnswer,
     reader: Option<(Me, Vec<UserName>)>,
+    seen: Seen,
     /// The conversations with records that `stored` lacks.
     changed: BTreeSet<Chat>,
     /// The messages that were not in the store at the last query. So each one is either here or there.
@@ -73,6 +78,8 @@ struct Screen {
     scene: Scene,
     wants_update: bool,
     is_watching: bool,
+    /// The items that the user sees, while the user looks at this screen.
+    visible: Option<BTreeSet<Key>>,
     /// The message below the unread marker, which stays until the user writes or misses newer ones.
     marker: Option<Key>,
     /// The last message of the scene, if it is unread.
@@ -91,6 +98,7 @@ impl Timeline {
             Request::Open(position) => {
                 if position.map(|new| new.chat) != screen.position.map(|old| old.chat) {
                     screen.is_watching = false;
+                    screen.visible = None;
                     screen.marker = None;
                     screen.unread = None;
                 }
@@ -98,10 +106,32 @@ impl Timeline {
             }
             Request::Next => screen.wants_update = true,
             Request::Watch(is_on) => screen.is_watching = is_on,
+            Request::Look(keys) => {
+                screen.visible = keys.map(|keys| keys.into_iter().take(VISIBLE_MAX).collect());
+                self.note_visible();
+            }
+            Request::ReadAll => {
+                if let Some(Position { chat, .. }) = screen.position
+                    && let Some(unread) = self.stored.unread.get(&chat)
+                {
+                    self.seen.add(chat, unread, |_| true);
+                }
+            }
             Request::Close => _ = self.screens.remove(&id),
         }
         if self.screens.is_empty() {
             self.reader = None;
+        }
+    }
+
+    fn note_visible(&mut self) {
+        for screen in self.screens.values() {
+            let (Some(Position { chat, .. }), Some(visible)) = (screen.position, &screen.visible) else {
+                continue;
+            };
+            if let Some(unread) = self.stored.unread.get(&chat) {
+                self.seen.add(chat, unread, |id| visible.contains(&Key::Message(id)));
+            }
         }
     }
 
@@ -152,17 +182,28 @@ impl Timeline {
         self.reported.groups.get(&group).map_or(&[], |group| &group.absent)
     }
 
-    /// Whether the user sees the end of a conversation on some screen.
+    pub(crate) fn title(&self, group: GroupName) -> Option<&Title> {
+        self.reported.groups.get(&group)?.title.as_ref()
+    }
+
+    /// Whether the user looks at a conversation on some screen.
     pub(crate) fn is_watched(&self, chat: Chat) -> bool {
-        self.screens
-            .values()
-            .any(|screen| screen.is_watching && screen.position.is_some_and(|it| it.chat == chat))
+        let mut open =
+            self.screens.values().filter(|screen| screen.position.is_some_and(|it| it.chat == chat));
+        open.any(|screen| screen.is_watching || screen.visible.is_some())
+    }
+
+    /// Whether the user has seen a message that the store still counts as unread.
+    pub(crate) fn is_seen(&self, chat: Chat, id: MessageId) -> bool {
+        self.seen.contains(chat, id)
     }
 
     /// Returns a message that the user has read.
     pub(crate) fn poll_read(&mut self) -> Option<(Chat, MessageId)> {
         let mut watching = self.screens.values().filter(|screen| screen.is_watching && screen.wants_update);
-        let (chat, id) = watching.find_map(|screen| screen.unread)?;
+        let Some((chat, id)) = watching.find_map(|screen| screen.unread) else {
+            return self.seen.advance(&mut self.stored.unread);
+        };
         // A slower screen must not move the mark back.
         for screen in self.screens.values_mut() {
             screen.unread.take_if(|(its, _)| *its == chat);
@@ -223,9 +264,13 @@ impl Timeline {
     pub(crate) fn handle_rows(&mut self, answer: Result<RowAnswer, StoreTrouble>) {
         match answer {
             Ok(RowAnswer { windows, unread, latest }) => {
+                for (&chat, messages) in &unread {
+                    self.seen.keep_only(chat, messages);
+                }
                 self.stored.windows.extend(windows);
                 self.stored.unread.extend(unread);
                 self.stored.latest.extend(latest);
+                self.note_visible();
             }
             Err(trouble) => {
                 // The next refresh reads all again.
@@ -253,11 +298,11 @@ impl Timeline {
         let taken = self.asked_at.take().map_or(PAUSE, |at| now.since(at));
         self.rest = Some((now, taken.clamp(PAUSE, PAUSE_MAX)));
         self.reported.note_time(now, &present.held);
-        let drawing =
-            Drawing { now, present, reported: &self.reported, stored: &self.stored, pending: &self.pending };
-        for (&id, screen) in self.screens.iter_mut().filter(|(_, screen)| screen.wants_update) {
+        let Timeline { reported, stored, seen, pending, screens, updates, .. } = self;
+        let drawing = Drawing { now, present, reported, stored, seen, pending };
+        for (&id, screen) in screens.iter_mut().filter(|(_, screen)| screen.wants_update) {
             if let Some(scene) = screen.draw(&drawing).filter(|scene| *scene != screen.scene) {
-                self.updates.push_back((id, screen.scene.diff(&scene)));
+                updates.push_back((id, screen.scene.diff(&scene)));
                 screen.scene = scene;
                 screen.wants_update = false;
             }
@@ -271,9 +316,15 @@ impl Screen {
         let Some(position) = self.position else { return Some(drawing.scene(None, Vec::new())) };
         let chat = position.chat;
         let rows = drawing.stored.windows.get(&position)?;
-        let first_unread = drawing.stored.unread.get(&chat).and_then(|unread| unread.first);
+        let first_unread = drawing.unread(chat, &BTreeSet::new()).first;
         let is_seen = self.is_watching && rows.has_end;
-        if !is_seen || self.scene.window.is_none_or(|shown| shown.position.chat != chat) {
+        // The marker must not move while the user reads on, only when the screen comes to the first unread message.
+        let is_reading = is_seen || self.visible.is_some();
+        let has_come = self.scene.window.is_none_or(|shown| {
+            let has_jumped = shown.position != position && position.around == first_unread;
+            shown.position.chat != chat || has_jumped
+        });
+        if !is_reading || has_come {
             self.marker = first_unread.or(self.marker);
         }
         self.unread = rows.latest.filter(|_| rows.has_end && first_unread.is_some()).map(|id| (chat, id));
@@ -283,8 +334,17 @@ impl Screen {
         }
         let window = Window { position, has_start: rows.has_start, has_end: rows.has_end };
         let mut scene = drawing.scene(Some(window), items);
-        if let Some(open) = scene.conversations.iter_mut().find(|it| it.chat == chat && is_seen) {
-            open.unread = Unread::default();
+        if let Some(open) = scene.conversations.iter_mut().find(|it| it.chat == chat) {
+            if is_seen {
+                open.unread = Unread::default();
+            } else if self.visible.is_some() && position.around.is_none() {
+                // The count must not flicker for each new message. Those that the screen does not report count from the next scene on.
+                let mut coming: BTreeSet<Key> = scene.items.iter().map(|item| item.key).collect();
+                for item in &self.scene.items {
+                    coming.remove(&item.key);
+                }
+                open.unread = drawing.unread(chat, &coming);
+            }
         }
         Some(scene)
     }

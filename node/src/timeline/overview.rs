@@ -6,7 +6,7 @@ use serde::Serialize;
 use ts_rs::TS;
 
 use crate::model::rows::{Quote, Unread};
-use crate::model::{Chat, Title, as_text};
+use crate::model::{Alerts, Chat, Title, as_text};
 
 /// A conversation in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
@@ -17,6 +17,10 @@ pub struct Conversation {
     pub unread: Unread,
     /// Its last message.
     pub latest: Option<Quote>,
+    /// When that was written, in microseconds since 1970.
+    pub latest_at: Option<u64>,
+    /// The messages that notify the user.
+    pub alerts: Alerts,
     /// The state of a group.
     pub group: Option<Group>,
 }
@@ -127,4 +131,7 @@ pub struct Standing {
     /// For a person who asks to join: the name that they have typed, and the visitor who has that name already.
     #[ts(type = "[string, string | null] | null")]
     pub knock: Option<(String, Option<UserName>)>,
+    /// The new keys that the user can trust, each as its name for `!trust` and the code to compare.
+    #[ts(type = "[string, string][]")]
+    pub codes: Vec<(UserName, String)>,
 }

@@ -81,6 +81,11 @@ impl StandingNotices {
                 }
                 _ => None,
             },
+            codes: match notice {
+                Notice::Key(KeyNotice::KeyRetired(user, code)) => vec![(*user, code.clone())],
+                Notice::Key(KeyNotice::KeyConflict(_, claims)) => claims.clone(),
+                _ => Vec::new(),
+            },
         };
         self.notices.iter().filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
     }
@@ -97,7 +102,7 @@ pub(crate) fn lasts(notice: &Notice) -> bool {
     matches!(
         notice,
         Notice::KeyChanged { .. }
-            | Notice::Device(DeviceNotice::Asking(_) | DeviceNotice::Following(..))
+            | Notice::Device(DeviceNotice::Asking(_))
             | Notice::People(PeopleNotice::LeftOut(..))
             | Notice::Key(
                 KeyNotice::OwnKeyRetired
@@ -148,7 +153,6 @@ impl StandingNotice {
                     Notice::Unreachable { user, .. } => has(user),
                     Notice::Alone { .. }
                     | Notice::InvitationPending { .. }
-                    | Notice::Device(_)
                     | Notice::Key(KeyNotice::AdminAwaited(..)) => has_others,
                     Notice::People(PeopleNotice::LeftOut(_, user)) => has(user),
                     // The node reports them again in each view in which they hold.
@@ -177,8 +181,7 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         (Notice::Device(DeviceNotice::Asking(_)), Notice::Device(news)) => {
             matches!(news, DeviceNotice::Code(_) | DeviceNotice::Paired | DeviceNotice::Withdrawn)
         }
-        (Notice::Device(DeviceNotice::Following(..)), Notice::Device(DeviceNotice::Gone)) => true,
-        (Notice::Alone { .. } | Notice::Device(_), Notice::Device(DeviceNotice::Following(..))) => {
+        (Notice::Alone { .. }, Notice::Device(DeviceNotice::Following(..))) => {
             standing.group() == news.group()
         }
         (Notice::Key(KeyNotice::OwnKeyRetired), Notice::Key(KeyNotice::KeyReplaced(_))) => true,

@@ -6,22 +6,28 @@ use ts_rs::TS;
 use super::diff::{self, Diff};
 use super::item::Item;
 use super::overview::{Conversation, NearbyGroup, Person, Standing};
-use crate::model::rows::Position;
+use crate::model::Alerts;
+use crate::model::rows::{Key, Position};
 
 /// The number of a screen: 0 for the terminal, or that of a page or a local client.
 pub type ScreenId = u64;
 
 /// A request of a screen. The first one subscribes it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, TS)]
 #[serde(rename_all = "snake_case")]
 pub enum Request {
     /// Shows another part of a conversation, or none.
     Open(Option<Position>),
     /// The screen has applied all updates, and wants one more. So a slow screen gets fewer.
     Next,
-    /// The user sees the end of the open conversation, or no longer. What the screen shows meanwhile counts as read.
+    /// The user sees the end of the open conversation, or no longer. All its messages count as read meanwhile.
     /// Opening another conversation ends this.
     Watch(bool),
+    /// The user sees these items of the open conversation, which count as read, or has looked away.
+    /// Opening another conversation ends this.
+    Look(Option<Vec<Key>>),
+    /// All messages of the open conversation count as read.
+    ReadAll,
     /// The screen is gone.
     Close,
 }
@@ -42,6 +48,10 @@ pub struct Window {
 pub struct Scene {
     /// The user's groups, and then the private conversations that have begun, each by name.
     pub conversations: Vec<Conversation>,
+    /// The groups that the user is no longer in, if messages of them are stored.
+    pub former: Vec<Conversation>,
+    /// The messages that notify the user in a conversation without a choice of its own.
+    pub alerts: Alerts,
     /// The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
     pub people: Vec<Person>,
     /// The open groups nearby.
@@ -58,6 +68,8 @@ pub struct Scene {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
 pub struct Update {
     conversations: Vec<Diff<Conversation>>,
+    former: Vec<Diff<Conversation>>,
+    alerts: Alerts,
     people: Vec<Diff<Person>>,
     nearby: Vec<Diff<NearbyGroup>>,
     notices: Vec<Diff<Standing>>,
@@ -70,6 +82,8 @@ impl Scene {
     pub fn diff(&self, new: &Scene) -> Update {
         Update {
             conversations: diff::between(&self.conversations, &new.conversations, |it| it.chat),
+            former: diff::between(&self.former, &new.former, |it| it.chat),
+            alerts: new.alerts,
             people: diff::between(&self.people, &new.people, |it| it.user),
             nearby: diff::between(&self.nearby, &new.nearby, |it| it.chat),
             notices: diff::between(&self.notices, &new.notices, |it| it.number),
@@ -81,6 +95,8 @@ impl Scene {
     /// Applies the next update.
     pub fn apply(&mut self, update: Update) {
         diff::apply(&mut self.conversations, update.conversations);
+        diff::apply(&mut self.former, update.former);
+        self.alerts = update.alerts;
         diff::apply(&mut self.people, update.people);
         diff::apply(&mut self.nearby, update.nearby);
         diff::apply(&mut self.notices, update.notices);

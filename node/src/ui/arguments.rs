@@ -202,7 +202,9 @@ impl<'a> Arguments<'a> {
         let (name, rest) = split_word(self.take_rest());
         match path(rest) {
             "" => Err(self.wrong("expected a receiver and a file")),
-            path => Ok(Command::SendFile { chats: chats(name)?, path: path.into() }),
+            path => {
+                Ok(Command::SendFile { chats: chats(name)?, path: path.into(), note: Default::default() })
+            }
         }
     }
 
@@ -251,6 +253,30 @@ impl<'a> Arguments<'a> {
     /// Parses the word `on` or `off`.
     pub(super) fn on_or_off(&mut self) -> Result<bool, CommandError> {
         self.word().and_then(on_or_off).ok_or_else(|| self.wrong("expected on or off"))
+    }
+
+    /// Takes the option `--https`, if it comes next. Phones and editors turn two hyphens into a dash.
+    pub(super) fn https(&mut self) -> bool {
+        let option = self.peek().strip_prefix(['-', '–', '—']);
+        let is_next = option.is_some_and(|rest| rest.trim_start_matches('-').eq_ignore_ascii_case("https"));
+        if is_next {
+            self.word();
+        }
+        is_next
+    }
+
+    /// Parses a group and the `@USER` who gets its invitation. Both are optional, and may come in any order.
+    pub(super) fn invite(&mut self) -> Result<Command, CommandError> {
+        let mut user = self.addressed_user()?;
+        let group = self.group_or_none()?;
+        if user.is_none() {
+            user = self.addressed_user()?;
+        }
+        Ok(user.map_or(Command::Invite { group }, |user| manage(group, Management::Invite(user))))
+    }
+
+    fn addressed_user(&mut self) -> Result<Option<UserName>, CommandError> {
+        if self.peek().starts_with('@') { self.user().map(Some) } else { Ok(None) }
     }
 
     /// Parses an invitation anywhere in the text, or a group with its order and `--secret`.

@@ -6,7 +6,7 @@ use super::arguments::{Arguments, amend, manage};
 use super::naming::Naming;
 use super::suggest::suggestion;
 use super::words::{CommandError, shortened, user_name};
-use crate::model::{Change, Chat, Command, DoorRequest, ErrorCode, Management, PeopleCommand};
+use crate::model::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, PeopleCommand};
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
 
@@ -52,10 +52,11 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["invite"],
         brief: "invite people to a group",
         aliases: &[],
-        usage: "!invite [GROUP]",
-        about: "show an invitation to a group (default: the current one); send it to the people who should join",
+        usage: "!invite [GROUP] [@USER]",
+        about: "show an invitation to a group (default: the current one); send it to the people who should join. With @USER, \
+                that person gets it in private, and is asked whether to join",
         example: "!invite lobby",
-        parse: Some(|arguments| Ok(Command::Invite { group: arguments.group_or_none()? })),
+        parse: Some(|arguments| arguments.invite()),
     },
     CommandSpec {
         names: &["p", "msg"],
@@ -128,7 +129,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "choose when the bell rings",
         aliases: &[],
         usage: "!notify [off|mentions|all] [GROUP|@USER]",
-        about: "ring the bell and notify the desktop for no messages, for private ones and those that name you, or for all; \
+        about: "ring the bell and show a notification for no messages, for private ones and those that name you, or for all; \
                 alone, list your choices",
         example: "!notify off",
         parse: Some(|arguments| arguments.notify()),
@@ -382,10 +383,10 @@ static COMMANDS: &[CommandSpec] = &[
     },
     CommandSpec {
         names: &["unsend"],
-        brief: "withdraw your message",
+        brief: "delete your message for everyone",
         aliases: &[],
         usage: "!unsend last|ID",
-        about: "withdraw your last message, or the one with this ID; the others' nodes erase it",
+        about: "delete your last message, or the one with this ID, for everyone",
         example: "!unsend last",
         parse: Some(|arguments| Ok(amend(arguments.own_message()?, Change::Unsend))),
     },
@@ -456,13 +457,16 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["visitors"],
         brief: "let phones and browsers join",
         aliases: &[],
-        usage: "!visitors on|off [GROUP]",
+        usage: "!visitors on|off [GROUP] [--https]",
         about: "show a QR code with which phones and browsers in your network can ask to join a group through this computer; \
-                off ends the code, and admitted visitors stay",
+                off ends the code, and admitted visitors stay. With --https, the connection is encrypted, and browsers warn once",
         example: "!visitors on",
         parse: Some(|arguments| {
             let is_on = arguments.on_or_off()?;
-            Ok(manage(arguments.group_or_none()?, Management::Visitors(is_on)))
+            let mut is_https = arguments.https();
+            let group = arguments.group_or_none()?;
+            is_https |= arguments.https();
+            Ok(manage(group, Management::Visitors(way_in(is_on, is_https))))
         }),
     },
     CommandSpec {
@@ -498,15 +502,22 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["link"],
         brief: "open your page on your phone",
         aliases: &[],
-        usage: "!link [off]",
-        about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off",
+        usage: "!link [off|--https]",
+        about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off. \
+                With --https, the connection is encrypted, and browsers warn once",
         example: "!link",
         parse: Some(|arguments| {
+            let mut is_https = arguments.https();
             let is_on = arguments.peek().is_empty() || arguments.on_or_off()?;
-            Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(is_on))))
+            is_https |= arguments.https();
+            Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(way_in(is_on, is_https)))))
         }),
     },
 ];
+
+fn way_in(is_on: bool, is_https: bool) -> Option<Encryption> {
+    is_on.then_some(if is_https { Encryption::Required } else { Encryption::Optional })
+}
 
 const fn later(names: &'static [&'static str], usage: &'static str, about: &'static str) -> CommandSpec {
     CommandSpec { names, aliases: &[], usage, brief: about, about, example: usage, parse: None }

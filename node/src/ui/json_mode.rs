@@ -137,7 +137,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.field("from", from).field("group", group).field("text", title);
         }
         // The page's server takes it.
-        SessionEvent::Door { .. } => {}
+        SessionEvent::Door { .. } | SessionEvent::Upkeep { .. } => {}
         SessionEvent::Entrance { group, url, .. } => {
             object.optional("group", *group);
             object.field("qr", url.as_deref().and_then(qr_code::rows)).field("url", url);
@@ -236,6 +236,7 @@ fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
 fn content(object: &mut Object<impl Write>, text: &Text) {
     object.field("text", text.safe()).optional("reply_to", text.reply_to().map(|id| id.to_string()));
     object.optional("file", text.file()).optional("file_name", text.file_name());
+    object.optional("caption", Some(text.caption()).filter(|caption| !caption.is_empty()));
     object.optional("written_at", text.written_at).optional("display_name", text.display_name.as_ref());
     object.flag("edited", text.is_edited()).flag("unsent", text.is_withdrawn());
     if !text.reactions().is_empty() {

@@ -230,6 +230,7 @@ impl StatusLines {
             | SessionEvent::Read { .. }
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
+            | SessionEvent::Upkeep { .. }
             | SessionEvent::Door { .. } => return None,
             SessionEvent::File { file, .. } => self.files.line(at, model.me(), model.names(), file)?,
             SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups)?,
@@ -336,9 +337,10 @@ pub(super) fn entrance(group: Option<GroupName>, url: &str) -> String {
         None => ("to talk as you".to_owned(), "whoever has this address acts as you, until !link off"),
     };
     let network = if url.starts_with("https:") {
-        ""
+        "\nthe connection is encrypted. If the browser warns of the certificate, go on: that stops listeners, but no attacker \
+         who redirects traffic"
     } else {
-        "\nthe connection is not encrypted, so the network can read all members' messages"
+        "\nthe connection is not encrypted, so the network can read all members' messages; --https prevents that"
     };
     format!("scan the code or open this address {what}: {url}\n{own}{network}")
 }

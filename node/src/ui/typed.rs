@@ -50,6 +50,11 @@ fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool
         [b'!' | b'/', next, ..] | [b'>', b'>', next @ b'>', ..] => is_pasted && next.is_ascii_punctuation(),
         _ => false,
     };
+    // A doubled sign escapes a command, but no command follows in "!!! great news" or "!?".
+    let is_exclamation = typed.starts_with('!')
+        && !typed.trim_start_matches('!').starts_with(char::is_alphanumeric)
+        && typed[1..].starts_with(['!', '?']);
+    let is_code = is_code || is_exclamation;
     let is_unknown = command.refusal() == Some(ErrorCode::BadCommand);
     match text_for(command, chat) {
         Some(text) => is_code || typed.strip_suffix('\n').is_some_and(|line| line == text),

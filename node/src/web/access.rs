@@ -21,6 +21,8 @@ pub(super) struct Access {
     /// The address at which phones reach this server.
     nearby: Option<WebOrigin>,
     is_secure: bool,
+    /// Whether the server speaks HTTPS beside plain HTTP, with a self-signed certificate.
+    pub(super) has_both_schemes: bool,
     public: Option<PublicUrl>,
     secret: String,
 }
@@ -34,7 +36,15 @@ impl Access {
         is_secure: bool,
     ) -> Access {
         let secret = BASE64URL_NOPAD.encode(secret);
-        let mut access = Access { own: Vec::new(), open_at: None, nearby: None, is_secure, public, secret };
+        let mut access = Access {
+            own: Vec::new(),
+            open_at: None,
+            nearby: None,
+            is_secure,
+            has_both_schemes: false,
+            public,
+            secret,
+        };
         access.rebind(bound);
         access
     }
@@ -63,8 +73,14 @@ impl Access {
     }
 
     /// Returns the address at which a browser in the network names this secret.
-    pub(super) fn url_for_others(&self, secret: &str) -> String {
-        self.url_at(self.nearby.as_ref().or(self.own.first()), secret)
+    pub(super) fn url_for_others(&self, secret: &str, is_https: bool) -> String {
+        let origin = self.nearby.as_ref().or(self.own.first());
+        self.url_at(origin.map(|origin| origin.with_security(self.is_secure || is_https)).as_ref(), secret)
+    }
+
+    /// Whether browsers in the network get an address with HTTPS in any case.
+    pub(super) fn is_encrypted(&self) -> bool {
+        self.public.as_ref().map_or(self.is_secure, |public| public.origin.is_secure)
     }
 
     fn url_at(&self, own: Option<&WebOrigin>, secret: &str) -> String {
@@ -79,6 +95,8 @@ impl Access {
 
     /// No other site has an IP address of this computer for its name.
     fn is_own(&self, origin: &WebOrigin) -> bool {
+        let origin =
+            &origin.with_security(if self.has_both_schemes { self.is_secure } else { origin.is_secure });
         let is_address = origin.ip().is_some_and(|ip| !ip.is_unspecified())
             && self.open_at == Some(origin.port)
             && origin.is_secure == self.is_secure;
@@ -107,6 +125,10 @@ impl Access {
     /// does not cover them. A policy cannot name an IPv6 address.
     pub(super) fn socket_sources(&self, host: Option<&str>) -> String {
         let own = host.and_then(|host| WebOrigin::new(self.is_secure, host)).filter(|own| self.is_own(own));
+        let mut own = Vec::from_iter(own);
+        if self.has_both_schemes {
+            own.extend(own.first().map(|plain| plain.with_security(true)));
+        }
         let origins = own.iter().chain(self.public.as_ref().map(|public| &public.origin));
         let named = origins.filter(|origin| origin.ip().is_none_or(|ip| ip.is_ipv4()));
         named.map(|origin| origin.to_string().replacen("http", " ws", 1)).collect()

@@ -12,7 +12,7 @@ use decury::io::Waker;
 
 use super::routing::{self, PageEvent};
 use super::snapshot::Snapshot;
-use crate::model::{DoorRequest, InputLine, Invitation, Restored, SessionEvent};
+use crate::model::{DoorRequest, InputLine, Invitation, Notification, Restored, SessionEvent};
 use crate::timeline::{Request, ScreenId, Update};
 use crate::wake::LoopWaker;
 
@@ -30,6 +30,7 @@ pub(super) enum News {
     Start(Box<Snapshot>),
     Event(Box<PageEvent>),
     Update(ScreenId, Box<Update>),
+    Notification(Box<Notification>),
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
     Invitation(Box<Invitation>),
@@ -43,6 +44,9 @@ pub(super) enum News {
 pub(super) struct Flags {
     /// Whether events are missing in the queue, so that pages must start anew.
     pub(super) has_lost: AtomicBool,
+    /// Whether any page shows notifications, and whether one does on this computer.
+    pub(super) notifies: AtomicBool,
+    pub(super) notifies_here: AtomicBool,
     /// Whether the session must end.
     must_end: AtomicBool,
     has_ended: AtomicBool,
@@ -132,6 +136,19 @@ impl Connector {
     /// Passes an update on to its page. The page has asked for each one, so they need no limit.
     pub(crate) fn update(&self, screen: ScreenId, update: Update) {
         self.tell(News::Update(screen, Box::new(update)));
+    }
+
+    /// Whether any page shows notifications.
+    pub(crate) fn notifies(&self) -> bool {
+        self.flags.notifies.load(Ordering::Acquire)
+    }
+
+    /// Passes a notification on to the pages. Returns whether one of them shows it on this computer.
+    pub(crate) fn notify(&self, notification: &Notification) -> bool {
+        if self.notifies() {
+            self.tell(News::Notification(Box::new(notification.clone())));
+        }
+        self.flags.notifies_here.load(Ordering::Acquire)
     }
 
     /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.

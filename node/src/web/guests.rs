@@ -134,6 +134,10 @@ impl Guests {
         }
     }
 
+    pub(super) fn directory(&self) -> &Path {
+        &self.directory
+    }
+
     pub(super) fn register(&self) -> &Register {
         &self.saved
     }

@@ -6,7 +6,7 @@
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
-//! `lesson` serves another one, for `decury lesson`.
+//! Two pages have no session, and share `small_server`: `welcome` serves the first start, and `lesson` `decury lesson`.
 
 mod access;
 mod certificate;
@@ -25,13 +25,16 @@ mod reception;
 mod request;
 mod response;
 mod routing;
+mod self_signed;
 mod server;
 mod site;
+mod small_server;
 mod snapshot;
 mod thread;
 mod tls;
 mod transfer;
 mod visitor_rules;
+pub(crate) mod welcome;
 
 use std::collections::BTreeSet;
 use std::io;
@@ -173,6 +176,11 @@ impl Pages {
         }
         let PagePlace { public, secret, certificate, .. } = &self.place;
         Ok(Access::new((ip, self.port).into(), public.clone(), secret, certificate.is_some()).url())
+    }
+
+    /// Returns the address and the secret of the user's own page, if it is served.
+    pub(crate) fn own_place(&self) -> Option<(SocketAddr, [u8; 32])> {
+        Some(((self.place.addr?.ip(), self.port).into(), self.place.secret))
     }
 
     /// Returns the queues to the thread, once it runs.

@@ -13,7 +13,7 @@ use crate::model::line_number::LineNumber;
 use crate::model::markup::{self, Style, StyledPart};
 use crate::model::mentions::Me;
 use crate::model::rows::Key;
-use crate::model::{Arrival, Change, Chat, Notice, PeopleNotice, SessionEvent, Text};
+use crate::model::{Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text};
 use crate::timeline::{Update, lines};
 use crate::ui::json_mode::JsonMode;
 
@@ -41,7 +41,14 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
     let line = plain(snapshot, at, event);
     let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
     let fields = match event {
-        SessionEvent::Message(arrival) => past(&arrival.message),
+        SessionEvent::Message(arrival) => {
+            let mut fields = past(&arrival.message);
+            if let Some(line) = arrival.message.text.invitation() {
+                let about = json!({ "name": line.name(), "code": line.invitation.to_string() });
+                fields.insert("invitation".to_owned(), about);
+            }
+            fields
+        }
         SessionEvent::History { messages, .. } => return with_messages(line, messages.iter().map(past)),
         SessionEvent::Found { messages, .. } => {
             return with_messages(line, messages.iter().map(|found| past(&found.message)));
@@ -117,6 +124,11 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     if let Notice::People(PeopleNotice::Knock(.., name) | PeopleNotice::KnockAgain(.., name, _)) = notice {
         fields.insert("display_name".to_owned(), json!(name));
     }
+    match notice {
+        Notice::Device(DeviceNotice::Code(code)) => fields.insert("code".to_owned(), json!(code.to_string())),
+        Notice::VerifyCode { code, .. } => fields.insert("code".to_owned(), json!(code)),
+        _ => None,
+    };
     if let Notice::People(PeopleNotice::KnockAgain(.., seat)) = notice {
         fields.insert("seat".to_owned(), json!(seat));
     }

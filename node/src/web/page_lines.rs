@@ -10,7 +10,10 @@ use serde::Deserialize;
 use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
-use crate::model::{Chat, Command, ErrorCode, MessageRef, Names, PeopleCommand};
+use crate::model::{
+    CAPTION_MAX, Chat, Command, ErrorCode, FileNote, MessageRef, Names, PassPhrase, PeopleCommand, Upkeep,
+    sanitise,
+};
 use crate::timeline::Request;
 use crate::ui::input;
 use crate::ui::line_reader::InputText;
@@ -36,12 +39,16 @@ pub(super) enum LineMeaning {
     Command,
 }
 
-/// A message in JSON. It has one of `typed`, `offer`, `fetch` and `read`.
+/// A message in JSON. It has one of `typed`, `offer`, `fetch`, `read` and `upkeep`.
 #[derive(Debug, Deserialize)]
 struct PageInput {
     typed: Option<String>,
     /// The name of an upload to offer.
     offer: Option<PathBuf>,
+    /// The words that go with it.
+    #[serde(default)]
+    caption: String,
+    upkeep: Option<PageUpkeep>,
     /// The number of a file to get for the page itself.
     fetch: Option<u32>,
     /// The id of the last message that the user has read.
@@ -58,11 +65,22 @@ struct PageInput {
     as_text: bool,
 }
 
+/// A task for the program. Its files are named as exports and uploads are.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum PageUpkeep {
+    Backup { export: PathBuf, pass_phrase: PassPhrase },
+    Restore { upload: PathBuf, pass_phrase: PassPhrase },
+    StartAtLogin(Option<bool>),
+}
+
 /// What a message in JSON says to the server itself.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Envelope {
     /// A request to the timeline, which is no line.
     pub(super) timeline: Option<Request>,
+    /// A name that the tabs of the page's browser share, or an empty one if it shows no notifications.
+    pub(super) notifies: Option<String>,
     /// Makes `line` run once, however often it is sent.
     pub(super) id: Option<LineId>,
     pub(super) line: Option<String>,
@@ -94,6 +112,13 @@ pub(super) fn read(
         true => of_json(message, names).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
         false => (input::parse_script(InputText::Whole(message.as_bytes()), names)?, None),
     };
+    // A link for a phone must not be enough to take the user's key, or to replace it.
+    if matches!(command, Command::Upkeep(_)) && places.downloads.is_none() {
+        return Some((
+            refuse(ErrorCode::NotAllowed, "this works only in a browser on Decury's own computer"),
+            None,
+        ));
+    }
     if meaning.is_none() && message.starts_with('{') {
         places.downloads = None;
     }
@@ -109,11 +134,29 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
     if let Some((id, chat)) = input.read.zip(chat) {
         return Ok((Command::Read { chat, id: id.parse().map_err(|_| "\"read\" must be an id")? }, None));
     }
+    if let Some(task) = input.upkeep {
+        let task = match task {
+            PageUpkeep::Backup { export, pass_phrase } => Upkeep::Backup(export, pass_phrase),
+            PageUpkeep::Restore { upload, pass_phrase } => Upkeep::Restore(upload, pass_phrase),
+            PageUpkeep::StartAtLogin(is_on) => Upkeep::StartAtLogin(is_on),
+        };
+        return Ok((Command::Upkeep(task), None));
+    }
     let (typed, chat) = match (input.typed, input.offer, chat) {
         (None, None, _) if input.fetch.is_some() => {
             return Ok((Command::AcceptFile { number: input.fetch, path: None }, None));
         }
-        (None, Some(path), Some(chat)) => return Ok((Command::SendFile { chats: vec![chat], path }, None)),
+        (None, Some(path), Some(chat)) => {
+            let lines: Vec<_> = input.caption.lines().map(sanitise).collect();
+            let note = FileNote { reply_to, caption: lines.join("\n") };
+            if note.caption.len() > CAPTION_MAX {
+                return Ok((
+                    refuse(ErrorCode::TooLong, "a caption has at most 8192 bytes; file not sent"),
+                    None,
+                ));
+            }
+            return Ok((Command::SendFile { chats: vec![chat], path, note }, None));
+        }
         (Some(typed), None, chat) => (typed, chat),
         _ => return Err(USAGE),
     };
@@ -149,9 +192,20 @@ fn for_page(command: Command, places: PagePlaces<'_>) -> Command {
             },
         )
         | Command::Leave { group: None } => "name the group, as in !p #lobby hello",
-        Command::SendFile { chats, path } => match places.uploads.take(&path) {
-            Some(path) => return Command::SendFile { chats, path },
+        Command::SendFile { chats, path, note } => match places.uploads.take(&path) {
+            Some(path) => return Command::SendFile { chats, path, note },
             None => "the page reads no paths; attach the file instead",
+        },
+        Command::Upkeep(Upkeep::Backup(name, phrase)) => match places.uploads.export(&name) {
+            Ok(path) => return Command::Upkeep(Upkeep::Backup(path, phrase)),
+            Err(error) => {
+                return refuse(ErrorCode::StoreUnavailable, &format!("no backup was made: {error}"));
+            }
+        },
+        // The upload stays, for another attempt at the pass phrase.
+        Command::Upkeep(Upkeep::Restore(key, phrase)) => match places.uploads.find(&key.to_string_lossy()) {
+            Some(path) => return Command::Upkeep(Upkeep::Restore(path, phrase)),
+            None => "the page reads no paths; upload the backup first",
         },
         Command::AcceptFile { number, path: None } => match places
             .downloads

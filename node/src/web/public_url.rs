@@ -43,6 +43,11 @@ pub enum BadPublicUrl {
 }
 
 impl WebOrigin {
+    /// Returns the same host and port with HTTPS, or with plain HTTP.
+    pub(super) fn with_security(&self, is_secure: bool) -> WebOrigin {
+        WebOrigin { is_secure, ..self.clone() }
+    }
+
     /// Reads a host with an optional port, as in the header `Host`. Without a port, that of the scheme counts.
     pub(super) fn new(is_secure: bool, authority: &str) -> Option<WebOrigin> {
         let (host, port) =

@@ -33,6 +33,9 @@ pub(crate) struct Register {
     doors: Vec<(GroupName, String)>,
     link: Option<String>,
     visitors: Vec<Visitor>,
+    /// The codes, of doors and of the link, that were shown with a self-signed certificate.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    encrypted: BTreeSet<String>,
 }
 
 /// A person who takes part in a group from a browser, or has asked to. A visitor of several groups has one for each.
@@ -129,7 +132,7 @@ impl Reception {
 
     /// Returns what a secret opens.
     pub(super) fn entry(&self, guess: &str) -> Option<Entry> {
-        let Register { doors, link, visitors } = &self.register;
+        let Register { doors, link, visitors, .. } = &self.register;
         let all = (link.iter().map(|secret| (secret, Entry::Link)))
             .chain(doors.iter().map(|(group, code)| (code, Entry::Door(*group))))
             .chain(self.callers().map(|it| (&it.secret, Entry::Knock(it.group, it.name))))
@@ -137,30 +140,47 @@ impl Reception {
         all.filter(|(secret, _)| is_same(secret, guess)).map(|(_, entry)| entry).next()
     }
 
-    /// Returns the secret of the link, which is created if there is none.
-    pub(super) fn link(&mut self) -> String {
-        let fresh = self.secret();
-        self.register.link.get_or_insert(fresh).clone()
+    /// Returns the code of a group's door or else of the link, if there is one.
+    fn code(&self, door: Option<GroupName>) -> Option<&String> {
+        match door {
+            Some(group) => self.register.doors.iter().find(|(its, _)| *its == group).map(|(_, code)| code),
+            None => self.register.link.as_ref(),
+        }
     }
 
-    pub(super) fn unlink(&mut self) {
-        self.register.link = None;
+    /// Whether there is such a code, and it is one for HTTPS.
+    pub(super) fn is_encrypted(&self, door: Option<GroupName>) -> bool {
+        self.code(door).is_some_and(|code| self.register.encrypted.contains(code))
     }
 
-    /// Returns a group's code, which is created if there is none.
-    pub(super) fn open(&mut self, group: GroupName) -> String {
-        if let Some((_, code)) = self.register.doors.iter().find(|(its, _)| *its == group) {
+    /// Returns such a code, which is created if there is none. Once it is one for HTTPS, it stays so.
+    pub(super) fn open(&mut self, door: Option<GroupName>, is_https: bool) -> String {
+        if let Some(code) = self.code(door) {
             return code.clone();
         }
         let code = self.secret();
-        self.register.doors.push((group, code.clone()));
-        self.knocks.clear();
+        match door {
+            Some(group) => {
+                self.register.doors.push((group, code.clone()));
+                self.knocks.clear();
+            }
+            None => self.register.link = Some(code.clone()),
+        }
+        if is_https {
+            self.register.encrypted.insert(code.clone());
+        }
         code
     }
 
-    /// Ends a group's code.
-    pub(super) fn close(&mut self, group: GroupName) {
-        self.register.doors.retain(|(its, _)| *its != group);
+    /// Ends such a code.
+    pub(super) fn close(&mut self, door: Option<GroupName>) {
+        if let Some(code) = self.code(door).cloned() {
+            self.register.encrypted.remove(&code);
+        }
+        match door {
+            Some(group) => self.register.doors.retain(|(its, _)| *its != group),
+            None => self.register.link = None,
+        }
     }
 
     /// Notes that a person wants to join. `is_taken` knows the login names of all others, and `seat` is the

@@ -9,6 +9,7 @@
 mod door;
 mod http;
 mod ledger;
+mod notifying;
 mod quota;
 mod seat;
 
@@ -27,7 +28,7 @@ use tungstenite::protocol::frame::coding::CloseCode;
 use super::access::Access;
 use super::page_files::{self, FilePart, PageFileTask, PageUploads};
 use super::page_json;
-use super::page_lines::Envelope;
+use super::page_lines::{Envelope, LineId};
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
 use super::routing::{self, PageEvent};
@@ -109,6 +110,8 @@ struct Page {
     is_linked: bool,
     /// Whether it is the host's, in a browser on this computer. Behind a proxy, that is unknown.
     is_local: bool,
+    /// The name of its browser, if it shows notifications.
+    notifies: Option<LineId>,
     /// Whether the timeline knows it.
     is_subscribed: bool,
     number: u64,
@@ -396,6 +399,7 @@ impl PageServer {
                 page.is_subscribed = true;
                 seat.requests.push_back((page.number, request));
             }
+            Envelope { notifies: Some(browser), .. } => page.notifies = browser.try_into().ok(),
             Envelope { id: Some(id), line: Some(line), mark, .. } => {
                 seat.handle_line_once(self.unix_us, page, &line, id, mark)
             }
@@ -441,6 +445,7 @@ impl PageServer {
                 seat,
                 is_linked,
                 is_local: is_own && self.local.contains(&stream) && !self.access.is_public(),
+                notifies: None,
                 is_subscribed: false,
                 number: (self.pages - 1) % routing::LAST_PAGE + 1,
                 heard_at: now,

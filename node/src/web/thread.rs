@@ -16,9 +16,10 @@ use super::certificate::Certificate;
 use super::connector::{EVENTS, News, Port};
 use super::guests::Guests;
 use super::listener::Listener;
+use super::self_signed;
 use super::server::{HOST, PageDirectories, PageServer, SeatId};
 use super::tls::Secured;
-use crate::model::{DoorRequest, ErrorCode, Notice, PeopleNotice, SessionEvent};
+use crate::model::{DoorRequest, Encryption, ErrorCode, Notice, PeopleNotice, SessionEvent};
 use crate::status::print_status;
 use crate::user_files::download_dir;
 use crate::wake::LoopWaker;
@@ -56,6 +57,11 @@ impl PageThread {
     }
 
     fn serve(&mut self) -> io::Result<()> {
+        if self_signed::exists(self.guests.directory())
+            && let Err(error) = self.offer_https()
+        {
+            log::error!("phones that use HTTPS cannot connect: {error}");
+        }
         while !self.host.has_ended() {
             self.turn()?;
         }
@@ -107,6 +113,8 @@ impl PageThread {
         self.follow_register();
         let server = &mut self.server.inner;
         for (seat, port) in self.guests.ports().chain([(HOST, &self.host)]) {
+            port.flags.notifies.store(server.notifies(seat, false), Ordering::Release);
+            port.flags.notifies_here.store(server.notifies(seat, true), Ordering::Release);
             while !port.lines.is_full()
                 && let Some(line) = server.poll_line(seat)
             {
@@ -157,6 +165,9 @@ impl PageThread {
                     self.server.inner.handle_event(seat, *event);
                 }
                 News::Update(screen, update) => self.server.inner.handle_update(seat, screen, &update),
+                News::Notification(notification) => {
+                    self.server.inner.handle_notification(seat, &notification)
+                }
                 News::Request(re, request) => self.handle_request(re, request),
                 News::Invitation(invitation) => self.guests.invite(*invitation),
                 News::OwnPage(ip) => self.serve_own_page(ip),
@@ -167,7 +178,13 @@ impl PageThread {
 
     fn handle_request(&mut self, re: Option<u64>, request: DoorRequest) {
         let mut is_unreachable = false;
-        if matches!(request, DoorRequest::Visitors(_, true) | DoorRequest::Link(true)) {
+        if let DoorRequest::Visitors(_, Some(way)) | DoorRequest::Link(Some(way)) = request {
+            if way == Encryption::Required
+                && let Err(error) = self.require_https()
+            {
+                let text = format!("cannot serve the page over HTTPS: {error}");
+                return self.server.inner.report_error(re, ErrorCode::WebUnavailable, text);
+            }
             if let Err(error) = self.listener.set_open(&mut self.streams, true) {
                 let text = format!("cannot serve the page in the network: {error}");
                 return self.server.inner.report_error(re, ErrorCode::WebUnavailable, text);
@@ -183,6 +200,23 @@ impl PageThread {
         if is_unreachable {
             self.server.inner.notify(None, PeopleNotice::PageAddress(None));
         }
+    }
+
+    fn require_https(&mut self) -> io::Result<()> {
+        let access = &self.server.inner.access;
+        if access.is_public() && !access.is_encrypted() {
+            return Err(io::Error::other("--web-url names an address with plain HTTP"));
+        }
+        if access.is_public() { Ok(()) } else { self.offer_https() }
+    }
+
+    /// Accepts HTTPS with a self-signed certificate, unless there is a certificate already.
+    fn offer_https(&mut self) -> io::Result<()> {
+        if self.server.certificate.is_none() {
+            self.server.certificate = Some(self_signed::open(self.guests.directory())?);
+            self.server.inner.access.has_both_schemes = true;
+        }
+        Ok(())
     }
 
     fn serve_own_page(&mut self, ip: IpAddr) {

@@ -1,6 +1,6 @@
 //! HTTPS: puts TLS between the connections and the page's server, without I/O of its own.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{Read as _, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -15,20 +15,45 @@ const HANDSHAKE: u8 = 22;
 const NOT_HTTPS: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nOpen this address with https:// in front.";
 
-/// A machine whose connections are encrypted if there is a certificate.
+/// A machine whose connections can be encrypted if there is a certificate.
 #[derive(Debug)]
 pub(super) struct Secured<M> {
     pub(super) inner: M,
     /// The certificate for new connections. Open ones keep theirs.
     pub(super) certificate: Option<Arc<ServerConfig>>,
-    /// The connections that have sent something.
+    /// Whether all connections must use it. Otherwise each one's first byte decides.
+    is_required: bool,
+    /// The connections that have sent something, with TLS and without.
     sessions: BTreeMap<StreamId, ServerConnection>,
+    plain: BTreeSet<StreamId>,
     actions: VecDeque<StreamAction>,
 }
 
 impl<M: StreamMachine> Secured<M> {
+    /// A certificate that is there from the start is required of all connections.
     pub(super) fn new(inner: M, certificate: Option<Arc<ServerConfig>>) -> Secured<M> {
-        Secured { inner, certificate, sessions: BTreeMap::new(), actions: VecDeque::new() }
+        Secured {
+            inner,
+            is_required: certificate.is_some(),
+            certificate,
+            sessions: BTreeMap::new(),
+            plain: BTreeSet::new(),
+            actions: VecDeque::new(),
+        }
+    }
+
+    /// Decides what a connection speaks. Returns false if it may not.
+    fn begin(&mut self, stream: StreamId, first_bytes: &[u8]) -> bool {
+        let config = match &self.certificate {
+            Some(config) if first_bytes.first() == Some(&HANDSHAKE) => config.clone(),
+            _ if self.is_required => return false,
+            _ => return self.plain.insert(stream),
+        };
+        let Ok(mut session) = ServerConnection::new(config) else { return false };
+        // The driver limits what waits for a connection.
+        session.set_buffer_limit(None);
+        self.sessions.insert(stream, session);
+        true
     }
 
     fn flush(&mut self, stream: StreamId) {
@@ -63,19 +88,13 @@ impl<M: StreamMachine> StreamMachine for Secured<M> {
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        let Some(config) = &self.certificate else {
+        let is_new = !self.sessions.contains_key(&stream) && !self.plain.contains(&stream);
+        if is_new && !self.begin(stream, bytes) {
+            self.actions.push_back(StreamAction::Write { stream, bytes: NOT_HTTPS.to_vec() });
+            return self.abort(now, stream);
+        }
+        if self.plain.contains(&stream) {
             return self.inner.handle_bytes(now, stream, bytes);
-        };
-        if !self.sessions.contains_key(&stream) {
-            let session =
-                ServerConnection::new(config.clone()).ok().filter(|_| bytes.first() == Some(&HANDSHAKE));
-            let Some(mut session) = session else {
-                self.actions.push_back(StreamAction::Write { stream, bytes: NOT_HTTPS.to_vec() });
-                return self.abort(now, stream);
-            };
-            // The driver limits what waits for a connection.
-            session.set_buffer_limit(None);
-            self.sessions.insert(stream, session);
         }
         match self.sessions.get_mut(&stream).and_then(|session| decrypt(session, bytes)) {
             Some(plain) => self.inner.handle_bytes(now, stream, &plain),
@@ -86,6 +105,7 @@ impl<M: StreamMachine> StreamMachine for Secured<M> {
 
     fn handle_closed(&mut self, now: Instant, stream: StreamId) {
         self.sessions.remove(&stream);
+        self.plain.remove(&stream);
         self.inner.handle_closed(now, stream);
     }
 
@@ -96,17 +116,19 @@ impl<M: StreamMachine> StreamMachine for Secured<M> {
     fn poll_stream(&mut self, now: Instant) -> Option<StreamAction> {
         while self.actions.is_empty() {
             match self.inner.poll_stream(now)? {
-                action if self.certificate.is_none() => return Some(action),
+                action @ StreamAction::Write { stream, .. } if self.plain.contains(&stream) => {
+                    return Some(action);
+                }
                 StreamAction::Write { stream, bytes } => {
                     // Writing into memory cannot fail.
                     _ = self.sessions.get_mut(&stream).map(|session| session.writer().write_all(&bytes));
                     self.flush(stream);
                 }
                 action @ (StreamAction::Close { stream } | StreamAction::Open { stream, .. }) => {
-                    self.sessions
-                        .get_mut(&stream)
-                        .into_iter()
-                        .for_each(|session| session.send_close_notify());
+                    if let Some(session) = self.sessions.get_mut(&stream) {
+                        session.send_close_notify();
+                    }
+                    self.plain.remove(&stream);
                     self.flush(stream);
                     self.sessions.remove(&stream);
                     self.actions.push_back(action);

@@ -44,7 +44,7 @@ pub(super) enum Action {
 
 /// A request about a user's file.
 #[derive(Debug)]
-pub(super) struct Transfer {
+pub(crate) struct Transfer {
     pub(super) resource: Resource,
     pub(super) action: Action,
     pub(super) secret: String,

@@ -30,6 +30,8 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
         | Command::Read { .. }
         | Command::Info { .. }
         | Command::Progress { .. }
+        | Command::Notify { .. }
+        | Command::NotifyChoices
         | Command::History { .. }
         | Command::Find { .. }
         | Command::Files
@@ -101,6 +103,8 @@ fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
         | Notice::HistoryGap { group } => own.contains(group),
         Notice::People(_)
         | Notice::Progress { .. }
+        | Notice::Alerts { .. }
+        | Notice::AlertChoices(_)
         | Notice::Exported { .. }
         | Notice::StoreTrouble { .. }
         | Notice::StoreBack { .. }

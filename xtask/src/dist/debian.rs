@@ -11,8 +11,10 @@ use crate::generated;
 use crate::source_date::SOURCE_DATE;
 
 /// The files of the archive that are installed as they are.
-const COPIED: [(&str, &str); 5] = [
+const COPIED: [(&str, &str); 7] = [
     ("decury", "usr/bin/decury"),
+    ("decury.desktop", "usr/share/applications/decury.desktop"),
+    ("decury.svg", "usr/share/icons/hicolor/scalable/apps/decury.svg"),
     ("completions/bash/decury", "usr/share/bash-completion/completions/decury"),
     ("completions/zsh/_decury", "usr/share/zsh/vendor-completions/_decury"),
     ("completions/fish/decury.fish", "usr/share/fish/vendor_completions.d/decury.fish"),
@@ -98,7 +100,7 @@ pub(super) fn pack(architecture: &str, files: &Path, root: &Path, out: &Path) ->
     let size = run(Command::new("sh").args(["-c", finish]).current_dir(root))?;
     let control = format!(
         "Package: decury\nVersion: {VERSION}\nArchitecture: {architecture}\nMaintainer: {maintainer}\n\
-         Installed-Size: {size}\nDepends: libc6 (>= {GLIBC})\nRecommends: libnotify-bin\nSection: net\nPriority: optional\n\
+         Installed-Size: {size}\nDepends: libc6 (>= {GLIBC})\nRecommends: libnotify-bin, xdg-utils\nSection: net\nPriority: optional\n\
          Description: {SUMMARY}\n {}\n",
         DESCRIPTION.replace('\n', "\n ")
     );

@@ -145,6 +145,10 @@ fn gather(target: Target, compiled: &Path, stage: &Path) -> io::Result<PathBuf> 
         copy(Path::new(name), &files.join(name))?;
     }
     fs::write(files.join(third_party), licences::of_dependencies(target)?)?;
+    if let System::Linux { .. } = target.system {
+        copy(Path::new("node/decury.desktop"), &files.join("decury.desktop"))?;
+        copy(Path::new("node/src/web/page/icon.svg"), &files.join("decury.svg"))?;
+    }
     let decury = [programs::decury()];
     generated::write(&files.join("man"), &generated::man(&decury)?)?;
     generated::write(&files.join("completions"), &generated::completions(&decury))?;

@@ -144,6 +144,7 @@ impl Notice {
                 format!("fetched {count} {} from {}", earlier(chat, count), source_of(source, names))
             }
             Notice::Device(device) => device.worded(names),
+            Notice::Upkeep(upkeep) => upkeep.worded(),
             Notice::Carried { user, by } => format!(
                 "{} keeps what you wrote to {who}, sealed, and hands it over when {who} is back",
                 names.of(*by),

@@ -8,7 +8,7 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use decury::chat;
 
 use super::extra::Extra;
-use crate::model::file_offer::FileOffer;
+use crate::model::file_offer::{FileNote, FileOffer};
 use crate::model::subscription::Subscription;
 use crate::model::text::Text;
 
@@ -27,8 +27,8 @@ pub(crate) fn encode(text: &[u8]) -> Bytes {
 }
 
 /// Encodes the offer of a file.
-pub(crate) fn encode_offer(offer: &FileOffer) -> Bytes {
-    with_kind(FILE, &offer.encode())
+pub(crate) fn encode_offer(offer: &FileOffer, note: &FileNote) -> Bytes {
+    with_kind(FILE, &offer.encode(note))
 }
 
 /// Encodes the user's subscription, or its end.

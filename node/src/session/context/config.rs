@@ -58,8 +58,10 @@ pub struct SessionConfig {
     pub epoch: Option<u64>,
     /// The host, if the user is a visitor. A visitor writes only to members of its group, and is removed with its host.
     pub host: Option<UserKey>,
-    /// The rules for notifications, if this node shows any. `!notify` changes them.
-    pub alerts: Option<AlertRules>,
+    /// The rules for notifications. `!notify` changes them.
+    pub alerts: AlertRules,
+    /// Whether anything shows notifications.
+    pub notifies: bool,
     /// Whether the event of each reply waits until the store has found the message that it answers.
     pub resolves_quotes: bool,
     /// Whether no one types lines, as on a server. Without a screen either, the node follows the majority to a new founder.
@@ -95,7 +97,8 @@ impl SessionConfig {
             epoch: None,
             is_unattended: false,
             host: None,
-            alerts: None,
+            alerts: AlertRules::default(),
+            notifies: false,
             resolves_quotes: false,
             faults: Vec::new(),
             input_can_wait: true,

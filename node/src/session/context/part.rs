@@ -13,7 +13,7 @@ use crate::model::payload::extra::Extra;
 use crate::model::payload::note::Note;
 use crate::model::payload::parcel::{ParcelContent, ParcelId};
 use crate::model::retirement::Retirement;
-use crate::model::{Chat, FileOffer};
+use crate::model::{Chat, FileNote, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// A part with deadlines or pending work. The session calls each method on all such parts.
@@ -60,6 +60,7 @@ pub(crate) enum Effect {
         re: Option<u64>,
         chat: Chat,
         offer: FileOffer,
+        note: FileNote,
     },
     /// It is time to report how far the latest messages have come.
     ProgressDue,

@@ -70,20 +70,23 @@ impl Pairing {
 
     fn confirm(&mut self, core: &mut Core, number: u32) -> Result<(), (ErrorCode, &'static str)> {
         let code = self.0.as_ref().filter(|code| core.now < code.until);
-        let code = code.ok_or((ErrorCode::BadCommand, "no code is open; !device shows a new one"))?;
+        let code = code.ok_or((ErrorCode::BadCommand, "the code has ended; begin again with a new one"))?;
         let (node, shown) = code
             .asker
             .as_ref()
             .ok_or((ErrorCode::BadCommand, "no computer has started with the code yet"))?;
         if *shown != number {
-            let text = "the computer that asks shows other digits; type them again, or !device off if they are right";
+            let text = "the computer that asks shows other digits; type them again. If they are right, that computer is not yours";
             return Err((ErrorCode::KeyMismatch, text));
         }
         let note = DeviceNote::Welcome(Box::new(welcome(core)));
         if !core.endpoint.reaches(core.now, node.incarnation)
             || core.send_private(node, note.encode()).is_err()
         {
-            return Err((ErrorCode::Unreachable, "that computer is out of reach; !device shows a new code"));
+            return Err((
+                ErrorCode::Unreachable,
+                "that computer is out of reach; begin again with a new code",
+            ));
         }
         self.0 = None;
         Ok(())

@@ -44,16 +44,14 @@ pub enum KeyRequestFailure {
     /// The other computer does not answer.
     #[error(
         "the computer that has shown the code does not answer. Decury must still run there, and both must be in one \
-         network; after a restart, !device shows a new code"
+         network; after a restart, get a new code there"
     )]
     Silent,
     /// It has refused.
-    #[error(
-        "the code is used, withdrawn or over ten minutes old; on the other computer, !device shows a new one"
-    )]
+    #[error("the code is used, withdrawn or over ten minutes old; get a new one on the other computer")]
     Refused,
     /// The user has not confirmed.
-    #[error("the digits were not confirmed on the other computer; there, !device shows a new code")]
+    #[error("the digits were not confirmed on the other computer; get a new code there")]
     Unconfirmed,
 }
 

@@ -27,8 +27,8 @@ use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
 
 use crate::model::{
-    Arrival, Chat, ErrorCode, FileHash, FileOffer, FileReport, FileState, JournalRecord, Notice, Origin,
-    Original, SessionEvent,
+    Arrival, Chat, ErrorCode, FileHash, FileNote, FileOffer, FileReport, FileState, JournalRecord, Notice,
+    Origin, Original, SessionEvent,
 };
 use crate::session::context::{Core, Effect, Part};
 pub use cache::CacheContents;
@@ -99,13 +99,20 @@ impl Files {
     /// Reads a file in order to offer it. [`Effect::Offer`] follows.
     ///
     /// `chats` are the meanings of a name. It stands for a group that this node is in, or else for a user.
-    pub(crate) fn prepare(&mut self, core: &Core, re: Option<u64>, chats: &[Chat], path: PathBuf) {
+    pub(crate) fn prepare(
+        &mut self,
+        core: &Core,
+        re: Option<u64>,
+        chats: &[Chat],
+        path: PathBuf,
+        note: FileNote,
+    ) {
         let joined =
             chats.iter().find(|chat| chat.group().is_some_and(|group| core.groups.get(group).is_some()));
         let Some(&chat) = joined.or(chats.last()) else { return };
         let number = self.known.next_number();
         self.tasks.push_back(FileTask::Describe { number, path });
-        self.unoffered.0.push((UnofferedFile { number, re, chat }, None));
+        self.unoffered.0.push((UnofferedFile { number, re, chat, note }, None));
     }
 
     /// Withdraws a file if an event refuses the message with its offer.
@@ -364,7 +371,7 @@ impl Files {
     }
 
     fn offer(&mut self, core: &mut Core, file: UnofferedFile, (path, found): Description) {
-        let UnofferedFile { number, re, chat } = file;
+        let UnofferedFile { number, re, chat, note } = file;
         match found {
             Ok(FoundFile { offer, modified_us }) => {
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
@@ -372,7 +379,7 @@ impl Files {
                 self.unfetched.retain(|number| self.known.get(*number).is_some());
                 self.unfetched.insert(number);
                 self.unsent.extend(re.map(|line| (line, number)));
-                core.push(Effect::Offer { re, chat, offer });
+                core.push(Effect::Offer { re, chat, offer, note });
             }
             Err(why) => {
                 core.error(re, ErrorCode::NoSuchFile, format!("{}: {why}; file not sent", path.display()));

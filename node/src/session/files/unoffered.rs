@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 
 use super::task::FoundFile;
-use crate::model::Chat;
+use crate::model::{Chat, FileNote};
 
 /// The disk's answer about a file.
 pub(super) type Description = (PathBuf, Result<FoundFile, String>);
@@ -14,11 +14,12 @@ pub(super) type Description = (PathBuf, Result<FoundFile, String>);
 #[derive(Clone, Debug, Default)]
 pub(super) struct UnofferedFiles(pub(super) Vec<(UnofferedFile, Option<Description>)>);
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct UnofferedFile {
     pub(super) number: u32,
     pub(super) re: Option<u64>,
     pub(super) chat: Chat,
+    pub(super) note: FileNote,
 }
 
 impl UnofferedFiles {

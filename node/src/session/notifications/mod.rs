@@ -1,4 +1,4 @@
-//! Decides which messages the desktop shows: those that the user wants to hear of, and has read on no computer.
+//! Decides which messages notify the user: those that the user wants to hear of, and has read on no computer.
 //!
 //! A message waits for others that may come with it, and for the news that it is read elsewhere. Then the store says which
 //! are still unread, and one notification covers them all.
@@ -13,7 +13,7 @@ use decury::machine::Wakeup;
 
 use crate::model::journal_record::HistoryEntry;
 use crate::model::mentions::{Me, is_wanted};
-use crate::model::{Arrival, Chat, DeviceNotice, Notice, SessionEvent, StoreTask};
+use crate::model::{Arrival, Chat, DeviceNotice, Notice, Notification, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 
 /// The time in which the user's other computers report that a message is read.
@@ -29,19 +29,6 @@ const FIRST_SYNC_FOR: Duration = Duration::from_secs(60);
 const CHATS_MAX: usize = 256;
 const BODY_CHARS: usize = 160;
 
-/// What the desktop shows.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Notification {
-    /// The conversation.
-    pub chat: Chat,
-    /// The messages that it stands for: the last [`Notification::MESSAGES_MAX`] to come.
-    pub messages: Vec<MessageId>,
-    /// Who has written, and where.
-    pub title: String,
-    /// The beginning of the latest text.
-    pub body: String,
-}
-
 #[derive(Clone, Debug)]
 pub(crate) struct Notifications {
     waiting: BTreeMap<Chat, Batch>,
@@ -51,6 +38,7 @@ pub(crate) struct Notifications {
     is_new: bool,
     /// Until when earlier messages are part of the first sync.
     silent_until: Option<Instant>,
+    has_given_up: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -61,28 +49,24 @@ struct Batch {
     has_late: bool,
 }
 
-impl Notification {
-    /// The number of messages that a notification counts.
-    pub const MESSAGES_MAX: usize = 100;
-
-    fn new(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
-        let (name, text) = (core.names().of(latest.from), latest.text.safe());
-        let mut body = match text.char_indices().nth(BODY_CHARS) {
-            Some((end, _)) => format!("{}…", &text[..end]),
-            None => text.into_owned(),
-        };
-        let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
-        let title = match (chat, messages.len()) {
-            (Chat::User(_), 1) => name,
-            (Chat::User(_), count) => format!("{count}{more} messages from {name}"),
-            (Chat::Group(group), 1) => format!("{name} in #{group}"),
-            (Chat::Group(group), count) => {
-                body = format!("{name}: {body}");
-                format!("{count}{more} messages in #{group}")
-            }
-        };
-        Notification { chat, messages, title, body }
+fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
+    let name = core.names().of(latest.from);
+    let mut body = latest.text.without_markup();
+    if let Some((end, _)) = body.char_indices().nth(BODY_CHARS) {
+        body.replace_range(end.., "…");
     }
+    let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
+    let place = |group| core.timeline.title(group).map_or_else(|| format!("#{group}"), ToString::to_string);
+    let title = match (chat, messages.len()) {
+        (Chat::User(_), 1) => name,
+        (Chat::User(_), count) => format!("{count}{more} messages from {name}"),
+        (Chat::Group(group), 1) => format!("{name} in {}", place(group)),
+        (Chat::Group(group), count) => {
+            body = format!("{name}: {body}");
+            format!("{count}{more} messages in {}", place(group))
+        }
+    };
+    Notification { chat, messages, title, body }
 }
 
 impl Notifications {
@@ -93,6 +77,7 @@ impl Notifications {
             ready: VecDeque::new(),
             is_new: core.sort_times.is_empty(),
             silent_until: None,
+            has_given_up: false,
         }
     }
 
@@ -102,7 +87,10 @@ impl Notifications {
 
     /// Notes that the front end gets this event.
     pub(crate) fn report(&mut self, core: &Core, event: &SessionEvent) {
-        let Some(rules) = &core.config.alerts else { return };
+        if !core.config.notifies || self.has_given_up {
+            return;
+        }
+        let rules = &core.config.alerts;
         match event {
             SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Met), .. } if self.is_new => {
                 self.is_new = false;
@@ -174,9 +162,13 @@ impl Notifications {
         &mut self,
         core: &Core,
         chat: Chat,
-        unread: Vec<MessageId>,
+        mut unread: Vec<MessageId>,
         latest: &HistoryEntry,
     ) {
+        unread.retain(|id| !core.timeline.is_seen(chat, *id));
+        if unread.is_empty() {
+            return;
+        }
         let is_paused = self.shown_at.get(&chat).is_some_and(|at| core.now < *at + PAUSE);
         if is_paused || core.timeline.is_watched(chat) {
             for id in unread {
@@ -184,7 +176,7 @@ impl Notifications {
             }
         } else if self.ready.len() < CHATS_MAX {
             self.shown_at.insert(chat, core.now);
-            self.ready.push_back(Notification::new(core, chat, unread, latest));
+            self.ready.push_back(worded(core, chat, unread, latest));
         }
     }
 }
@@ -203,7 +195,7 @@ impl Part for Notifications {
 
     /// The next run would not know of the messages that wait.
     fn give_up(&mut self, core: &mut Core) {
-        core.config.alerts = None;
+        self.has_given_up = true;
         self.waiting.values_mut().for_each(|batch| batch.due = core.now);
         self.look(core, |_| false);
     }

@@ -10,8 +10,8 @@ use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use crate::model::payload::group_codec;
 use crate::model::{
-    AlertRules, Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice,
-    Response, SessionEvent, StoreTask,
+    Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, Response,
+    SessionEvent, StoreTask,
 };
 use crate::session::Session;
 use crate::session::context::{Effect, Part};
@@ -105,12 +105,12 @@ impl Session {
             Command::Info { message: MessageRef::Id(id) } => core.push(Effect::Info(re, id)),
             Command::Info { message } => self.respond(re, None, Some(message), Response::Info),
             Command::Notify { of, chat } => self.choose_alerts(re, of, chat),
-            Command::NotifyChoices => core.notice(re, Notice::AlertChoices(AlertRules::default())),
+            Command::NotifyChoices => core.notice(re, Notice::AlertChoices(core.config.alerts.clone())),
             Command::Progress { is_on } => self.progress.switch(core, re, is_on),
             Command::Reply { group, to, text } => self.reply(re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
             Command::Export { chat, format, path } => self.export(re, chat, format, path),
-            Command::SendFile { chats, path } => self.files.prepare(core, re, &chats, path),
+            Command::SendFile { chats, path, note } => self.files.prepare(core, re, &chats, path, note),
             Command::Files => self.files.list(core, re),
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
@@ -132,6 +132,7 @@ impl Session {
             Command::Trust { user } => self.trust(re, user),
             Command::NewKey => self.renew_key(re),
             Command::Device(command) => self.pairing.execute(core, re, command),
+            Command::Upkeep(task) => core.emit(SessionEvent::Upkeep { re, task }),
             Command::Figures => core.emit(SessionEvent::Figures {
                 re,
                 figures: core.figures(),
@@ -207,9 +208,7 @@ impl Session {
                 );
             }
             _ => {
-                if let Some(rules) = &mut self.core.config.alerts {
-                    rules.set(chat, of);
-                }
+                self.core.config.alerts.set(chat, of);
                 self.core.notice(re, Notice::Alerts { of, chat });
             }
         }

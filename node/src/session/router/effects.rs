@@ -84,10 +84,12 @@ impl Session {
                 Facts::tell_removed(core, outbox, group, (name, key), left)
             }
             Effect::LeaveDue(group) => self.act_on(None, Some(group), GroupAction::Leave),
-            Effect::Offer { re, chat: Chat::Group(group), offer } => {
-                self.act_on(re, Some(group), GroupAction::Send(group_codec::encode_offer(&offer)));
+            Effect::Offer { re, chat: Chat::Group(group), offer, note } => {
+                self.act_on(re, Some(group), GroupAction::Send(group_codec::encode_offer(&offer, &note)));
             }
-            Effect::Offer { re, chat: Chat::User(to), offer } => self.write(re, to, offer.encode()),
+            Effect::Offer { re, chat: Chat::User(to), offer, note } => {
+                self.write(re, to, offer.encode(&note))
+            }
             Effect::Respond { re, chat: Chat::Group(group), extra: Extra::Reply(to, text) } => {
                 self.act_on(re, Some(group), GroupAction::Send(group_codec::encode_reply(to, &text)));
             }

@@ -8,8 +8,8 @@ use crate::model::journal_record::Lookup;
 use crate::model::payload::note::Note;
 use crate::model::payload::stamp::Stamp;
 use crate::model::{
-    Chat, Command, DoorRequest, ErrorCode, Management, MessageRef, Names, PeopleCommand, Response, Review,
-    SessionEvent,
+    Chat, Command, DoorRequest, ErrorCode, InvitationLine, Management, MessageRef, Names, PeopleCommand,
+    Response, Review, SessionEvent,
 };
 use crate::session::Session;
 use crate::session::context::{BadStatement, Part as _};
@@ -74,8 +74,13 @@ impl Session {
             }
             Management::Follow(user) => facts.follow(core, re, group, user),
             Management::Secure(without) => facts.secure(core, &request, &without),
-            Management::Visitors(is_on) => {
-                core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
+            Management::Visitors(way) => {
+                core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, way) });
+            }
+            Management::Invite(user) => {
+                let title = core.timeline.title(group).cloned();
+                let line = InvitationLine { title, invitation: core.invitation(group, request.view.order) };
+                self.write(re, user, line.to_string().into());
             }
         }
     }

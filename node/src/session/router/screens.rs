@@ -9,9 +9,9 @@ use decury::machine::Wakeup;
 use crate::model::mentions::Me;
 use crate::model::payload;
 use crate::model::rows::{Key, Receipt};
-use crate::model::{Chat, StoreTask};
+use crate::model::{Chat, Notification, StoreTask};
+use crate::session::Session;
 use crate::session::queries::list_requests::own_members;
-use crate::session::{Notification, Session};
 use crate::timeline::{Pending, Present, Request, ScreenId, Update};
 
 /// The number of pending messages to show. Only a program writes more.
@@ -30,7 +30,12 @@ impl Session {
         self.core.timeline.poll_update()
     }
 
-    /// Returns the next notification for the desktop.
+    /// Says whether anything shows notifications at present. Otherwise the session works none out.
+    pub fn set_notifying(&mut self, is_on: bool) {
+        self.core.config.notifies = is_on;
+    }
+
+    /// Returns the next notification for a page or the desktop.
     pub fn poll_notification(&mut self) -> Option<Notification> {
         self.notifications.poll()
     }
@@ -87,6 +92,7 @@ impl Session {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
             names: core.names().clone(),
+            alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
             verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),
             members: groups.keys().map(members).collect(),

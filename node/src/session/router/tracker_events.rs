@@ -44,6 +44,10 @@ impl Session {
             TrackerClientEvent::NoAccount => {
                 core.notice(None, AccountNotice::NotStored { user: core.config.name });
             }
+            // The refusal of the next sign-in says who has taken the place.
+            TrackerClientEvent::Lost {
+                why: ConnectionTrouble::Closing(Closing::SignedInElsewhere), ..
+            } => {}
             TrackerClientEvent::Lost { .. } => core.notice(None, Notice::TrackerLost),
             TrackerClientEvent::Refused(refusal) => {
                 let is_adopted = self.adoption.handle_refused(core);

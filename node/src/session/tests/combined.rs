@@ -40,6 +40,16 @@ fn each_computer_notifies_unless_the_message_is_read_on_one() {
 }
 
 #[test]
+fn a_second_computer_at_a_tracker_causes_no_report_of_a_lost_connection() {
+    let mut world = super::routes::camp();
+    let laptop = second(&mut world, ANN);
+    world.pass(60 * SECOND);
+    for node in [ANN, laptop] {
+        assert!(!super::stories::has_notice(&world, node, "tracker_lost"), "{node}");
+    }
+}
+
+#[test]
 fn mentions_behind_a_closed_lid_give_one_summary_after_waking() {
     let mut world = camp();
     listen(&mut world, BOB);

@@ -32,7 +32,7 @@ pub(super) fn unread(world: &mut SessionWorld, node: usize) -> usize {
     let query = RowQuery { positions: Vec::new(), counted: None, me, hidden: Vec::new() };
     let replies = world.nodes[node].store.preview(&[(0, StoreTask::Rows(Box::new(query)))]).unwrap();
     let [StoreReply::Rows(Ok(rows))] = &replies[..] else { panic!() };
-    rows.unread.values().map(|unread| unread.count).sum()
+    rows.unread.values().map(Vec::len).sum()
 }
 
 fn members(world: &SessionWorld, node: usize) -> usize {

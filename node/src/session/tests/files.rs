@@ -22,7 +22,7 @@ fn wait_for(world: &mut SessionWorld, node: usize, state: FileState) -> FileRepo
 fn offer(world: &mut SessionWorld, node: usize, to: &str, path: &Path) {
     let (group, user) = (to.parse().unwrap(), to.parse().unwrap());
     let chats = vec![Chat::Group(group), Chat::User(user)];
-    world.submit(node, Command::SendFile { chats, path: path.to_owned() });
+    world.submit(node, Command::SendFile { chats, path: path.to_owned(), note: Default::default() });
 }
 
 fn accept(world: &mut SessionWorld, node: usize, directory: &Path) {

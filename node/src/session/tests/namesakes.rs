@@ -126,7 +126,11 @@ fn the_users_own_file_comes_from_the_first_computer_or_from_a_member() {
     let laptop = second(&mut world, ANN);
     world.submit(
         ANN,
-        Command::SendFile { chats: vec!["@bob".to_owned().try_into().unwrap()], path: photos[0].clone() },
+        Command::SendFile {
+            chats: vec!["@bob".to_owned().try_into().unwrap()],
+            path: photos[0].clone(),
+            note: Default::default(),
+        },
     );
     world.pass(5 * SECOND);
     download(&mut world, laptop, &photos[0]);

@@ -9,7 +9,7 @@ use super::secret::create;
 use super::stories::stored;
 use super::world::{SessionWorld, address, group};
 use super::*;
-use crate::model::{AlertRules, Arrival, MessageRef, Origin};
+use crate::model::{Arrival, MessageRef, Origin};
 
 const TEXT: &str = "are you there, bob?";
 
@@ -57,7 +57,7 @@ pub(super) fn wake(world: &mut SessionWorld, former: usize) -> usize {
 }
 
 pub(super) fn listen(world: &mut SessionWorld, node: usize) {
-    world.nodes[node].session.core.config.alerts = Some(AlertRules::default());
+    world.nodes[node].session.core.config.notifies = true;
 }
 
 pub(super) fn notifications(world: &mut SessionWorld, node: usize) -> Vec<String> {

@@ -322,7 +322,14 @@ fn a_member_who_was_never_met_gets_private_messages() {
 }
 
 pub(super) fn offer(world: &mut SessionWorld, node: usize, path: &Path) {
-    world.submit(node, Command::SendFile { chats: vec![Chat::Group(group("camp"))], path: path.to_owned() });
+    world.submit(
+        node,
+        Command::SendFile {
+            chats: vec![Chat::Group(group("camp"))],
+            path: path.to_owned(),
+            note: Default::default(),
+        },
+    );
     world.pass(5 * SECOND);
 }
 

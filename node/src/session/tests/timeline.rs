@@ -14,8 +14,8 @@ fn end_of(chat: &str, reach: usize) -> Position {
 /// Returns what a new screen shows once it has settled.
 fn show(world: &mut SessionWorld, node: usize, requests: &[Request]) -> Scene {
     let mut scene = Scene::default();
-    for &request in requests {
-        world.nodes[node].session.handle_request(world.now, 0, request);
+    for request in requests {
+        world.nodes[node].session.handle_request(world.now, 0, request.clone());
     }
     follow(world, node, &mut scene);
     world.nodes[node].session.handle_request(world.now, 0, Request::Close);
@@ -177,6 +177,64 @@ fn unread_messages_count_until_they_are_withdrawn_or_watched() {
     let watched = show(&mut world, ANN, &[Request::Open(Some(end_of("#camp", 9))), Request::Watch(true)]);
     assert_eq!(last_words(&watched), ["new", "bob: 1", "bob: (withdrawn)", "bob: ann?"]);
     assert_eq!(show(&mut world, ANN, &[]).conversations[0].unread.count, 0);
+}
+
+/// Returns the keys of the messages in Ann's group.
+fn message_keys(world: &mut SessionWorld) -> Vec<Key> {
+    let scene = open(world, ANN, "#camp");
+    scene.items.iter().filter(|item| item.message().is_some()).map(|item| item.key).collect()
+}
+
+/// Lets Ann look at these messages. Returns how many are unread then, and the first of them.
+fn look_at(world: &mut SessionWorld, keys: &[Key]) -> (usize, Option<Key>) {
+    show(world, ANN, &[Request::Open(Some(end_of("#camp", 300))), Request::Look(Some(keys.to_vec()))]);
+    let unread = show(world, ANN, &[]).conversations[0].unread;
+    (unread.count, unread.first)
+}
+
+#[test]
+fn only_shown_messages_are_read_and_a_restart_loses_no_unread_one() {
+    let mut world = camp();
+    write(&mut world, BOB, 10);
+    let keys = message_keys(&mut world);
+    assert_eq!(look_at(&mut world, &keys[..2]), (8, Some(keys[2])));
+    assert_eq!(look_at(&mut world, &keys[7..]), (5, Some(keys[2])));
+    assert_eq!(look_at(&mut world, &keys[2..3]), (4, Some(keys[3])));
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    let unread = open(&mut world, ann, "#camp").conversations[0].unread;
+    assert_eq!((unread.count, unread.first), (7, Some(keys[3])));
+}
+
+#[test]
+fn closing_a_gap_or_marking_all_moves_the_stored_mark() {
+    let mut world = camp();
+    write(&mut world, BOB, 4);
+    let keys = message_keys(&mut world);
+    look_at(&mut world, &keys[1..]);
+    assert_eq!(super::devices::unread(&mut world, ANN), 4);
+    assert_eq!(look_at(&mut world, &keys[..1]), (0, None));
+    assert_eq!(super::devices::unread(&mut world, ANN), 0);
+
+    write(&mut world, BOB, 30);
+    world.nodes[ANN].session.handle_request(world.now, 0, Request::Open(Some(end_of("#camp", 3))));
+    follow(&mut world, ANN, &mut Scene::default());
+    world.nodes[ANN].session.handle_request(world.now, 0, Request::ReadAll);
+    world.pass(SECOND);
+    assert_eq!(super::devices::unread(&mut world, ANN), 0);
+}
+
+#[test]
+fn an_invitation_for_a_user_is_a_question_on_that_users_screen() {
+    let mut world = camp();
+    world.join(ANN, "!j \"Mum & Dad\" --secret");
+    world.pass(SECOND);
+    world.answer(ANN, "!invite @bob");
+    world.pass(SECOND);
+    let scene = open(&mut world, BOB, "@ann");
+    let invitation = scene.items.iter().find_map(Item::message).unwrap().invitation.clone().unwrap();
+    assert_eq!(invitation.name, "Mum & Dad");
+    assert_eq!(super::invitation::first_view(&world.answer(BOB, &format!("!j {}", invitation.code))).1, 2);
 }
 
 #[test]

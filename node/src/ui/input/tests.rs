@@ -61,6 +61,30 @@ fn an_invitation_can_take_the_place_of_a_group() {
 }
 
 #[test]
+fn an_invitation_can_name_its_receiver_and_a_code_for_phones_https() {
+    use crate::model::{DoorRequest, Encryption, Management, PeopleCommand};
+    let manage = |group: Option<&str>, what| {
+        Command::People(PeopleCommand::Manage(group.map(|name| name.parse().unwrap()), what))
+    };
+    let bob = || Management::Invite("bob".parse().unwrap());
+    assert_eq!(parsed("!invite @bob"), manage(None, bob()));
+    assert_eq!(parsed("!invite @bob #camp"), manage(Some("camp"), bob()));
+    assert_eq!(parsed("!invite camp @bob"), manage(Some("camp"), bob()));
+    for (line, way) in [
+        ("!visitors on", Some(Encryption::Optional)),
+        ("!visitors on --https", Some(Encryption::Required)),
+        ("!visitors on —HTTPS", Some(Encryption::Required)),
+        ("!visitors off", None),
+    ] {
+        assert_eq!(parsed(line), manage(None, Management::Visitors(way)), "{line}");
+    }
+    assert_eq!(
+        parsed("!link --https"),
+        Command::People(PeopleCommand::Door(DoorRequest::Link(Some(Encryption::Required))))
+    );
+}
+
+#[test]
 fn a_name_that_is_no_handle_becomes_the_title() {
     for (line, title, order) in [
         ("!j Familie Müller", "Familie Müller", None),
@@ -81,7 +105,7 @@ fn commands_are_understood_in_all_their_spellings() {
     let send_file = |name: &str, path: &str| {
         let (group, user) = (name.trim_start_matches('#').parse().unwrap(), name.parse().ok());
         let chats = [Chat::Group(group)].into_iter().chain(user.map(Chat::User)).collect();
-        Command::SendFile { chats, path: path.into() }
+        Command::SendFile { chats, path: path.into(), note: Default::default() }
     };
     for (line, command) in [
         ("!j lobby", join(None)),

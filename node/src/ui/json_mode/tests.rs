@@ -117,7 +117,7 @@ fn a_private_message_is_sent_received_and_confirmed_or_lost_under_one_identity()
 #[test]
 fn the_offer_of_a_file_and_its_state_name_the_same_hash() {
     let offer = FileOffer { name: "a.zip".to_owned(), bytes: 10, hash: FileHash([0xab; 32]) };
-    let (id, text) = (MessageId { sender: ANN, count: 5 }, Text::new(offer.encode()));
+    let (id, text) = (MessageId { sender: ANN, count: 5 }, Text::new(offer.encode(&Default::default())));
     let (from, to) = (name("ann"), name("bob"));
     let hash = "ab".repeat(32);
     let offered = line(&SessionEvent::Message(sample::private(from, to, id, text)));

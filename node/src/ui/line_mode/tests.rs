@@ -447,7 +447,7 @@ fn the_name_of_a_file_has_no_markup_and_mentions_no_one() {
         hash: crate::model::FileHash([0; 32]),
     };
     let event = sample::delivery(
-        decury::Message { payload: offer.encode(), ..sample::message("bob", "") },
+        decury::Message { payload: offer.encode(&Default::default()), ..sample::message("bob", "") },
         Order::Causal,
     );
     let (messages, _) = shown_with(true, true, &[ready(None), event]);

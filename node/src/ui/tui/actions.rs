@@ -56,6 +56,15 @@ impl App {
                 self.overlay = knock.and_then(menus::knock).map(Overlay::Menu);
             }
             Action::Receipts(text) => self.overlay = Some(Overlay::sheet("Who has the message", text)),
+            Action::Ask(question) => self.ask(question),
+            Action::Answered(text) => self.take_typed_answer(text),
+            Action::Alerts => self.show(menus::alerts(&self.state)),
+            Action::Computers => self.show(super::upkeep::menu()),
+            Action::FirstUnread => {
+                if let Some(key) = self.state.open.and_then(|chat| self.state.unread(chat).first) {
+                    self.state.viewport.fetch_unread(key);
+                }
+            }
             Action::Notices => {
                 self.overlay = Some(Overlay::sheet("Notices", self.notices.listed(&self.state)));
                 self.notices.hide(&self.state);
@@ -88,6 +97,7 @@ impl App {
         let Some(Overlay::Menu(menu)) = &mut self.overlay else { return };
         menu.items = match menu.kind {
             Kind::Plain | Kind::Knock(_) | Kind::Answer => return,
+            Kind::Question { .. } => vec![("Continue".to_owned(), Action::Answered(menu.query.clone()))],
             Kind::Switcher => menus::conversations(&self.state, listed, &menu.query),
             Kind::Emoji(id) => menus::reactions(&self.state, id, &menu.query),
             Kind::Search => match parse(&format!("!find {}", menu.query), None, self.state.model.names()) {
@@ -216,6 +226,13 @@ impl App {
                 self.show(menus::doubt(&self.state, true))
             }
             _ if refusal == Some(ErrorCode::LooksLikeCommand) => self.show(menus::doubt(&self.state, false)),
+            // The next line is a command, which must not be appended to this one.
+            Command::Refuse { code: ErrorCode::NoCurrentGroup, .. } if chat.is_none() => {
+                self.put_aside();
+                self.complain(
+                    "not sent, because no conversation is open; Ctrl-K opens one, and ↑ brings the text back",
+                );
+            }
             // The text stays in the input.
             Command::Refuse { code, text }
                 if is_edit || code != ErrorCode::BadCommand && !draft.starts_with(['!', '/']) =>
@@ -247,7 +264,7 @@ impl App {
         }
     }
 
-    fn run(&mut self, line: &str) {
+    pub(super) fn run(&mut self, line: &str) {
         self.drop_choice();
         if let Some(command) = parse(line, self.state.open, self.state.model.names()) {
             self.submit(command);

@@ -2,11 +2,14 @@
 
 use decury::base::id::UserName;
 
-use super::overlay::{Kind, Menu, Overlay};
+use super::overlay::{Action, Kind, Menu, Overlay};
 use super::requests::Asked;
+use super::upkeep::Question;
 use super::{App, Output, menus};
 use crate::model::mentions::rings;
-use crate::model::{Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent};
+use crate::model::{
+    Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent, UpkeepNotice,
+};
 use crate::timeline::{lines, standing};
 use crate::ui::status_lines::entrance;
 
@@ -129,7 +132,8 @@ impl App {
                 self.show_code(self.words.invitation(*group, text), text)
             }
             (SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Code(code)), .. }, _) => {
-                let words = "Within ten minutes, start your other computer with this line. Then close this, and confirm here.";
+                let words =
+                    "Within ten minutes, start your other computer with this line. Then confirm here.";
                 self.overlay = Some(Overlay::Code {
                     words: words.to_owned(),
                     text: format!("decury '{code}'"),
@@ -137,8 +141,22 @@ impl App {
                 });
             }
             (SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Asking(_)), .. }, _) => {
-                self.overlay.take_if(|overlay| matches!(overlay, Overlay::Code { .. }));
+                if self.overlay.take_if(|overlay| matches!(overlay, Overlay::Code { .. })).is_some() {
+                    self.ask(Question::Digits);
+                }
             }
+            (
+                SessionEvent::Notice { notice: Notice::Upkeep(UpkeepNotice::BackedUp(file)), .. },
+                Some(words),
+            ) => {
+                self.flash = None;
+                let items = vec![
+                    ("Close".to_owned(), Action::Close),
+                    ("Copy the path".to_owned(), Action::Copy(file.display().to_string())),
+                ];
+                self.show(Menu::new(Kind::Answer, "Backup", words, items));
+            }
+            (SessionEvent::Notice { notice, .. }, _) if !is_answer && is_routine(notice) => {}
             (SessionEvent::Entrance { group, url: Some(url), .. }, _) => {
                 self.show_code(entrance(*group, url), url)
             }
@@ -191,6 +209,15 @@ impl App {
 
     fn show_code(&mut self, words: String, text: &str) {
         self.overlay = Some(Overlay::Code { words, text: text.to_owned(), shows_text: false });
+    }
+}
+
+/// Whether a notice only says that the user's computers work together as they should.
+fn is_routine(notice: &Notice) -> bool {
+    match notice {
+        Notice::Device(notice) => matches!(notice, DeviceNotice::Following(..) | DeviceNotice::SignedIn),
+        Notice::Synced(progress) => progress.source.is_none(),
+        _ => false,
     }
 }
 

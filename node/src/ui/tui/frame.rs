@@ -15,6 +15,7 @@ use super::state::counted;
 use super::wrap::{colour_of, cut, width, wrap};
 use super::{App, Purpose, SIZE_MIN, order};
 use crate::model::Chat;
+use crate::model::rows::Key;
 use crate::timeline::{Membership, Route};
 
 /// The columns from which the list of conversations is shown, and that of the members.
@@ -105,10 +106,9 @@ impl App {
 
     /// Names the keys that matter now, as many as fit.
     fn draw_keys(&mut self, rule: Rect, buffer: &mut Buffer) {
-        let below = match self.state.open.map_or(0, |chat| self.state.unread(chat).count) {
-            0 => "back to the end".to_owned(),
-            unread => format!("{} new below", counted(unread)),
-        };
+        let unread = self.state.open.map_or(0, |chat| self.state.unread(chat).count);
+        let to_unread = (format!("F5 {} unread", counted(unread)), Some(Action::FirstUnread));
+        let to_end = ("Esc back to the end".to_owned(), None);
         let mut keys = match (self.state.viewport.chosen, &self.purpose) {
             (Some(id), _) => vec![
                 ("↑↓ choose".into(), None),
@@ -117,7 +117,9 @@ impl App {
             ],
             (None, Some(_)) => vec![("Enter send".into(), None), ("Esc cancel".into(), None)],
             _ if self.shows_order => vec![("F2 back to the messages".into(), Some(Action::Order))],
-            _ if self.state.viewport.anchor.is_some() => vec![(format!("Esc {below}"), None)],
+            _ if self.state.viewport.anchor.is_some() && unread > 0 => vec![to_unread, to_end],
+            _ if self.state.viewport.anchor.is_some() => vec![to_end],
+            _ if unread > 0 && self.has_focus && self.overlay.is_none() => vec![to_unread],
             _ => Vec::new(),
         };
         if keys.is_empty() {
@@ -195,7 +197,9 @@ impl App {
         for ((id, row), area) in rows.into_iter().zip(log.rows().rev()) {
             row.render(area, buffer);
             self.areas.clicks.extend(id.map(|id| (area, Action::Choose(id))));
+            self.areas.messages.extend(id.map(Key::Message));
         }
+        self.areas.messages.dedup();
     }
 
     /// Names the open conversation and who reads along. It also stands in for the side panes that do not fit.

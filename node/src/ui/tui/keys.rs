@@ -248,9 +248,12 @@ impl App {
         }
     }
 
-    /// Opens the next conversation with unread messages. Those that concern the user come first.
+    /// Goes to the next unread messages: in this conversation, and then in those that concern the user.
     fn open_unread(&mut self) {
         let open = self.state.open;
+        if open.is_some_and(|chat| self.state.unread(chat).count > 0) {
+            return self.act(Action::FirstUnread);
+        }
         let unread =
             self.state.scene.conversations.iter().filter(|it| it.unread.count > 0 && Some(it.chat) != open);
         let rank =

@@ -28,8 +28,8 @@ const MARK: usize = 3;
 const BAR: usize = 10;
 
 const UNKNOWN: &str = "an earlier message";
-const WELCOME: &str = "Welcome to Decury.\n\nTo start or join a group, type !j and a name, as in !j camp.\n\
-                       If you have an invitation, paste it. Ctrl-K lists who is there.";
+const WELCOME: &str = "Welcome to Decury.\n\nCtrl-K starts or joins a group, and lists who is there.\n\
+                       If you have an invitation, paste it.";
 
 /// The lowest row on the screen: a block, and the number of its rows up to that one.
 type Place = (usize, usize);
@@ -98,6 +98,12 @@ impl<'a> Log<'a> {
             true => (block, rows.min(self.height)),
             false => self.down((block, 0), self.height),
         })
+    }
+
+    /// Returns the place at which the item with this index is at the top, or `None` if that shows the end.
+    pub(super) fn beginning_with(&self, index: usize) -> Option<Anchor> {
+        let place = self.down((index + 1, 0), self.height);
+        if place == self.end() && self.viewport.has_end() { None } else { self.anchor(place) }
     }
 
     fn item(&self, block: usize) -> Option<&Item> {
@@ -211,8 +217,19 @@ impl<'a> Log<'a> {
             Some(file) => {
                 spans.extend([file.name.as_str().underlined(), format!(", {}", size(file.bytes)).into()]);
                 spans.push(self.file(file, message.delivery.is_some(), is_chosen).dim());
+                if !file.caption.is_empty() {
+                    spans.push(format!("\n{}", file.caption).into());
+                }
             }
-            None => spans.extend(styled(message)),
+            None => match &message.invitation {
+                Some(invitation) => {
+                    spans.push(format!("Invitation to {}", invitation.name).into());
+                    if message.delivery.is_none() {
+                        spans.push(format!("  {}Enter: join", if is_chosen { "" } else { "Tab, " }).dim());
+                    }
+                }
+                None => spans.extend(styled(message)),
+            },
         }
         spans.push(marks(false, has(Flag::NotUniform), !has(Flag::Unproven)).yellow());
         spans.extend(has(Flag::Edited).then(|| " (edited)".dim()));

@@ -8,8 +8,8 @@ use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
 use super::state::{State, counted};
 use crate::model::journal_record::FoundMessage;
-use crate::model::{Chat, FileState, fold};
-use crate::timeline::{Delivery, Flag, Group, Message, Standing};
+use crate::model::{Alerts, Chat, FileState, fold};
+use crate::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
 use crate::ui::lists::receipt_line;
 
 const EMOJI: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "👎"];
@@ -17,13 +17,13 @@ const EMOJI: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "👎"];
 pub(super) const KEYS: &str = "\
 Enter        send; Alt-Enter or Ctrl-J begins a new line
 Ctrl-K       another conversation; Alt-↑ and Alt-↓ go through them
-F5, Alt-A    the next conversation with unread messages
+F5, Alt-A    the next unread messages
 Tab          complete; in an empty line, choose a message with ↑ ↓,
              then Enter: reply, react, edit, copy, get its file
 PgUp, PgDn   scroll; Esc goes back to the end
 Ctrl-F       search all conversations
 F2           how the messages found their order
-F3, Ctrl-O   menu: invite, visitors, files, members, your name
+F3, Ctrl-O   menu: invite, files, members, notifications, backups
 F4           all notices; Esc hides those above the conversation
 ↑, ↓         lines that you typed; Ctrl-R finds one
 Ctrl-Q       quit; the next start brings you back
@@ -111,12 +111,17 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
             _ => Some(item("Get the file", Action::Fetch(number))),
         });
     }
+    if let Some(invitation) = &message.invitation {
+        items.push(run(&format!("Join {}", invitation.name), format!("!j {}", invitation.code)));
+    }
     if !message.flags.contains(&Flag::Withdrawn) {
         items.extend([item("Reply", Action::Reply(id)), item("React", Action::React(id))]);
         items.extend((is_mine && message.file.is_none()).then(|| item("Edit", Action::Edit(id))));
         items.push(item("Copy", Action::Copy(message.text.clone())));
-        let question = "Withdraw this message? Others may have read it.".to_owned();
-        items.extend(is_mine.then(|| item("Withdraw", Action::Confirm(question, format!("!unsend {id}")))));
+        let question = "Delete this message for everyone? Others may have read it.".to_owned();
+        items.extend(
+            is_mine.then(|| item("Delete for everyone", Action::Confirm(question, format!("!unsend {id}")))),
+        );
     }
     if message.delivery.is_some_and(|delivery| delivery != Delivery::Unknown) {
         let lines = message.receipts.iter().map(|(user, it)| receipt_line(&state.name(*user), *it));
@@ -139,6 +144,15 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
         item("Write in private", Action::Open(Chat::User(user))),
         run("Compare codes", format!("!verify {user}")),
     ];
+    for conversation in &state.scene.conversations {
+        let Some(group) = conversation.group.as_ref().filter(|it| it.membership == Membership::Member) else {
+            continue;
+        };
+        if !group.members.contains(&user) && group.away.iter().all(|(away, _)| *away != user) {
+            let name = state.label(conversation.chat);
+            items.push(run(&format!("Invite to {name}"), format!("!invite {name} @{user}")));
+        }
+    }
     items.push(match state.is_blocked(user) {
         true => run("Unblock", format!("!unblock {user}")),
         false => run("Block", format!("!block {user}")),
@@ -183,6 +197,25 @@ pub(super) fn doubt(state: &State, is_invitation: bool) -> Menu {
     Menu::new(Kind::Plain, "Not sent yet", intro, items)
 }
 
+/// Offers the choices of `!notify` for the open conversation, or else for all.
+pub(super) fn alerts(state: &State) -> Menu {
+    let conversation = state.open.and_then(|chat| state.conversation(chat));
+    let (present, target) = match conversation {
+        Some(conversation) => (conversation.alerts, String::from(conversation.chat)),
+        None => (state.scene.alerts, String::new()),
+    };
+    let choices = [
+        (Alerts::All, "All messages"),
+        (Alerts::Mentions, "Mentions and private messages"),
+        (Alerts::Off, "Off"),
+    ];
+    let items = choices.map(|(choice, label)| {
+        let mark = if choice == present { " ✓" } else { "" };
+        run(&format!("{label}{mark}"), format!("!notify {} {target}", choice.as_ref()))
+    });
+    Menu::new(Kind::Plain, format!("Notifications {target}"), "", items.into())
+}
+
 /// Returns all that concerns the open conversation, and the program.
 pub(super) fn main(state: &State, is_attached: bool) -> Menu {
     let begin = |label: &str, line: &str| item(label, Action::Begin(line.to_owned()));
@@ -193,6 +226,7 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
             items.extend([
                 run("Invite someone who has Decury", "!invite".to_owned()),
                 run("Let phones and browsers in", "!visitors on".to_owned()),
+                run("Let them in with HTTPS", "!visitors on --https".to_owned()),
                 begin("Send a file", &format!("!send #{group} ")),
                 begin("Set the title", "!topic "),
             ]);
@@ -218,8 +252,10 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
     items.extend([
         item("Search", Action::Search),
         item("Notices", Action::Notices),
+        item("Notifications", Action::Alerts),
         begin("Change your name", "!nick "),
         run("Use Decury on your own phone", "!link".to_owned()),
+        item("Computers and backups", Action::Computers),
         item("Help", Action::Help),
         item(if is_attached { "Close this screen" } else { "Quit" }, Action::Quit),
     ]);

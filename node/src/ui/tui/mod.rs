@@ -23,6 +23,7 @@ mod picture;
 mod requests;
 mod state;
 pub(crate) mod threads;
+mod upkeep;
 mod viewport;
 mod wrap;
 
@@ -38,7 +39,7 @@ use ratatui::layout::Rect;
 
 use super::model::Model;
 use super::status_lines::{LineSettings, StatusLines};
-use crate::model::rows::Position;
+use crate::model::rows::{Key, Position};
 use crate::model::{Chat, InputLine};
 use crate::timeline::{Request, Scene, Update};
 use draft::Draft;
@@ -47,7 +48,8 @@ use overlay::{Areas, Kind, Menu, Overlay};
 use picture::Picture;
 use requests::Requests;
 use state::State;
-use viewport::Viewport;
+use upkeep::Question;
+use viewport::{Opening, Viewport};
 
 /// The smallest window, in columns and rows.
 pub(crate) const SIZE_MIN: (u16, u16) = (40, 10);
@@ -101,7 +103,7 @@ pub(crate) struct App {
     state: State,
     /// What the timeline was last told.
     position: Option<Position>,
-    is_watching: bool,
+    visible: Option<Vec<Key>>,
     words: StatusLines,
     requests: Requests,
     outputs: VecDeque<Output>,
@@ -113,6 +115,8 @@ pub(crate) struct App {
     /// The receivers of the latest private messages, since an error names only the message.
     receivers: Recent<MessageId, UserName>,
     overlay: Option<Overlay>,
+    /// What the open menu asks, if the user types the answer.
+    question: Option<Question>,
     flash: Option<Flash>,
     /// Where the last picture has what.
     areas: Areas,
@@ -145,7 +149,8 @@ impl App {
                 now: 0,
             },
             position: None,
-            is_watching: false,
+            visible: None,
+            question: None,
             has_colours: lines.colours,
             words: StatusLines::new(LineSettings { colours: false, dims: false, interactive: true, ..lines }),
             requests: Requests::default(),
@@ -175,15 +180,18 @@ impl App {
         if let Some(update) = update {
             self.apply(update);
         }
+        self.look_for_unread();
         self.move_window(is_updated);
+        self.scroll_to_unread();
         let mut cells = Buffer::empty(Rect::new(0, 0, columns, rows));
         let cursor = self.draw(&mut cells);
 
-        let is_shown = self.has_focus && self.overlay.is_none() && !self.areas.log.is_empty();
-        let sees_end = is_shown && self.state.viewport.anchor.is_none() && self.state.viewport.has_end();
-        if self.is_watching != sees_end {
-            self.is_watching = sees_end;
-            self.outputs.push_back(Output::Timeline(Request::Watch(sees_end)));
+        let is_covered = self.overlay.is_some() || self.shows_order || self.areas.log.is_empty();
+        let is_shown = self.has_focus && !is_covered && self.state.viewport.opening == Opening::Over;
+        let visible = is_shown.then(|| std::mem::take(&mut self.areas.messages));
+        if self.visible != visible {
+            self.visible.clone_from(&visible);
+            self.outputs.push_back(Output::Timeline(Request::Look(visible)));
         }
         if is_updated {
             self.outputs.push_back(Output::Timeline(Request::Next));
@@ -208,6 +216,36 @@ impl App {
         }
     }
 
+    /// Decides where a conversation opens, as soon as the scene knows it.
+    fn look_for_unread(&mut self) {
+        let state = &mut self.state;
+        let Some(chat) = state.open else { return };
+        let is_known = state.conversation(chat).is_some()
+            || state.scene.window.is_some_and(|it| it.position.chat == chat);
+        if state.viewport.opening == Opening::Unknown && is_known {
+            match state.unread(chat).first {
+                Some(key) => state.viewport.fetch_unread(key),
+                None => state.viewport.opening = Opening::Over,
+            }
+        }
+    }
+
+    /// Puts the first unread message at the top, once its window has come.
+    fn scroll_to_unread(&mut self) {
+        let viewport = &self.state.viewport;
+        let Opening::Fetching(key) = viewport.opening else { return };
+        if viewport.window.is_some_and(|window| window.position.around == Some(key))
+            && !self.areas.log.is_empty()
+        {
+            // The item before it is the marker.
+            let anchor =
+                viewport.index(key).and_then(|index| self.log().beginning_with(index.saturating_sub(1)));
+            self.state.viewport.anchor = anchor;
+            self.state.viewport.opening = Opening::Over;
+            self.move_window(false);
+        }
+    }
+
     /// Asks for the window around the user's place, and takes its items once the scene has them.
     fn move_window(&mut self, is_updated: bool) {
         let State { scene, viewport, open, .. } = &mut self.state;
@@ -217,7 +255,9 @@ impl App {
             wanted = open.map(|chat| viewport.wanted(chat));
         }
         if self.position != wanted {
-            self.is_watching &= self.position.map(|position| position.chat) == *open;
+            if self.position.map(|position| position.chat) != *open {
+                self.visible = None;
+            }
             self.position = wanted;
             self.outputs.push_back(Output::Timeline(Request::Open(wanted)));
         }
@@ -236,6 +276,11 @@ impl App {
 
     fn note(&mut self, text: String) {
         self.notices.add(self.state.now, text);
+    }
+
+    /// Takes nothing for read until the user turns to this terminal, which may not report that a browser covers it.
+    pub(crate) fn start_behind_browser(&mut self) {
+        self.has_focus = false;
     }
 
     pub(crate) fn set_join_links(&mut self, groups: BTreeSet<GroupName>) {

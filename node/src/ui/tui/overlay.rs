@@ -8,8 +8,10 @@ use ratatui::text::{Line, Text};
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
 
 use super::picture::Link;
+use super::upkeep::Question;
 use super::wrap::{cut, width, wrap};
 use crate::model::Chat;
+use crate::model::rows::Key;
 use crate::ui::qr_code;
 
 /// The columns of the text beside a QR code.
@@ -42,6 +44,14 @@ pub(super) enum Action {
     Answer(u64),
     /// Shows this list of those who have a message.
     Receipts(String),
+    /// Asks this in a menu, in which the user types the answer.
+    Ask(Question),
+    /// Answers that with this text.
+    Answered(String),
+    /// Opens the choices about notifications, or about the user's computers and data.
+    Alerts,
+    Computers,
+    FirstUnread,
     Notices,
     Switcher,
     Search,
@@ -59,6 +69,8 @@ pub(super) struct Areas {
     /// What a click does. Later ones lie on top.
     pub(super) clicks: Vec<(Rect, Action)>,
     pub(super) links: Vec<Link>,
+    /// The messages on the screen.
+    pub(super) messages: Vec<Key>,
 }
 
 #[derive(Debug)]
@@ -89,6 +101,10 @@ pub(super) enum Kind {
     Switcher,
     Search,
     Emoji(MessageId),
+    /// The answer to a [`Question`].
+    Question {
+        is_secret: bool,
+    },
 }
 
 #[derive(Debug)]
@@ -125,8 +141,12 @@ impl Menu {
             if self.intro.is_empty() { Vec::new() } else { wrap(&[self.intro.as_str().into()], columns, 0) };
         rows.truncate(usize::from(screen.height) - 3 - self.items.len().min(3));
         // The end of a long query is what the user is working on.
-        let fits = |(at, _): &(usize, char)| width(&self.query[*at..]) + 3 <= columns;
-        let query = &self.query[self.query.char_indices().find(fits).map_or(0, |(at, _)| at)..];
+        let query = match self.kind {
+            Kind::Question { is_secret: true } => "•".repeat(self.query.chars().count()),
+            _ => self.query.clone(),
+        };
+        let fits = |(at, _): &(usize, char)| width(&query[*at..]) + 3 <= columns;
+        let query = &query[query.char_indices().find(fits).map_or(0, |(at, _)| at)..];
         rows.splice(..0, self.takes_text().then(|| Line::from_iter(["> ".bold(), query.to_owned().into()])));
         // A menu whose items change keeps its size.
         let height = if matches!(self.kind, Kind::Search | Kind::Switcher) {

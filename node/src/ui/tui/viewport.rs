@@ -17,8 +17,21 @@ pub(super) struct Anchor {
     pub(super) rows: usize,
 }
 
+/// How far the screen has come on its way to the first unread message.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Opening {
+    /// The scene does not know the conversation yet.
+    #[default]
+    Unknown,
+    /// The window around this message has not come yet.
+    Fetching(Key),
+    /// The user is in control.
+    Over,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Viewport {
+    pub(super) opening: Opening,
     /// The items of the last scene that had the wanted window. In a flood, any other one would lack the user's place.
     pub(super) items: Vec<Item>,
     pub(super) window: Option<Window>,
@@ -49,12 +62,22 @@ impl Viewport {
 
     /// Goes to the end, and follows what comes.
     pub(super) fn follow(&mut self) {
+        self.opening = Opening::Over;
         self.anchor = None;
         self.chosen = None;
     }
 
+    /// Asks for the window around the first unread message.
+    pub(super) fn fetch_unread(&mut self, key: Key) {
+        self.opening = Opening::Fetching(key);
+        self.chosen = None;
+        self.anchor = Some(Anchor { key, rows: usize::MAX });
+        self.around = Some(key);
+    }
+
     /// Goes to a message anywhere in the history, and chooses it.
     pub(super) fn jump(&mut self, id: MessageId) {
+        self.opening = Opening::Over;
         self.chosen = Some(id);
         self.anchor = Some(Anchor { key: Key::Message(id), rows: usize::MAX });
         self.around = Some(Key::Message(id));
@@ -64,7 +87,9 @@ impl Viewport {
     pub(super) fn wanted(&mut self, chat: Chat) -> Position {
         if self.anchor.is_none() {
             self.around = None;
-        } else if let Some(window) = self.window.filter(|window| window.position.around == self.around) {
+        } else if self.opening == Opening::Over
+            && let Some(window) = self.window.filter(|window| window.position.around == self.around)
+        {
             let (above, below) = self.items.split_at(self.place());
             let is_near_edge =
                 (above.len() < MARGIN && !window.has_start) || (below.len() < MARGIN && !window.has_end);

@@ -1,16 +1,18 @@
 // Shows the answers to typed commands that ask for something.
 
+import { showDeviceCode, showVerifyCode } from './computers.js';
 import { showLink, showVisitors } from './invite.js';
 import { plainEvent } from './markup.js';
 import { named, visitorMark } from './names.js';
 import { personOf } from './scene.js';
-import { heading, paragraph, showSheet, table } from './sheet.js';
+import { action, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 
 /** @typedef {Record<string, any>} Answer An event of JSON mode. */
 
 const BASICS = [
-  ['Tap a message', 'reply, react, edit, withdraw, or see who has it'],
+  ['Click or tap a message', 'reply, react, forward, edit, delete, or see who has it'],
+  ['↑ in an empty line', 'edit your last message'],
   ['@name', 'mention a member'],
   ['*bold* _italic_ `code`', 'style your text'],
   ['Shift+Enter', 'begin a new line; on a touch screen, Enter does'],
@@ -19,7 +21,7 @@ const BASICS = [
 ];
 /** Commands that name paths, which a page cannot do. */
 const WITH_PATHS = /^!(send|accept)\b/;
-const FOR_VISITORS = /^!(w|nick|p|re|lm|h|find|e|topic|react|edit|unsend|block|unblock|why|info|files|export|help)\b/;
+const FOR_VISITORS = /^!(w|nick|p|re|lm|h|find|e|topic|react|edit|unsend|block|unblock|why|info|files|export|notify|help)\b/;
 
 /**
  * @param {Answer} help
@@ -33,13 +35,12 @@ export function showHelp({ command, text }, isVisitor) {
   const isUseful = (usage) => (isVisitor ? FOR_VISITORS.test(usage) : !WITH_PATHS.test(usage));
   const rows = lines.filter((line) => line.startsWith('  !')).map((line) => line.trim().split(/ {2,}/)).filter(([usage]) => isUseful(usage));
   const more = lines.filter((line) => /^(more:| {5}) !/.test(line)).flatMap((line) => line.match(/!\S+/g) ?? []).filter(isUseful);
-  showSheet('Help', () => [
-    table(BASICS),
-    heading('Commands'),
+  const showCommands = () => showSheet('Commands', () => [
     table(rows),
     paragraph(`More: ${more.join(' ')}`, 'soft'),
     paragraph('!help COMMAND explains one. To send a text that begins with !, type it twice.', 'soft'),
   ]);
+  showSheet('Help', () => [table(BASICS), action('Commands', showCommands)]);
 }
 
 /** @param {Answer} fields */
@@ -65,10 +66,12 @@ const LISTS = {
  * @param {boolean} isVisitor
  */
 export function showAnswer(answer, isVisitor) {
-  const { event, url, qr, group } = answer;
+  const { event, kind, url, qr, group, user, code } = answer;
   if (event === 'help') showHelp(answer, isVisitor);
   else if (event === 'visitors') showVisitors({ url, qr, group });
   else if (event === 'link') showLink({ url, qr });
+  else if (kind === 'device_code') showDeviceCode(code);
+  else if (kind === 'verify_code') showVerifyCode({ user, code });
   else if (event === 'stats') showRows('Statistics', flat(answer));
   else if (event === 'fault') showRows('Simulated faults', flat(answer));
   else if (LISTS[event]) showRows(LISTS[event][0], answer[LISTS[event][1]].map(LISTS[event][2]));

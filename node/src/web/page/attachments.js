@@ -1,40 +1,127 @@
-// Sends the files that the user chooses, drops or pastes.
+// The files of a draft: those that the user has chosen, dropped or pasted, until they are sent.
 
-import { $, make } from './dom.js';
-import { keepUpload } from './files.js';
-import { titleOf } from './names.js';
+import { $, make, update } from './dom.js';
+import { imageType, keepUpload } from './files.js';
+import { icon } from './icons.js';
+import { newId } from './link.js';
+import { recall, remember } from './memory.js';
 import { notice } from './notices.js';
+import { COPY_MAX, withFiles } from './outbox-store.js';
 import { postFile } from './outbox.js';
 import { withoutMetadata } from './photo.js';
-import { preview } from './preview.js';
+import { isFormer, me } from './scene.js';
 import { UNREADABLE } from './transfer.js';
-import { toEnd, view } from './view.js';
+import { changed, view } from './view.js';
 
-/** @import { Entry } from './outbox.js' */
+/** @import { Entry, How } from './outbox.js' */
+/** @import { Item } from './sheet.js' */
 
-/** @type {WeakMap<Entry, { file: File, original: File, sent: File[] }>} The files of one choice share `sent`, the photos that lost their metadata. */
+/** @typedef {{ id: string, file: File, original: File }} Attachment `file` is the original without its metadata. */
+
+/** @type {Map<string, Attachment[]>} By conversation. */
+const attached = new Map();
+/** @type {WeakMap<Entry, Attachment & { sent: File[] }>} The files of one draft share `sent`, the photos that lost their metadata. */
 const posted = new WeakMap();
 /** @type {HTMLInputElement} It is not in the document, so only this keeps it from the garbage collector. */
 let chooser;
+/** @type {Promise<unknown> | null} Work on attachments that is not finished. */
+export let preparing = null;
+
+/** @param {() => Promise<unknown>} work It follows all earlier work, so that the files keep their order. */
+function prepare(work) {
+  const own = (preparing ?? Promise.resolve()).then(work).finally(() => {
+    if (preparing === own) preparing = null;
+    changed();
+  });
+  preparing = own;
+}
+
+/** @param {string} chat */
+const storageKey = (chat) => `draft ${me.user} ${chat}`;
+
+/** @param {string} chat Where an earlier page, or another tab, has attached files. */
+export function loadAttachments(chat) {
+  if (!recall(`attached ${chat}`)) return void attached.set(chat, []);
+  prepare(async () => attached.set(chat, await withFiles((files) => files.get(storageKey(chat))) ?? []));
+}
+
+/** @type {(chat: string, all: Attachment[]) => void} */
+function setAttachments(chat, all) {
+  attached.set(chat, all);
+  changed();
+  const copied = all.filter(({ original }) => original.size <= COPY_MAX);
+  if (!copied.length) remember(`attached ${chat}`, undefined);
+  const stored = copied.length ? withFiles((files) => files.put(copied, storageKey(chat))) : withFiles((files) => files.delete(storageKey(chat)));
+  // Other tabs look once this has changed.
+  stored.then((key) => key && attached.get(chat) === all && remember(`attached ${chat}`, newId()));
+}
+
+/** @param {string} chat */
+export const attachmentsOf = (chat) => attached.get(chat) ?? [];
 
 /** @param {File[]} files */
-async function send(files, chat = view.chat) {
-  if (!chat) return notice({ text: 'Choose a conversation first. Nothing was sent.' });
-  toEnd();
+function attach(files, chat = view.chat) {
+  if (!chat || isFormer(chat)) return notice({ text: 'Choose a conversation first. Nothing was sent.' });
+  for (const original of files) {
+    prepare(async () => {
+      const about = { kind: 'file', user: original.name };
+      try {
+        const file = await withoutMetadata(original);
+        setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original }]);
+      } catch (error) {
+        const asItIs = () => setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file: original, original }]);
+        if (error instanceof DOMException) notice({ ...about, text: `${original.name}: ${UNREADABLE}` });
+        else notice({ ...about, text: `${original.name} was not attached: the browser cannot check it for a GPS position.`, choices: [['Attach the original', asItIs]] });
+      }
+    });
+  }
+  $('#line').focus();
+}
+
+/**
+ * Sends a draft's files. The first one takes its caption and its quote.
+ * @type {(chat: string, how: How) => void}
+ */
+export function sendAttachments(chat, how) {
   /** @type {File[]} */
   const sent = [];
-  for (const original of files) {
-    const about = { kind: 'file', user: original.name };
-    try {
-      const file = await withoutMetadata(original);
-      posted.set(postFile(chat, file), { file, original, sent });
-    } catch (error) {
-      const choices = [['Send the original', () => postFile(chat, original)]];
-      if (error instanceof DOMException) notice({ ...about, text: `${original.name}: ${UNREADABLE}` });
-      else notice({ ...about, text: `${original.name} was not sent: the browser cannot check it for a GPS position.`, choices });
-    }
+  for (const [index, attachment] of attachmentsOf(chat).entries()) {
+    posted.set(postFile(chat, attachment.file, index ? {} : how), { ...attachment, sent });
   }
+  setAttachments(chat, []);
 }
+
+/** @param {Entry} entry A file that the node has refused. It returns to its draft. */
+export function fileRefused(entry) {
+  const known = posted.get(entry);
+  if (known) setAttachments(entry.chat, [...attachmentsOf(entry.chat), { id: known.id, file: known.file, original: known.original }]);
+}
+
+export function drawAttachments() {
+  const { chat } = view;
+  if (!attached.has(chat)) {
+    attached.set(chat, []);
+    loadAttachments(chat);
+  }
+  $('#attached').hidden = !attachmentsOf(chat).length || isFormer(chat);
+  update($('#attached'), attachmentsOf(chat).map((attachment) => thumbnail(chat, attachment)));
+}
+
+/** @type {(chat: string, attachment: Attachment) => Item} */
+const thumbnail = (chat, { id, file }) => [id, () => {
+  const type = imageType(file.name);
+  const name = make('bdi', {}, file.name);
+  const image = type && make('img', { src: URL.createObjectURL(new Blob([file], { type })), alt: file.name, title: file.name });
+  if (image) {
+    image.addEventListener('error', () => image.replaceWith(name));
+    image.onload = image.onerror = () => URL.revokeObjectURL(image.src);
+  }
+  const remove = () => {
+    setAttachments(chat, attachmentsOf(chat).filter((other) => other.id !== id));
+    $('#line').focus();
+  };
+  return make('li', {}, image || name, make('button', { class: 'icon', 'aria-label': `Remove ${file.name}`, onclick: remove }, icon('close')));
+}];
 
 /**
  * Offers to send the originals of photos that the node has taken.
@@ -70,15 +157,13 @@ function filesOf(transfer) {
 }
 
 $('#attach').onclick = () => {
-  chooser = make('input', { type: 'file', multiple: '', onchange: () => send([...chooser.files ?? []]) });
+  chooser = make('input', { type: 'file', multiple: '', onchange: () => attach([...chooser.files ?? []]) });
   chooser.click();
 };
 $('#line').onpaste = (/** @type {ClipboardEvent} */ { clipboardData }) => {
-  const { chat } = view;
   // A copied table is a text and an image.
   const files = clipboardData?.getData('text') ? [] : filesOf(clipboardData);
-  if (files.length && chat) preview(files, titleOf(chat), () => send(files, chat));
-  else if (files.length) send(files);
+  if (files.length) attach(files);
 };
 
 /** @param {DragEvent} event */
@@ -87,7 +172,7 @@ function drag(event) {
   if (event.target === $('#line') && !event.dataTransfer?.types.includes('Files')) return;
   event.preventDefault();
   const files = event.type === 'drop' ? filesOf(event.dataTransfer) : [];
-  if (files.length) send(files);
+  if (files.length) attach(files);
 }
 document.ondragover = drag;
 document.ondrop = drag;

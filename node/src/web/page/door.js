@@ -1,22 +1,24 @@
-// The screens outside of the messenger: a visitor's first one, the wait for the host, and the ends of a stay.
+// The screens outside of the messenger: a visitor's first one, the wait for the host or for a restart, and the ends.
 
 import { $, make, update } from './dom.js';
 import { knock } from './link.js';
 import { avatar } from './names.js';
 import { readersOfVisitor } from './privacy.js';
 import { isScanned } from './secrets.js';
-import { isolated } from './words.js';
+import { capitalised, isolated } from './words.js';
 
 /** @typedef {{ group: string, title?: string | null, host?: string | null, knocked: boolean }} Door */
 
 /** @type {Door | undefined} */
 let door;
+/** Whether the user has made the node end, so that a lost connection is no news. */
+export let isAwaitingNode = false;
 
 /**
  * @param {string} key The screen stays as it is while this does, so a new connection keeps what is typed.
  * @param {() => (Node | undefined)[]} content
  */
-function show(key, content) {
+export function showOutside(key, content) {
   document.querySelectorAll('dialog').forEach((dialog) => dialog.close());
   document.body.classList.add('outside');
   $('#door').hidden = false;
@@ -25,6 +27,7 @@ function show(key, content) {
 }
 
 export function hideDoor() {
+  isAwaitingNode = false;
   document.body.classList.remove('outside');
   $('#door').hidden = true;
   $('#door').replaceChildren();
@@ -38,7 +41,7 @@ export function showDoor(event) {
   door = event;
   const [title, host] = [event.title ?? `#${event.group}`, isolated(event.host ?? 'the host')];
   document.title = title;
-  show(`${event.group} ${event.knocked}`, () => [
+  showOutside(`${event.group} ${event.knocked}`, () => [
     avatar(`#${event.group}`, title),
     make('h2', {}, event.knocked ? `Waiting for ${host} to let you in` : `Join ${isolated(title)}`),
     event.knocked ? make('p', {}, 'The conversation opens here by itself.') : nameForm(),
@@ -65,7 +68,7 @@ export function showKnocked() {
  * @param {{ text: string }} error
  */
 export function complain({ text }) {
-  $('#door .wrong')?.replaceChildren(text.charAt(0).toUpperCase() + text.slice(1));
+  $('#door .wrong')?.replaceChildren(capitalised(text));
 }
 
 /**
@@ -75,7 +78,7 @@ export function complain({ text }) {
  */
 function showEnd(title, text, choice) {
   document.title = 'Decury';
-  show(title, () => [make('h2', {}, title), make('p', {}, text), choice && make('button', { class: 'main', onclick: choice[1] }, choice[0])]);
+  showOutside(title, () => [make('h2', {}, title), make('p', {}, text), choice && make('button', { class: 'main', onclick: choice[1] }, choice[0])]);
 }
 
 /** @param {boolean} wasInside */
@@ -88,10 +91,21 @@ export function showDenied(wasInside) {
 
 export function showRefused() {
   if (isScanned) showEnd('This code no longer works', 'Scan a new one at the computer that showed it.');
-  else showEnd('Open this page at its new address', 'Decury prints it when it starts. Unsent text waits there. As a visitor, scan the host’s code.');
+  else showEnd('Open this page at its new address', 'Start Decury again by its icon, or at the address that it prints. Unsent text waits there. As a visitor, scan the host’s code.');
 }
 
 /** @param {() => void} resume */
 export function showElsewhere(resume) {
   showEnd('This page is open elsewhere', 'Too many are open at once, so this one has made room.', ['Use it here', resume]);
+}
+
+/** @param {string} title What happens until the node is ready. */
+export function showRestart(title) {
+  isAwaitingNode = true;
+  showEnd(title, 'Decury opens here by itself. If it does not within a minute, start it again.');
+}
+
+export function showQuit() {
+  isAwaitingNode = true;
+  showEnd('Decury has quit', 'You get no messages until you start it again. You can close this tab.');
 }

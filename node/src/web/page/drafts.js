@@ -1,24 +1,29 @@
-// What is typed and not sent, for each conversation, and the line that shows it.
+// What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
 import { $, make } from './dom.js';
 import { plain } from './markup.js';
 import { recall, remember } from './memory.js';
 import { completeMentions, endCompletion } from './mentions.js';
 import { named, titleOf } from './names.js';
-import { findMessage, groupOf, isGroup, me } from './scene.js';
+import { findMessage, groupOf, isFormer, isGroup, me } from './scene.js';
 import { changed, view } from './view.js';
 import { direction, excerpt } from './words.js';
 
 /** @import { KeyedMessage } from './scene.js' */
+
+/** @typedef {Pick<KeyedMessage, 'key' | 'author'> & Partial<KeyedMessage>} Chosen A message. After a reload, only these two fields are known. */
 
 /**
  * @typedef {object} Draft
  * @property {string} text
  * @property {string} [returned] The start of the text that has come back unsent.
  * @property {boolean} [isPasted]
- * @property {KeyedMessage} [answers] The message that it replies to.
- * @property {KeyedMessage} [edits] The message whose new text it is.
+ * @property {boolean} [isForwarded] Whether it has another message's text, which is never a command.
+ * @property {Chosen} [answers] The message that it replies to.
+ * @property {Chosen} [edits] The message whose new text it is.
  */
+
+/** @typedef {Pick<Draft, 'answers' | 'edits'> & { newText?: string }} SavedContext */
 
 /** More characters than the line shows at its full height. */
 const GROWING_MAX = 4000;
@@ -31,11 +36,30 @@ const drafts = new Map();
 let filled = '';
 
 /** @param {string} chat */
-const saved = (chat) => recall(`draft ${chat}`) ?? '';
+const savedText = (chat) => recall(`draft ${chat}`) ?? '';
+
+/** @type {(chat: string) => Draft} */
+function saved(chat) {
+  const { answers, edits, newText } = recall(`context ${chat}`) ?? {};
+  return { text: newText ?? savedText(chat), answers, edits };
+}
+
+/**
+ * The words of a chosen message are not stored, because their author may delete them.
+ * @type {(chat: string, draft: Draft) => void}
+ */
+function save(chat, { text, answers, edits }) {
+  /** @param {Chosen} [message] */
+  const brief = (message) => message && { key: message.key, author: message.author };
+  if (!edits) remember(`draft ${chat}`, text);
+  if (edits) remember(`context ${chat}`, { answers: brief(answers), edits: brief(edits), newText: text });
+  else if (answers) remember(`context ${chat}`, { answers: brief(answers) });
+  else if (recall(`context ${chat}`)) remember(`context ${chat}`, undefined);
+}
 
 /** @param {string} chat Empty while none is open. */
 export function draftOf(chat) {
-  const draft = drafts.get(chat) ?? { text: saved(chat) };
+  const draft = drafts.get(chat) ?? saved(chat);
   drafts.set(chat, draft);
   return draft;
 }
@@ -44,14 +68,14 @@ export function draftOf(chat) {
 export function setDraft(chat, text) {
   const draft = draftOf(chat);
   draft.text = text;
-  if (!text) draft.isPasted = false;
-  if (chat && !draft.edits) remember(`draft ${chat}`, text);
+  if (!text) draft.isPasted = draft.isForwarded = false;
+  if (chat) save(chat, draft);
   fill();
 }
 
 /** @param {string} chat Where another tab has typed or sent. */
 export function typedElsewhere(chat) {
-  if (!draftOf(chat).edits) draftOf(chat).text = saved(chat);
+  Object.assign(draftOf(chat), saved(chat));
   fill();
 }
 
@@ -64,13 +88,22 @@ function fill() {
 }
 
 /**
- * Lets the line answer or change a message, or neither. After an edit, the draft comes back.
+ * Lets the line answer or change a message, or neither. After an edit, the draft comes back with its quote.
  * @param {Pick<Draft, 'answers' | 'edits'>} context
  */
 export function setContext({ answers, edits }, chat = view.chat) {
-  Object.assign(draftOf(chat), { answers, edits });
-  setDraft(chat, edits?.text ?? saved(chat));
+  const draft = draftOf(chat);
+  if (answers || (!edits && !draft.edits)) draft.answers = answers;
+  draft.edits = edits;
+  setDraft(chat, edits?.text ?? savedText(chat));
   changed();
+  line.focus();
+}
+
+/** @param {string} text What to put at the cursor. */
+export function insert(text) {
+  line.setRangeText(text, line.selectionStart, line.selectionEnd, 'end');
+  setDraft(view.chat, line.value);
   line.focus();
 }
 
@@ -82,16 +115,19 @@ export function drawDraft() {
     endCompletion();
     fill();
   }
-  $('#write').hidden = !chat && !view.reason;
-  line.placeholder = chat ? 'Message' : 'A command, such as !j lobby';
+  const isClosed = isFormer(chat);
+  $('#closed').hidden = !isClosed;
+  $('#closed').textContent = groupOf(chat) ? 'You were removed from this group. Its messages stay here.' : 'You are no longer in this group. Its messages stay here.';
+  $('#write').hidden = isClosed || (!chat && !view.reason);
+  line.placeholder = chat ? 'Message' : 'Choose a conversation first';
   line.setAttribute('aria-label', chat ? `Message ${isGroup(chat) ? chat : titleOf(chat)}` : 'Command');
   const { answers, edits } = draftOf(chat);
   const chosen = edits ?? answers;
-  $('#context').hidden = !chosen;
+  $('#context').hidden = !chosen || isClosed;
   if (!chosen) return;
-  const message = findMessage(chosen.key) ?? chosen;
-  const summary = message.file?.name ?? excerpt(plain(message), 80);
-  $('#context q').replaceChildren(make('b', {}, edits ? 'Edit message' : `Reply to ${named(message.author)}`), make('bdi', {}, summary));
+  const { author, file, text = '', parts = [] } = findMessage(chosen.key) ?? chosen;
+  const summary = file?.name ?? excerpt(plain({ text, parts }), 80);
+  $('#context q').replaceChildren(make('b', {}, edits ? 'Edit message' : `Reply to ${named(author)}`), make('bdi', {}, summary));
   $('#drop-context').setAttribute('aria-label', edits ? 'Cancel the edit' : 'Cancel the reply');
 }
 

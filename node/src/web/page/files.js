@@ -9,6 +9,7 @@ import { me } from './scene.js';
 import { action, paragraph } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
 import { changed } from './view.js';
+import { showPhoto } from './viewer.js';
 
 /** @import { File, Transfer } from 'timeline' */
 /** @import { Failure } from './link.js' */
@@ -24,6 +25,7 @@ import { changed } from './view.js';
  * @property {boolean} [isGone] Whether it has left the node's disk.
  * @property {boolean} [isFetched] Whether it was fetched without a click.
  * @property {boolean} [isWanted] Whether it becomes a download once the node has it.
+ * @property {boolean} [isBroken] Whether the browser cannot show it as an image.
  * @property {Promise<Blob>} [image]
  * @property {string} [address] That of the image.
  * @property {{ done: number, stop: AbortController }} [reading] Its way from the node to this browser.
@@ -72,7 +74,10 @@ export function fileParts({ key, at, author }, file) {
   if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
   // A visitor's own files come from the same device.
   const isLinked = !me.isLocal && !me.host;
-  return [picture(copy), ...(isLinked ? downloadParts(copy) : []), ...receivers];
+  const image = picture(copy);
+  // The ticks say enough about a picture, once it is complete everywhere.
+  if (image) return [image, ...receivers.filter((_, index) => others[index].state !== 'complete')];
+  return [...(isLinked ? downloadParts(copy) : []), ...receivers];
 }
 
 /** @type {(copy: Copy, here: Transfer) => MaybeItem[]} */
@@ -90,8 +95,10 @@ function receivedParts(copy, here) {
   if (here.state === 'offered') return [get];
   if (here.state === 'cancelled') return [paragraph('Cancelled'), get];
   if (here.state === 'failed') return [paragraph(here.why ? `Failed: ${here.why}` : 'Failed'), get];
-  if (isForBrowser) return [picture(copy), ...(copy.isGone ? [get] : downloadParts(copy))];
-  return copy.isGone ? [paragraph(`No longer at ${file.path}`), action('Get this file again', accept)] : [picture(copy), paragraph(`Saved as ${file.path}`)];
+  const image = picture(copy);
+  if (isForBrowser && image) return [image, copy.reading && progressBar(file.name, copy.reading.done, file.bytes)];
+  if (isForBrowser) return copy.isGone ? [get] : downloadParts(copy);
+  return copy.isGone ? [paragraph(`No longer at ${file.path}`), action('Get this file again', accept)] : [image, paragraph(`Saved as ${file.path}`)];
 }
 
 /** @type {(copy: Copy) => Item[]} */
@@ -187,7 +194,7 @@ async function read(copy, type) {
  * @type {(file: File, transfer: Transfer) => string}
  */
 function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
-  if (author) return `Waiting for ${author}, since no one in reach has it`;
+  if (author) return `Waiting for ${author}, since no one else who is here has it`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
   if (!speed) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
@@ -198,17 +205,20 @@ function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
  * Shows an image. A click enlarges it.
  * @type {(copy: Copy) => MaybeItem}
  */
-const picture = (copy) => isPicture(copy.file) && !copy.isGone && ['picture', () => {
-  const image = make('img', { alt: copy.file.name, onerror: () => { button.hidden = true; } });
-  const enlarge = () => image.classList.toggle('large');
-  const button = make('button', { class: 'picture', onclick: () => (document.fullscreenEnabled ? image.requestFullscreen().catch(enlarge) : enlarge()) }, image);
+const picture = (copy) => isPicture(copy.file) && !copy.isGone && !copy.isBroken && ['picture', () => {
+  const fail = () => {
+    copy.isBroken = true;
+    changed();
+  };
+  const image = make('img', { alt: copy.file.name, onerror: fail });
+  const button = make('button', { class: 'picture', onclick: () => showPhoto(image) }, image);
   copy.image ??= read(copy, imageType(copy.file.name));
   copy.image.then((blob) => {
     copy.address ??= URL.createObjectURL(blob);
     image.src = copy.address;
   }, () => {
     copy.image = undefined;
-    button.hidden = true;
+    if (!copy.isGone) fail();
   });
   setTimeout(releaseImages);
   return button;

@@ -1,13 +1,14 @@
 // What describes the open conversation: the bar above it, the tab's title, and the words in an empty log.
 
 import { showDetails } from './details.js';
-import { askToJoin, search } from './dialogs.js';
+import { search } from './dialogs.js';
 import { $, make, update } from './dom.js';
+import { askForNewGroup, askToJoin } from './groups.js';
 import { invite } from './invite.js';
 import { isConnected } from './link.js';
 import { faceOf, named, titleOf, visitorMark } from './names.js';
 import { readersOfPrivate } from './privacy.js';
-import { groupOf, isGroup, me, personOf, scene, shown } from './scene.js';
+import { groupOf, isFormer, isGroup, me, personOf, scene, shown } from './scene.js';
 import { showSettings } from './settings.js';
 import { badge, counted } from './sidebar.js';
 import { view } from './view.js';
@@ -29,7 +30,7 @@ export function drawHeader() {
   $('#title').textContent = chat ? titleOf(chat) : 'Decury';
   $('#subtitle').textContent = chat && readersOf(chat);
   $('#details').hidden = !chat;
-  $('#invite').hidden = !isGroup(chat) || Boolean(me.host);
+  $('#invite').hidden = !isGroup(chat) || isFormer(chat) || Boolean(me.host);
 }
 
 /** @param {string} chat */
@@ -50,21 +51,26 @@ function readersOf(chat) {
 /** @param {string} chat */
 const isJoining = (chat) => Boolean(me.host) || !shown() || groupOf(chat)?.membership === 'joining';
 
-/** @type {(title: string, text: string, button?: string, onclick?: () => unknown) => Item} */
-const empty = (title, text, button, onclick) => [
-  title + text,
-  () => make('div', { class: 'empty' }, make('h2', {}, title), make('p', {}, text), button && make('button', { class: 'main', onclick }, button)),
-];
+/** @type {(title: string, text: string, ...buttons: [words: string, onclick: () => unknown][]) => Item} */
+const empty = (title, text, ...buttons) => [title + text, () => make(
+  'div',
+  { class: 'empty' },
+  make('h2', {}, title),
+  make('p', {}, text),
+  ...buttons.map(([words, onclick], index) => make('button', { class: index ? 'quiet' : 'main', onclick }, words)),
+)];
+
+/** @type {[string, () => unknown][]} */
+const BEGINNINGS = [['New group', askForNewGroup], ['Join a group', askToJoin]];
 
 /** Returns what the log shows in place of messages. */
 export function welcome() {
   const { chat, reason } = view;
   const group = groupOf(chat);
-  const join = 'Join or start a group';
-  if (reason) return me.host ? empty(reason.title, 'Choose a conversation.') : empty(reason.title, reason.text, join, askToJoin);
+  if (reason) return me.host ? empty(reason.title, 'Choose a conversation.') : empty(reason.title, reason.text, ...BEGINNINGS);
   if (!chat) {
-    const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or paste an invitation.';
-    return empty(`Welcome, ${named(me.user)}`, text, join, askToJoin);
+    const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or join theirs.';
+    return empty(`Welcome, ${named(me.user)}`, text, ...BEGINNINGS);
   }
   if (!isGroup(chat)) {
     const readers = me.host ? `Other members cannot read this, but the computer of ${named(me.host)} can.` : readersOfPrivate(chat.slice(1));
@@ -72,11 +78,12 @@ export function welcome() {
   }
   if (group && group.members.length > 1) return empty(`This is ${titleOf(chat)}`, 'Say hello.');
   if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
-  if (!group?.members.length) return empty(`You are not in ${chat}`, 'Join it to read and write here.', join, askToJoin);
+  if (!group?.members.length) return empty(`You are not in ${chat}`, 'Join it to read and write here.', BEGINNINGS[1]);
   if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
-  return empty('No one else is in reach', 'Invite your friends, or write something for them to find.', 'Invite', () => invite(view.chat));
+  return empty('No one else is here', 'Invite your friends, or write something for them to find.', ['Invite', () => invite(view.chat)]);
 }
 
+$('#new-group').onclick = askForNewGroup;
 $('#join').onclick = askToJoin;
 $('#settings').onclick = showSettings;
 $('#search').onclick = search;

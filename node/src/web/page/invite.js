@@ -2,17 +2,23 @@
 
 import { copyButton } from './clipboard.js';
 import { make, shape } from './dom.js';
+import { avatar, nameOf, named } from './names.js';
 import { isReadable } from './privacy.js';
-import { action, closeSheet, command, heading, paragraph, run, showSheet } from './sheet.js';
+import { groupOf, me, scene } from './scene.js';
+import { action, closeSheet, command, heading, paragraph, run, showSheet, toggle } from './sheet.js';
 
-/** @import { Item } from './sheet.js' */
+/** @import { Person } from 'timeline' */
+/** @import { Item, MaybeItem } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
+
+const ABOUT_HTTPS = 'That stops others in the network from listening. It does not stop an attacker who redirects the traffic. '
+  + 'The phone’s browser warns that the connection is not private, because this computer has made its own certificate: choose to go on.';
 
 /**
  * @param {string} text
  * @returns {Item}
  */
-const copyable = (text) => [text, () => {
+export const copyable = (text) => [text, () => {
   const code = make('code', { id: 'invitation' }, text);
   return make('div', { class: 'row' }, code, copyButton(() => code));
 }];
@@ -27,22 +33,73 @@ const qrCode = (rows) => ['code', () => {
   return shape('svg', { id: 'code', role: 'img', 'aria-label': 'QR code', 'shape-rendering': 'crispEdges', viewBox }, shape('path', { d: squares.join('') }));
 }];
 
+/**
+ * Whether a person is not in a group of the user yet, and could accept an invitation.
+ * @type {(chat: string, person: Person) => boolean}
+ */
+export function canInvite(chat, { user, host, is_blocked: isBlocked }) {
+  const group = groupOf(chat);
+  if (group?.membership !== 'member' || me.host || host || isBlocked) return false;
+  return ![...group.members, ...group.absent, ...group.away.map(([away]) => away)].includes(user);
+}
+
+/** @type {(chat: string, user: string) => HTMLButtonElement} */
+export function inviteButton(chat, user) {
+  const onclick = async () => {
+    button.disabled = true;
+    if (!await run(`!invite ${chat} @${user}`)) return void (button.disabled = false);
+    button.textContent = 'Invited';
+    button.setAttribute('aria-label', `${named(user)} is invited`);
+  };
+  const button = make('button', { class: 'invite', 'aria-label': `Invite ${named(user)}`, onclick }, 'Invite');
+  return button;
+}
+
 /** @param {string} chat */
 export const invite = (chat) => run(`!invite ${chat}`).then((answer) => answer && showInvitation(answer.text, chat));
 
 /**
  * Shows the answer to `!invite`.
  * @param {string} text
- * @param {string} [key] The group, if it is known.
+ * @param {string} chat The group, or an empty text if it is not known.
  */
-export function showInvitation(text, key) {
+export function showInvitation(text, chat) {
+  const people = () => scene.people.filter((person) => canInvite(chat, person));
+  /** @type {(person: Person) => Item} */
+  const row = ({ user }) => [`person ${nameOf(user)}`, () => {
+    const who = make('span', { class: 'entry' }, avatar(user), make('span', { class: 'lines' }, make('bdi', {}, nameOf(user))));
+    return make('div', { class: 'row' }, who, inviteButton(chat, user));
+  }];
   showSheet('Invite friends', () => [
-    Boolean(key) && action('Phones and browsers', () => command('!visitors on', key).then((answer) => answer && showVisitors(answer)), 'main'),
-    Boolean(key) && paragraph('People in your network scan a code and join through this computer. They install nothing.', 'soft'),
-    heading('Friends who have Decury'),
-    paragraph('They paste this at “Join or start a group”. It works while they can reach this computer.', 'soft'),
+    people().length > 0 && heading('People who have Decury'),
+    ...people().map(row),
+    heading(people().length ? 'Anyone else who has Decury' : 'Friends who have Decury'),
+    paragraph('Send them this invitation, and they paste it at “Join a group”. It works while they can reach this computer.', 'soft'),
     copyable(text),
+    Boolean(chat) && heading('Friends without Decury'),
+    Boolean(chat) && paragraph('People in your network scan a code and join through this computer. They install nothing.', 'soft'),
+    Boolean(chat) && action('Phones and browsers', () => command('!visitors on', chat).then((answer) => answer && showVisitors(answer))),
   ]);
+}
+
+/**
+ * Returns the choice of HTTPS for a code. A change replaces the code.
+ * @param {string} url
+ * @param {{ on: string, off: string }} lines The commands that show and end the code.
+ * @param {(entrance: Entrance) => void} show
+ * @returns {MaybeItem[]}
+ */
+function encryption(url, { on, off }, show) {
+  const isEncrypted = url.startsWith('https:');
+  /** @param {boolean} isWanted */
+  const change = async (isWanted) => {
+    if (!isWanted) await command(off);
+    const answer = await command(isWanted ? `${on} --https` : on);
+    if (answer) show(answer);
+  };
+  // With a certificate or a proxy of the user's own, there is nothing to choose.
+  if (isEncrypted && location.protocol === 'https:' && me.isLocal) return [];
+  return [toggle('Encrypt the connection (HTTPS)', isEncrypted, change), paragraph(ABOUT_HTTPS, 'soft')];
 }
 
 /**
@@ -52,12 +109,14 @@ export function showInvitation(text, key) {
 export function showVisitors({ url, qr, group }) {
   if (!url) return showSheet('The code has ended', () => [paragraph('No one else can ask to join with it. Admitted visitors stay.')]);
   const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read that too, including all members’ messages.' : '';
+  const lines = { on: `!visitors on #${group}`, off: `!visitors off #${group}` };
   showSheet('Phones and browsers', () => [
     qr && qrCode(qr),
     paragraph('Visitors scan this and type a name. You admit each one here.'),
     copyable(url),
     paragraph(`This computer can read all that its visitors write and get, and must stay on for them.${network}`, 'soft'),
-    action('End this code', () => command(`!visitors off #${group}`).then((answer) => answer && showVisitors(answer))),
+    ...encryption(url, lines, showVisitors),
+    action('End this code', () => command(lines.off).then((answer) => answer && showVisitors(answer))),
   ]);
 }
 
@@ -68,10 +127,13 @@ export function showVisitors({ url, qr, group }) {
 export function showLink({ url, qr }) {
   if (!url) return showSheet('The link has ended', () => [paragraph('Phones that had it are disconnected.'), action('Done', closeSheet)]);
   const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read all your conversations, and take the link.' : '';
+  const lines = { on: '!link', off: '!link off' };
   showSheet('Your page on your phone', () => [
     qr && qrCode(qr),
     copyable(url),
-    paragraph(`Whoever has this link reads and writes as you, until you end it.${network}`, 'wrong'),
-    action('End this link', () => command('!link off').then((answer) => answer && showLink(answer))),
+    paragraph(`Anyone who has this link reads and writes as you, until you end it.${network}`, 'wrong'),
+    // On the phone, a new link would end the page's own.
+    ...(me.isLocal ? encryption(url, lines, showLink) : []),
+    action('End this link', () => command(lines.off).then((answer) => answer && showLink(answer))),
   ]);
 }

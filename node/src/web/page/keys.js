@@ -1,7 +1,7 @@
 // The keyboard. It reaches everything that the mouse does.
 
 import { $ } from './dom.js';
-import { draftOf, setContext, setDraft } from './drafts.js';
+import { setContext, setDraft } from './drafts.js';
 import { close } from './notices.js';
 import { me, messages, scene } from './scene.js';
 import { open, pick, view } from './view.js';
@@ -26,11 +26,8 @@ function action({ key, altKey, shiftKey, target }) {
   }
   if (!chat) return null;
   if (target === line && step < 0 && !line.value) {
-    // The text of a message is no escape for a command.
-    return () => {
-      setDraft(chat, messages().reverse().find(({ author, file, flags }) => author === me.user && !file && !flags.includes('withdrawn'))?.text ?? '');
-      draftOf(chat).isPasted = true;
-    };
+    const last = messages().reverse().find(({ author, file, invitation, flags }) => author === me.user && !file && !invitation && !flags.includes('withdrawn'));
+    return last && $('#context').hidden ? () => setContext({ edits: last }) : null;
   }
   if (log.contains(target)) {
     const all = messages();

@@ -148,6 +148,7 @@ function receive(event) {
       secret = event.secret;
       keepSecret(door, secret);
       break;
+    case 'welcome':
     case 'ready':
       if (!isIn) enter(event);
   }
@@ -235,12 +236,15 @@ export function knock(name) {
 }
 
 /**
- * Sends a request to the timeline. A subscription ends with its connection, so no request waits for the next one.
- * @param {import('timeline').Request} timeline
+ * Says something that holds for this connection only, and so does not wait for the next one.
+ * @param {{ timeline: import('timeline').Request } | { notifies?: string }} message
  */
-export function request(timeline) {
-  if (isIn) socket?.send(JSON.stringify({ timeline }));
+export function tell(message) {
+  if (isIn) socket?.send(JSON.stringify(message));
 }
+
+/** @param {import('timeline').Request} timeline */
+export const request = (timeline) => tell({ timeline });
 
 function flush() {
   if (performance.now() - second.began >= 1000) second = { began: performance.now(), lines: 0 };

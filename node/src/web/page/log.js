@@ -6,8 +6,9 @@ import { isConnected } from './link.js';
 import { messageRow, waitingRow } from './message.js';
 import { pastOfPicked } from './order.js';
 import { waiting } from './outbox.js';
+import { drawReading } from './reading.js';
 import { groupOf, isGroup, look, me, position, shown } from './scene.js';
-import { changed, toEnd, view } from './view.js';
+import { changed, view } from './view.js';
 
 /** @import { Item as TimelineItem } from 'timeline' */
 /** @import { KeyedMessage } from './scene.js' */
@@ -17,6 +18,9 @@ import { changed, toEnd, view } from './view.js';
 const AHEAD = 600;
 /** Pixels from the end within which the page follows new messages. */
 const NEAR_END = 40;
+const MENU_GAP = 4;
+/** The time for which a message stands out after a jump to it. */
+const SOUGHT_MS = 2000;
 /** A message that follows within this time belongs to the same block. */
 const BLOCK_US = 5 * 60 * 1e6;
 /** @type {Record<string, string>} */
@@ -33,7 +37,6 @@ const storedRows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll(
 
 export function drawLog() {
   $('#chat').classList.toggle('group', isGroup(view.chat));
-  $('#latest').hidden = !position?.around;
   drawHeld();
   const top = box.scrollTop;
   const anchors = position?.around ? storedRows().map((row) => ({ row, y: row.offsetTop })).filter(({ row, y }) => y + row.offsetHeight >= top) : [];
@@ -43,11 +46,37 @@ export function drawLog() {
   const wanted = anchor ? top + anchor.row.offsetTop - anchor.y : box.scrollHeight;
   // Any assignment ends a swipe on iOS.
   if (wanted !== box.scrollTop) box.scrollTop = wanted;
-  if (view.reveal && ($('.picked') || isAnswered())) {
-    $('.picked')?.scrollIntoView({ block: view.reveal });
-    view.reveal = null;
-  }
+  reveal();
+  placeMenu();
   followScroll();
+}
+
+/** Scrolls to the message that the user has asked for, once it is there. */
+function reveal() {
+  if (!view.reveal || !box.clientHeight) return;
+  const { key, block } = view.reveal;
+  const row = storedRows().find(({ dataset }) => dataset.key === key);
+  // Until the node has answered, the rows below it may be missing.
+  if (!isAnswered() && (!row || block !== 'nearest')) return;
+  view.reveal = null;
+  if (!row) return;
+  const above = row.previousElementSibling;
+  if (block === 'start') box.scrollTop = (above instanceof HTMLElement && above.matches('.new') ? above : row).offsetTop;
+  else row.scrollIntoView({ block });
+  if (block !== 'center') return;
+  row.classList.add('sought');
+  setTimeout(() => row.classList.remove('sought'), SOUGHT_MS);
+}
+
+/** Puts a message's menu below it, or above it if there is no room. It covers other messages, and moves none. */
+function placeMenu() {
+  const menu = $('.about', box);
+  if (!menu) return;
+  const row = menu.parentElement;
+  const top = box.scrollTop - row.offsetTop;
+  const lowest = top + box.clientHeight - menu.offsetHeight;
+  const places = [row.offsetHeight + MENU_GAP, -menu.offsetHeight - MENU_GAP];
+  menu.style.top = `${places.find((place) => place >= top && place <= lowest) ?? Math.min(lowest, places[0])}px`;
 }
 
 const isAnswered = () => shown()?.window.position.around === position?.around;
@@ -55,7 +84,7 @@ const isAnswered = () => shown()?.window.position.around === position?.around;
 /** Moves the window to where the user has scrolled. */
 function followScroll() {
   const window = shown()?.window;
-  if (!window || !box.clientHeight || view.reveal) return;
+  if (!window || !box.clientHeight || view.reveal) return drawReading();
   const below = box.scrollHeight - box.scrollTop - box.clientHeight;
   const isNearEdge = (!window.has_start && box.scrollTop < AHEAD) || (!window.has_end && below < AHEAD);
   const wasFollowing = !position?.around;
@@ -66,6 +95,7 @@ function followScroll() {
     look(view.chat, middle?.dataset.key);
   }
   if (wasFollowing !== !position?.around) changed();
+  drawReading();
 }
 
 /** Shows a dashed row for each message that has arrived and waits. */
@@ -139,4 +169,3 @@ new ResizeObserver(() => {
   if (!position?.around) box.scrollTop = box.scrollHeight;
 }).observe(box);
 box.onscroll = followScroll;
-$('#latest').onclick = toEnd;

@@ -1,26 +1,30 @@
 // Starts the page: passes on what the node says, and draws after each change.
 
-import { isAttended, watch } from './attention.js';
+import { drawAttachments, loadAttachments } from './attachments.js';
+import { offerNotifications } from './attention.js';
 import { $ } from './dom.js';
-import { complain, hideDoor, showDenied, showDoor, showElsewhere, showKnocked, showRefused } from './door.js';
+import { complain, hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefused } from './door.js';
 import { drawDraft, typedElsewhere } from './drafts.js';
 import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
+import { followVersion } from './installation.js';
 import './keys.js';
 import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
 import { recall, rememberFor } from './memory.js';
-import { announce, closeAll, explain, showPassing, showStanding } from './news.js';
+import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
 import { openOutbox } from './outbox.js';
-import { apply, confirmAfter, groupOf, hasScene, isGroup, markRead, me, position, scene, subscribe } from './scene.js';
-import { isScanned, scannedGroup } from './secrets.js';
+import { apply, confirmAfter, groupOf, hasScene, isGroup, me, scene, subscribe } from './scene.js';
+import { isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
 import { drawSheet } from './sheet.js';
 import { drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
+import { showDigits, showWelcome } from './welcome.js';
+import { withoutCommands } from './words.js';
 import { answered, refused, understood } from './writing.js';
 
 const CHOOSE = 'Choose a conversation, or join a group.';
@@ -33,9 +37,12 @@ let failures = 0;
 
 /** @type {Record<string, (event: any) => void>} */
 const INSIDE = {
-  ready({ user, local, visitor, visits }) {
-    // A visitor who comes again is another user, with other messages.
-    if (me.user && me.user !== user) return location.reload();
+  welcome: showWelcome,
+  digits: showDigits,
+  ready({ user, local, visitor, visits, page }) {
+    if (followVersion(page)) return;
+    // A visitor who comes again is another user, and a restored backup has other messages.
+    if (me.user && (me.user !== user || isAwaitingNode)) return location.reload();
     Object.assign(me, { user, host: visitor?.host ?? '', isLocal: local ?? me.isLocal });
     visited = visitor ? `#${scannedGroup() ?? visitor.group}` : '';
     rememberFor(user, { changed: changedElsewhere, refused: () => explain(NO_STORAGE) });
@@ -44,14 +51,17 @@ const INSIDE = {
     openOutbox(user, { changed, understood, answered, refused });
     if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: `Your visit to ${view.chat} has ended`, text: CHOOSE });
     subscribe();
+    offerNotifications();
+    keepCodeForInstalledPage(false);
     // Programs in JSON mode may rely on a page to turn this on.
     if (!visitor) query('!progress on');
   },
   timeline(update) {
     const began = performance.now();
     const wasIn = groupOf(view.chat)?.members.length;
+    const title = groupOf(view.chat)?.title ?? view.chat;
     apply(update);
-    if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${view.chat}`, text: CHOOSE });
+    if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${title}`, text: CHOOSE });
     showStanding();
     const first = !view.chat && !view.reason && firstChat();
     if (first) open(first);
@@ -60,13 +70,14 @@ const INSIDE = {
     confirmAfter(3 * (performance.now() - began));
   },
   bye() {
-    notice({ kind: 'link', user: me.user, title: 'Decury has ended.', text: 'What you write waits for its next start.' });
+    dispatchEvent(new Event('bye'));
+    if (!isAwaitingNode) notice({ kind: 'link', user: me.user, title: 'Decury has ended.', text: 'What you write waits for its next start.' });
   },
-  message: announce,
-  private: announce,
+  notification: announce,
+  private: askAboutInvitation,
   notice: showPassing,
   error(event) {
-    if (!event.id && !event.re) notice(event);
+    if (!event.id && !event.re) notice({ ...event, text: withoutCommands(event.text) });
   },
 };
 
@@ -86,7 +97,9 @@ function firstChat() {
 function changedElsewhere(name) {
   const [what, chat] = name.split(' ');
   if (what === 'theme') applyTheme();
-  if (what === 'draft') typedElsewhere(chat);
+  if (what === 'draft' || what === 'context') typedElsewhere(chat);
+  if (what === 'attached') loadAttachments(chat);
+  if (what === 'notifies') offerNotifications();
   changed();
 }
 
@@ -99,7 +112,7 @@ function connected() {
 function closed(end, reason) {
   changed();
   // A short break shows only in the header.
-  if (!end && ++failures < 2) return;
+  if (!end && (++failures < 2 || isAwaitingNode)) return;
   if (!end) return notice({ kind: 'link', text: connectionAdvice(reason) });
   closeAll();
   if (end === 'denied') showDenied(Boolean(me.user));
@@ -123,14 +136,12 @@ addEventListener('draw', () => {
   drawSheet();
   drawHeader();
   drawDraft();
+  drawAttachments();
   // The log comes last, because it gets the room that is left.
   drawLog();
-  const isSeen = position?.around === null && isAttended() && $('#log').clientHeight > 0;
-  markRead(isSeen);
-  watch(isSeen ? view.chat : undefined);
 });
 for (const name of ['focus', 'blur', 'resize', 'visibilitychange']) addEventListener(name, draw);
-addEventListener('pagehide', () => watch(undefined));
+for (const dialog of document.querySelectorAll('dialog')) dialog.addEventListener('close', changed);
 // A new address differs only behind the `#`.
 addEventListener('hashchange', () => location.reload());
 // "Today" becomes "Yesterday".

@@ -18,7 +18,7 @@ const STYLES = {
 
 /**
  * Returns the elements and strings of a message.
- * @param {import('timeline').Message} message
+ * @param {Pick<import('timeline').Message, 'text' | 'parts'>} message
  * @returns {(Node | string)[]}
  */
 export function markup({ text, parts }) {

@@ -3,8 +3,9 @@
 
 /**
  * @typedef {{
- *   watched: { tab: number, key: string }, notifies: boolean, showsOrder: boolean, theme: string, last: string,
- *   [draft: `draft ${string}`]: string,
+ *   notifies: boolean, browser: string, showsOrder: boolean, theme: string, last: string,
+ *   [draft: `draft ${string}`]: string, [context: `context ${string}`]: import('./drafts.js').SavedContext,
+ *   [version: `attached ${string}`]: string,
  * }} Facts
  */
 

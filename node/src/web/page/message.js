@@ -1,19 +1,21 @@
 // The row of one message.
 
 import { $, hue, make, update } from './dom.js';
-import { fileParts, isPicture, progressBar } from './files.js';
+import { setContext } from './drafts.js';
+import { fileParts, progressBar } from './files.js';
+import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { isConnected } from './link.js';
 import { markup } from './markup.js';
 import { avatar, nameOf, named, visitorMark } from './names.js';
 import { discard, resend } from './outbox.js';
 import { choicesFor, reactionsTo } from './responses.js';
-import { groupOf, isGroup, me } from './scene.js';
+import { groupOf, isFormer, isGroup, me } from './scene.js';
 import { action, paragraph } from './sheet.js';
-import { open, pick, view } from './view.js';
+import { open, pick, seek, view } from './view.js';
 import { direction, isolated } from './words.js';
 
-/** @import { Delivery, Receipt } from 'timeline' */
+/** @import { Delivery, Quote, Receipt } from 'timeline' */
 /** @import { Entry } from './outbox.js' */
 /** @import { KeyedMessage } from './scene.js' */
 /** @import { Item } from './sheet.js' */
@@ -58,14 +60,16 @@ export function messageRow(message, place) {
     const words = deliveryInWords(message);
     update($('.mark', element), delivery && !states.unsent ? [[words, () => mark(MARKS[delivery].glyph, words)]] : []);
     if (states.picked) $('.spread', element).textContent = words;
-    if (file) update($('.file', element), fileParts(message, file));
+    if (!file) return;
+    update($('.file', element), fileParts(message, file));
+    element.classList.toggle('pictured', Boolean($('.picture', element)));
   }];
 }
 
 /** @param {KeyedMessage} message */
 function deliveryInWords({ at, delivery, receipts, clock, flags }) {
   if (!isGroup(view.chat)) {
-    if (delivery === 'pending' && at) return 'Waiting until they are in reach';
+    if (delivery === 'pending' && at) return 'Waiting until they can be reached';
     return delivery ? MARKS[delivery].words : 'private';
   }
   const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && `${named(user)} ${RECEIPTS[receipt]}`));
@@ -83,25 +87,39 @@ function row(message, classes) {
   const remarks = listed([visitorMark(author), flags.includes('caught_up') && 'written earlier']);
   const time = at && new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
   const label = listed([flags.includes('edited') && 'edited', time, flags.includes('not_uniform') && 'others may lack this', flags.includes('unproven') && 'unproven']);
+  /** @type {(event: MouseEvent, selector: string) => boolean} */
+  const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
+  /** @param {MouseEvent} event Selecting text is no choice of a message. */
+  const isChoice = (event) => at && !isOn(event, 'a, button, .about') && getSelection()?.isCollapsed;
   /** @param {MouseEvent} event */
   const onclick = (event) => {
-    const isOnControl = event.composedPath().some((target) => target instanceof Element && target.matches('a, button'));
-    // Selecting text is no choice of a message.
-    if (at && !isOnControl && getSelection()?.isCollapsed) pick(key);
+    // A click beside a menu only closes it.
+    if (isChoice(event)) pick(view.picked && !isOn(event, '.bubble') ? null : key);
+  };
+  /** @param {MouseEvent} event A long press on a touch screen selects text instead. */
+  const oncontextmenu = (event) => {
+    if (event.button !== 2 || !at || isOn(event, 'a, .about') || !getSelection()?.isCollapsed) return;
+    event.preventDefault();
+    if (view.picked !== key) pick(key);
+  };
+  /** @param {MouseEvent} event In the bubble, it selects a word. */
+  const ondblclick = (event) => {
+    if (!at || isOn(event, '.bubble, button, .about') || flags.includes('withdrawn') || isFormer(view.chat)) return;
+    pick(null);
+    setContext({ answers: message });
   };
   const bubble = make(
     'div',
-    { class: isIntroduced || quote || file ? 'bubble stacked' : 'bubble' },
+    { class: isIntroduced || quote || file || message.invitation ? 'bubble stacked' : 'bubble' },
     isIntroduced && make('div', { class: 'name person', style: hue(author) }, make('bdi', {}, nameOf(author)), remarks && make('small', {}, ` ${remarks}`)),
     isFirst && !isIntroduced && make('span', { class: 'unseen' }, `${author === me.user ? 'You' : nameOf(author)}:`),
-    quote && make('q', { dir: 'ltr' }, quote.said ? `${named(quote.said[0])}: ${isolated(quote.said[1])}` : 'an earlier message'),
-    body(message),
-    file && make('div', { class: 'file', 'aria-live': 'off' }),
+    quote && quotation(quote),
+    ...body(message),
     make('small', { class: 'meta' }, label, make('span', { class: 'mark', 'aria-live': 'off' })),
   );
   return make(
     'div',
-    { class: `msg ${classes.join(' ')}`, 'data-key': at && key, onclick },
+    { class: `msg ${classes.join(' ')}`, 'data-key': at && key, onclick, oncontextmenu, ondblclick },
     isIntroduced && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(author)}`, onclick: () => open(`@${author}`) }, avatar(author)),
     bubble,
     reactionsTo(message),
@@ -109,12 +127,29 @@ function row(message, classes) {
   );
 }
 
+/** @param {Quote} quote */
+function quotation({ key, said }) {
+  if (!said) return make('q', { dir: 'ltr' }, 'an earlier message');
+  const words = make('q', { dir: 'ltr' }, `${named(said[0])}: ${isolated(said[1])}`);
+  return make('button', { class: 'quote', title: 'Show this message', onclick: () => seek(key, 'center') }, words);
+}
+
 /** @param {KeyedMessage} message */
 function body(message) {
-  const { text, flags, file } = message;
-  if (flags.includes('withdrawn')) return make('div', { class: 'text' }, 'This message was withdrawn.');
-  if (!file) return make('div', { class: 'text', dir: direction(text) }, ...markup(message));
-  return make('div', { class: isPicture(file) ? 'text caption' : 'text', dir: 'ltr' }, make('bdi', {}, file.name), text.slice(text.lastIndexOf(' (')));
+  const { author, text, flags, file, invitation } = message;
+  if (flags.includes('withdrawn')) return [make('div', { class: 'text' }, 'This message was deleted.')];
+  if (invitation) {
+    const words = `${author === me.user ? 'You have sent an invitation' : `${named(author)} invites you`} to ${isolated(invitation.name)}.`;
+    const mayJoin = author !== me.user && !me.host;
+    return [make('div', { class: 'text' }, words), mayJoin && make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, 'Join')];
+  }
+  if (!file) return [make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
+  const [title] = text.split('\n', 1);
+  return [
+    make('div', { class: 'text about-file', dir: 'ltr' }, make('bdi', {}, file.name), title.slice(title.lastIndexOf(' ('))),
+    make('div', { class: 'file', 'aria-live': 'off' }),
+    file.caption && make('div', { class: 'text caption', dir: direction(file.caption) }, ...markup({ text: file.caption, parts: file.caption_parts })),
+  ];
 }
 
 /** @param {KeyedMessage} message */
@@ -127,7 +162,7 @@ function about(message) {
  * Returns the row of a line or a file that the node does not have yet.
  * @type {(entry: Entry) => Item}
  */
-export function waitingRow({ id, text, file, state }) {
+export function waitingRow({ id, text, how, file, state }) {
   const isUnsure = state === 'unsure';
   const isStuck = isUnsure || !isConnected();
   const why = isUnsure ? 'Decury has restarted, and may not have sent this.' : 'Waiting for the connection';
@@ -136,6 +171,7 @@ export function waitingRow({ id, text, file, state }) {
     { class: file || isStuck ? 'bubble stacked' : 'bubble' },
     make('div', { class: 'text', dir: direction(text) }, text),
     make('div', { class: 'file', 'aria-live': 'off' }),
+    how.caption && make('div', { class: 'text caption', dir: direction(how.caption) }, how.caption),
     make('small', { class: 'meta mark' }, isUnsure ? mark('failed', 'Not confirmed') : mark('waiting', 'Sending')),
   ));
   return [`waiting ${id} ${isStuck} ${isUnsure}`, create, (element) => update($('.file', element), [

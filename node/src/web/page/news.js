@@ -1,10 +1,11 @@
 // Turns what the node reports into notices and notifications.
 
+import { advise } from './advice.js';
 import { notify } from './attention.js';
-import { plainEvent } from './markup.js';
-import { nameOf, named } from './names.js';
+import { acceptInvitation } from './groups.js';
+import { named } from './names.js';
 import { close, notice } from './notices.js';
-import { groupOf, me, scene } from './scene.js';
+import { me, scene } from './scene.js';
 import { run } from './sheet.js';
 import { isolated } from './words.js';
 
@@ -46,14 +47,13 @@ export function showStanding() {
 }
 
 /** @type {(standing: Standing) => Notice} */
-function standingNotice({ number, kind, text, chat, user, knock }) {
+function standingNotice(standing) {
+  const { number, kind, text, chat, user, knock } = standing;
   // The numbers begin anew when the node starts.
-  const common = { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, text };
-  if (kind === 'continued') return { ...common, choices: [['Follow', () => run(`!follow ${chat} ${user}`)]] };
-  if (kind === 'key_retired') return { ...common, choices: [['The codes match', () => run(`!trust ${user}`)]] };
+  const common = { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, ...advise(standing) };
   if (!knock) return common;
   const [name, seat] = knock;
-  const again = `${chat}, and has the name of your visitor @${seat}. Admit gives that seat back, with its groups and private messages. Someone else joins as @${user}.`;
+  const again = `${chat}, and has the name of your visitor @${seat}. Admit makes this person that visitor, with the groups and private messages. Someone else joins as @${user}.`;
   return {
     ...common,
     title: `${isolated(name)} wants to join`,
@@ -67,23 +67,29 @@ function standingNotice({ number, kind, text, chat, user, knock }) {
  * @param {Notice & { re?: number, group?: string, logged?: boolean }} event
  */
 export function showPassing(event) {
-  const { kind, user = '', re, standing, logged } = event;
+  const { kind, user = '', group, re, standing, logged } = event;
   // A visitor's session sets the name from the door by itself.
   if (!re && (standing || logged || kind === 'nick')) return;
+  // With a tracker, only one of the user's computers is signed in. Another program that does this gets a standing notice.
+  if (kind === 'signed_in_elsewhere') return;
   if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
   else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
-  else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${event.group}`)) });
-  else notice(event);
+  else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
+  else if (kind === 'alert_choices') notice(event);
+  else notice({ ...event, ...advise({ ...event, chat: group && `#${group}` }) });
+}
+
+/** @param {{ chat: string, title: string, body: string }} event */
+export function announce({ chat, title, body }) {
+  notify({ title, body, key: chat }).then(explain);
 }
 
 /**
- * Notifies of a private message or a mention.
- * @param {{ from: string, group?: string, mention?: boolean, text: string }} event
+ * Asks about an invitation that has just come. Its message keeps the question for later.
+ * @param {{ from: string, invitation?: { name: string, code: string } }} event
  */
-export function announce(event) {
-  const { from, group, mention } = event;
-  if (from === me.user || (group && !mention)) return;
-  const key = group ? `#${group}` : `@${from}`;
-  const title = group ? `${named(from)} in ${groupOf(key)?.title ?? key}` : nameOf(from);
-  notify({ title, body: plainEvent(event), key }).then(explain);
+export function askAboutInvitation({ from, invitation }) {
+  if (!invitation || from === me.user || me.host) return;
+  const choices = [['Join', () => acceptInvitation(invitation.code)], ['Not now', () => {}]];
+  notice({ kind: 'invitation', user: from, title: named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
 }

@@ -61,13 +61,11 @@ export function toggleOrder() {
   remember('showsOrder', !isShown());
   draw();
 }
-$('#order').onclick = $('#hide-order').onclick = toggleOrder;
+$('#hide-order').onclick = toggleOrder;
 
 /** Draws the latest messages of the open group, if the user wants that. */
 export function drawOrder() {
   document.body.classList.toggle('order', isShown());
-  $('#order').hidden = !isGroup(view.chat);
-  $('#order').setAttribute('aria-pressed', isShown());
   if (!isShown()) return;
   const all = storedMessages();
   const messages = all.filter(hasClock).slice(-10);

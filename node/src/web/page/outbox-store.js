@@ -4,7 +4,7 @@
 /** @import { Entry } from './outbox.js' */
 
 /** A larger file is not copied, so a reload ends its upload. */
-const COPY_MAX = 64 << 20;
+export const COPY_MAX = 64 << 20;
 const FILES = 'files';
 
 /** @returns {Storage[]} That of all tabs, and that of this one, for files of which there is no copy. */
@@ -22,7 +22,7 @@ function storages() {
  * @param {(files: IDBObjectStore) => IDBRequest<T>} act
  * @returns {Promise<T | undefined>}
  */
-async function withFiles(act) {
+export async function withFiles(act) {
   try {
     /** @type {IDBDatabase} */
     const database = await new Promise((resolve, reject) => {

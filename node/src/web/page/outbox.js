@@ -10,7 +10,7 @@ import { upload } from './transfer.js';
 /** @import { Item } from 'timeline' */
 /** @import { Failure, NodeEvent } from './link.js' */
 
-/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string }} How */
+/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string }} How */
 /** @typedef {'text' | 'change' | 'command'} Meaning */
 
 /**
@@ -78,8 +78,9 @@ export const post = (chat, text, how = {}) => add({ chat, text, how });
 /**
  * @param {string} chat
  * @param {File} file
+ * @param {How} how
  */
-export const postFile = (chat, file) => add({ chat, text: file.name, how: {}, file: { bytes: file.size, done: 0 } }, file);
+export const postFile = (chat, file, how = {}) => add({ chat, text: file.name, how, file: { bytes: file.size, done: 0 } }, file);
 
 /**
  * Returns the messages and files to show after the items of a conversation.
@@ -203,7 +204,7 @@ async function sendFile(entry) {
       if (!blob) throw NO_COPY;
       await upload(entry.id, entry.text, blob, { progress, signal: controller.signal });
     }
-    send(entry, { offer: entry.id });
+    send(entry, { offer: entry.id, ...entry.how });
     handlers.changed();
   } catch (error) {
     refused(entry, /** @type {Failure} */ (error));

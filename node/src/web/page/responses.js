@@ -2,11 +2,12 @@
 
 import { copyButton } from './clipboard.js';
 import { $, make } from './dom.js';
-import { setContext } from './drafts.js';
-import { named } from './names.js';
-import { me } from './scene.js';
-import { command, confirmFirst, field, closeSheet, showSheet } from './sheet.js';
-import { pick, view } from './view.js';
+import { draftOf, setContext, setDraft } from './drafts.js';
+import { chooseEmoji } from './emoji.js';
+import { named, titleOf } from './names.js';
+import { isFormer, me, scene } from './scene.js';
+import { action, afterClosing, command, confirmFirst, showSheet } from './sheet.js';
+import { open, pick, view } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
 
@@ -45,11 +46,11 @@ export function choicesFor(message) {
   if (message.flags.includes('withdrawn')) return [];
   /** @type {(words: string, act: () => void, label?: string) => HTMLElement} */
   const button = (words, act, label) => make('button', { 'aria-label': label, onclick: () => { pick(null); act(); } }, words);
-  const other = () => showSheet('React', () => [field('Any emoji', { value: '', placeholder: '🎉' }, (emoji) => {
-    closeSheet();
-    react(chat, message, emoji);
-  })]);
-  const question = { title: 'Withdraw this message?', text: 'Decury erases it for everyone. People may have read or copied it already.', yes: 'Withdraw' };
+  const other = () => chooseEmoji('React', (emoji) => react(chat, message, emoji));
+  const question = { title: 'Delete this message for everyone?', text: 'People may have read or copied it already.', yes: 'Delete' };
+  const isText = !message.file && !message.invitation;
+  const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.picked .text' : '.picked .caption'));
+  if (isFormer(chat)) return [make('div', { class: 'choices' }, copy)];
   const isOwn = message.author === me.user;
   return [
     make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, emoji), `React with ${emoji}`)), button('+', other, 'Another reaction')),
@@ -57,9 +58,27 @@ export function choicesFor(message) {
       'div',
       { class: 'choices' },
       button('Reply', () => setContext({ answers: message })),
-      !message.file && copyButton(() => $('.picked .text')),
-      isOwn && !message.file && button('Edit', () => setContext({ edits: message })),
-      isOwn && button('Withdraw', () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
+      copy,
+      isText && button('Forward', () => forward(message.text)),
+      isOwn && isText && button('Edit', () => setContext({ edits: message })),
+      isOwn && button('Delete for everyone', () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
     ),
   ];
+}
+
+/**
+ * Puts a text into the draft of another conversation.
+ * @param {string} text
+ */
+function forward(text) {
+  /** @param {string} chat */
+  const to = (chat) => {
+    open(chat);
+    if (draftOf(chat).edits) setContext({});
+    setDraft(chat, [draftOf(chat).text, text].filter(Boolean).join('\n'));
+    // Another person's text must not run as a command.
+    draftOf(chat).isForwarded = true;
+  };
+  const targets = () => scene.conversations.filter(({ chat }) => !isFormer(chat));
+  showSheet('Forward to', () => targets().map(({ chat }) => action(titleOf(chat), afterClosing(() => to(chat)))));
 }

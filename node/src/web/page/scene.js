@@ -8,7 +8,7 @@ import { isConnected, request } from './link.js';
 /** Items on each side of the user's place. Each new connection brings them again, so only a tall screen gets more. */
 const REACH = Math.max(40, Math.ceil(screen.height / 24));
 /** @type {Scene} */
-const EMPTY = { conversations: [], people: [], nearby: [], notices: [], window: null, items: [] };
+const EMPTY = { conversations: [], former: [], alerts: 'mentions', people: [], nearby: [], notices: [], window: null, items: [] };
 
 /** Who uses the page. `host` is set for a visitor. `isLocal`: the connection begins on the node's computer. */
 export const me = { user: '', host: '', isLocal: true };
@@ -20,7 +20,8 @@ let base = EMPTY;
 const windows = new Map();
 /** @type {Position | null} */
 export let position = null;
-let isWatching = false;
+/** @type {string[] | null} The messages that the node knows to be on the screen, while the user looks at it. */
+let visible = null;
 let pause = 0;
 
 /** Subscribes on a new connection, at the same place. */
@@ -28,7 +29,7 @@ export function subscribe() {
   clearTimeout(pause);
   pause = 0;
   base = EMPTY;
-  isWatching = false;
+  visible = null;
   request({ open: position });
   request('next');
 }
@@ -37,6 +38,8 @@ export function subscribe() {
 export function apply(update) {
   scene = {
     conversations: patched(base.conversations, update.conversations),
+    former: patched(base.former, update.former),
+    alerts: update.alerts,
     people: patched(base.people, update.people),
     nearby: patched(base.nearby, update.nearby),
     notices: patched(base.notices, update.notices),
@@ -52,7 +55,6 @@ export function confirmAfter(ms) {
   pause = setTimeout(confirm, ms);
 }
 
-/** Only a confirmed update counts as read, so this precedes each request that looks away. */
 function confirm() {
   if (pause) request('next');
   clearTimeout(pause);
@@ -78,19 +80,20 @@ function patched(list, diffs) {
 export function look(chat, around = null) {
   if (chat === position?.chat && around === position.around) return;
   confirm();
-  if (chat !== position?.chat) isWatching = false;
+  if (chat !== position?.chat) visible = null;
   if (isConnected() && chat !== scene.window?.position.chat) windows.delete(chat);
   position = chat ? { chat, around, reach: REACH } : null;
   request({ open: position });
 }
 
-/** @param {boolean} isSeen Whether the user sees the end of the open conversation. */
-export function markRead(isSeen) {
-  if (isSeen === isWatching) return;
-  confirm();
-  request({ watch: isSeen });
-  isWatching = isSeen;
+/** @param {string[] | null} keys The messages that the user sees, or `null` if the user looks elsewhere. */
+export function markRead(keys) {
+  const unreported = keys?.filter((key) => !visible?.includes(key)) ?? null;
+  if (unreported?.length || !keys !== !visible) request({ look: unreported });
+  visible = keys;
 }
+
+export const markAllRead = () => request('read_all');
 
 export const hasScene = () => scene !== EMPTY;
 
@@ -109,7 +112,16 @@ export const findMessage = (key) => messages().find((message) => message.key ===
 export const isGroup = (chat) => chat.startsWith('#');
 
 /** @param {string} chat */
-export const groupOf = (chat) => scene.conversations.find((conversation) => conversation.chat === chat)?.group;
+export const conversationOf = (chat) => [...scene.conversations, ...scene.former].find((conversation) => conversation.chat === chat);
+
+/** @param {string} chat */
+export const groupOf = (chat) => conversationOf(chat)?.group;
+
+/**
+ * Whether the user has left a group, or was removed.
+ * @param {string} chat
+ */
+export const isFormer = (chat) => groupOf(chat)?.membership === 'removed' || scene.former.some((group) => group.chat === chat);
 
 /** @param {string} user */
 export const personOf = (user) => scene.people.find((person) => person.user === user);

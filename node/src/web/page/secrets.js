@@ -7,7 +7,9 @@ const VISITS_MAX = 20;
 /** The length of a code for phones. The secret of one's own page is longer. */
 const SCANNED_LENGTH = 22;
 
-const code = location.hash.slice(1);
+const INSTALLED = `decury/installed ${location.pathname}`;
+
+const code = location.hash.slice(1) || codeOfInstalledPage();
 /** @type {Set<string>} */
 const refused = new Set();
 /**
@@ -19,6 +21,20 @@ let unsaved;
 let hasEntered = false;
 
 export const isScanned = code.length === SCANNED_LENGTH;
+
+/** An installed page starts at an address without the secret, because a browser may send that address to its maker. */
+function codeOfInstalledPage() {
+  try {
+    return localStorage.getItem(INSTALLED) ?? '';
+  } catch {
+    return '';
+  }
+}
+
+/** @param {boolean} isInstalled Otherwise this only renews the secret of a page that was installed before. */
+export function keepCodeForInstalledPage(isInstalled) {
+  if (isInstalled || codeOfInstalledPage()) localStorage.setItem(INSTALLED, code);
+}
 
 /** @returns {Visit[]} The latest one first. */
 function visits() {

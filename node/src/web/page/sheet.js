@@ -3,9 +3,14 @@
 import { $, make, update } from './dom.js';
 import { ask } from './link.js';
 import { notice } from './notices.js';
+import { capitalised, withoutCommands } from './words.js';
+
+/** @import { Failure } from './link.js' */
 
 /** @typedef {[key: string, make: () => Element, refresh?: (element: Element) => void]} Item An element stays on the screen while its key does. */
 /** @typedef {Item | false | null | undefined} MaybeItem */
+
+const SCENE_MS = 700;
 
 /** @type {HTMLDialogElement} */
 const sheet = $('#sheet');
@@ -23,7 +28,7 @@ export function showSheet(title, items) {
   update($('#sheet-content'), content());
   if (!sheet.open) sheet.showModal();
   sheet.scrollTop = 0;
-  $('#sheet .cancel').focus();
+  ($('#sheet [autofocus]') ?? $('#sheet .cancel')).focus();
 }
 
 export function drawSheet() {
@@ -62,17 +67,96 @@ export const table = (rows) => [
  * @param {string} label
  * @param {{ value: string, placeholder: string }} state
  * @param {(text: string) => unknown} save
+ * @param {string} [words] Those of the button.
  * @returns {Item}
  */
-export const field = (label, { value, placeholder }, save) => [`${label} ${value}`, () => {
+export const field = (label, { value, placeholder }, save, words = 'Save') => [`${label} ${value}`, () => {
   const input = make('input', { value, placeholder, dir: 'auto', autocomplete: 'off' });
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
     save(input.value.trim() || '-');
   };
-  return make('form', { class: 'row', onsubmit }, make('label', {}, label, input), make('button', {}, 'Save'));
+  return make('form', { class: 'row', onsubmit }, make('label', {}, label, input), make('button', {}, words));
 }];
+
+/**
+ * Returns buttons that stand side by side.
+ * @param {...([words: string, onclick: () => unknown, style?: string] | false)} all
+ * @returns {Item}
+ */
+export function actions(...all) {
+  const present = all.filter((one) => one !== false);
+  const buttons = () => present.map(([words, onclick, style]) => make('button', { class: style, onclick }, words));
+  return [`actions ${present.map(([words]) => words)}`, () => make('div', { class: 'buttons' }, ...buttons())];
+}
+
+/**
+ * Returns a checkbox that shows a state. A click only asks for the change.
+ * @type {(words: string, isOn: boolean, change: (isOn: boolean) => Promise<unknown>) => Item}
+ */
+export const toggle = (words, isOn, change) => [`toggle ${words}`, () => {
+  const input = make('input', { type: 'checkbox', onchange: () => whileBusy(input, change(input.checked)) });
+  return make('label', { class: 'check' }, input, words);
+}, (element) => {
+  if (!$('[aria-busy]', element)) $('input', element).checked = isOn;
+}];
+
+/**
+ * Does the same with radio buttons.
+ * @param {string} legend
+ * @param {string[][]} options Each one's value and words.
+ * @param {string} chosen
+ * @param {(value: string) => Promise<unknown>} choose
+ * @returns {Item}
+ */
+export const choice = (legend, options, chosen, choose) => [`choice ${legend}`, () => {
+  const labels = options.map(([value, words]) => {
+    const input = make('input', { type: 'radio', name: legend, value, onchange: () => whileBusy(input, choose(value)) });
+    return make('label', { class: 'check' }, input, words);
+  });
+  return make('fieldset', {}, make('legend', {}, legend), make('div', { class: 'across' }, ...labels));
+}, (element) => {
+  if (!$('[aria-busy]', element)) $(`[value="${chosen}"]`, element).checked = true;
+}];
+
+/** @type {(input: Element, work: Promise<unknown>) => Promise<void>} */
+async function whileBusy(input, work) {
+  input.setAttribute('aria-busy', 'true');
+  await work;
+  // The scene follows the answer.
+  setTimeout(() => {
+    input.removeAttribute('aria-busy');
+    drawSheet();
+  }, SCENE_MS);
+}
+
+/** @type {(words: string, attributes?: object) => [HTMLLabelElement, HTMLInputElement]} */
+export function labelled(words, attributes) {
+  const input = make('input', { dir: 'auto', autocomplete: 'off', ...attributes });
+  return [make('label', {}, words, input), input];
+}
+
+/**
+ * Returns a form that waits for its task, and shows why that has failed.
+ * @param {(Node | false)[]} fields
+ * @param {string} words Those of the button.
+ * @param {() => Promise<unknown>} act
+ * @returns {HTMLFormElement}
+ */
+export function form(fields, words, act) {
+  const wrong = make('p', { class: 'wrong', role: 'alert' });
+  const button = make('button', { class: 'main' }, words);
+  /** @param {SubmitEvent} event */
+  const onsubmit = async (event) => {
+    event.preventDefault();
+    wrong.textContent = '';
+    button.disabled = true;
+    await act().catch((/** @type {Failure} */ { text }) => { wrong.textContent = capitalised(withoutCommands(text)); });
+    button.disabled = false;
+  };
+  return make('form', { onsubmit }, ...fields, wrong, button);
+}
 
 /** @type {(yes: string, act: () => unknown) => Item} */
 export const yesOrCancel = (yes, act) => ['buttons', () => make('footer', {}, make('button', { onclick: closeSheet }, 'Cancel'), make('button', { class: 'main', onclick: afterClosing(act) }, yes))];
@@ -91,10 +175,13 @@ export function confirmFirst({ title, text, yes }, act) {
  * @param {string} typed
  * @param {string} [key] The conversation that it concerns.
  */
-export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).catch(notice);
+export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).catch(report);
 
 /**
  * Does the same with a line as a script sends it, in which a login name never means another user's display name.
  * @param {string} line
  */
-export const run = (line) => ask(line).catch(notice);
+export const run = (line) => ask(line).catch(report);
+
+/** @param {Failure} error */
+const report = (error) => notice({ ...error, text: withoutCommands(error.text) });

@@ -1,6 +1,7 @@
-// The left side: the conversations, and who is in reach.
+// The left side: the conversations, and the people who can be reached.
 
 import { $, make, update } from './dom.js';
+import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
 import { isReadable, readersOfOwner, readersOfVisitor } from './privacy.js';
@@ -25,9 +26,10 @@ export function drawSidebar() {
   drawSection('#private', scene.conversations.filter(({ chat }) => !isGroup(chat)).map(conversationEntry));
   drawSection('#nearby', isConnected() ? scene.nearby.map(nearbyEntry) : []);
   drawSection('#people', people.map(personEntry));
+  drawSection('#former', scene.former.map(conversationEntry));
   const name = nameOf(me.user);
   update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
-  $('#join').hidden = Boolean(me.host);
+  $('#begin').hidden = Boolean(me.host);
   $('#protection').textContent = me.host ? readersOfVisitor(named(me.host)) : readersOfOwner(me.isLocal);
   $('#protection').classList.toggle('wrong', isReadable(location));
 }
@@ -45,18 +47,31 @@ function entry(chat, onclick, end, below) {
 }
 
 /** @type {(conversation: Conversation) => Item} */
-function conversationEntry({ chat, unread, latest }) {
+function conversationEntry({ chat, unread, latest, latest_at: at }) {
   const [author, text = ''] = latest?.said ?? [];
   const speaker = author === me.user ? 'You' : author && isGroup(chat) && named(author);
-  const create = () => entry(chat, () => open(chat), make('span', {}), make('small', { 'aria-hidden': 'true' }));
+  const end = () => make('span', { class: 'end' }, make('small', { 'aria-hidden': 'true' }), make('span', {}));
+  const create = () => entry(chat, () => open(chat), end(), make('small', { 'aria-hidden': 'true' }));
   // A new button in the middle of a click would lose the click.
   return [`${chat} ${titleOf(chat)}`, create, (element) => {
     const button = $('button', element);
     if (chat === view.chat) button.setAttribute('aria-current', 'page');
     else button.removeAttribute('aria-current');
     $('small', button).dataset.latest = speaker ? `${speaker}: ${text}` : text;
-    update(button.lastChild, badge(unread.count));
+    $('.end small', button).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
+    update($('.end > span', button), badge(unread.count));
   }];
+}
+
+/**
+ * Returns the time of day, the day of this week, or the date.
+ * @param {Date} then
+ */
+function briefTime(then) {
+  const now = new Date();
+  if (then.toDateString() === now.toDateString()) return then.toLocaleTimeString(undefined, { timeStyle: 'short' });
+  if (then < now && now.getTime() - then.getTime() < 6 * 864e5) return then.toLocaleDateString(undefined, { weekday: 'short' });
+  return then.toLocaleDateString(undefined, { day: 'numeric', month: 'short', year: then.getFullYear() === now.getFullYear() ? undefined : 'numeric' });
 }
 
 /** @type {(group: NearbyGroup) => Item} */
@@ -68,7 +83,13 @@ function nearbyEntry({ chat, members }) {
 /** @type {(person: Person) => Item} */
 function personEntry(person) {
   const chat = `@${person.user}`;
-  return [`${chat} ${person.name}`, () => entry(chat, () => open(chat), make('small', {})), (element) => {
+  const group = canInvite(view.chat, person) ? view.chat : '';
+  const create = () => {
+    const element = entry(chat, () => open(chat), make('small', {}));
+    if (group) element.append(inviteButton(group, person.user));
+    return element;
+  };
+  return [`${chat} ${person.name} ${group}`, create, (element) => {
     $('small', element).textContent = reach(person, document.body.matches('.order'));
     $('small', element).title = (person.route?.kind === 'lost' && person.route.value) || '';
   }];

@@ -182,3 +182,6 @@ export async function upload(id, name, blob, { progress, signal }) {
     throw error;
   }
 }
+
+/** @param {string} id An upload that the node no longer needs. */
+export const dropUpload = (id) => up.exchange(`uploads/${id}/${encode('file')}`, () => ({ method: 'DELETE' }));

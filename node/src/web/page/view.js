@@ -2,7 +2,7 @@
 
 import { $ } from './dom.js';
 import { remember } from './memory.js';
-import { look } from './scene.js';
+import { conversationOf, look } from './scene.js';
 
 /**
  * Why no conversation is open.
@@ -19,8 +19,8 @@ export const view = {
   reason: /** @type {Reason | null} */ (null),
   /** The key of the chosen message. */
   picked: /** @type {string | null} */ (null),
-  /** Where to scroll that message once it is drawn. */
-  reveal: /** @type {ScrollLogicalPosition | null} */ (null),
+  /** The message to scroll to once it is drawn, and its place on the screen. */
+  reveal: /** @type {{ key: string, block: ScrollLogicalPosition } | null} */ (null),
 };
 
 let timer = 0;
@@ -37,18 +37,20 @@ export function changed() {
 }
 
 /**
- * Opens a conversation at its end, or at a message.
+ * Opens a conversation at a message, which is chosen, or else at its first unread one or its end.
  * @type {(chat: string, key?: string | null) => void}
  */
 export function open(chat, key = null) {
   view.chat = chat;
   view.picked = key;
-  view.reveal = key ? 'center' : null;
+  const unread = conversationOf(chat)?.unread.first;
+  if (key) view.reveal = { key, block: 'center' };
+  else view.reveal = unread ? { key: unread, block: 'start' } : null;
   if (chat) {
     view.reason = null;
     remember('last', chat);
   }
-  look(chat, key);
+  look(chat, view.reveal?.key);
   document.body.classList.remove('list');
   draw();
   if (!narrow.matches) $('#line').focus();
@@ -63,7 +65,19 @@ export function shut(reason) {
   open('');
 }
 
+/**
+ * Scrolls to a message anywhere in the open conversation.
+ * @type {(key: string, block: ScrollLogicalPosition) => void}
+ */
+export function seek(key, block) {
+  view.picked = null;
+  view.reveal = { key, block };
+  look(view.chat, key);
+  draw();
+}
+
 export function toEnd() {
+  view.reveal = null;
   look(view.chat);
   draw();
 }
@@ -71,6 +85,6 @@ export function toEnd() {
 /** @param {string | null} key */
 export function pick(key) {
   view.picked = view.picked === key ? null : key;
-  view.reveal = view.picked ? 'nearest' : null;
+  view.reveal = view.picked ? { key: view.picked, block: 'nearest' } : null;
   draw();
 }

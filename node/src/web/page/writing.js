@@ -1,10 +1,11 @@
 // Sends what the user has typed. The node's parser decides what a line means; the page only follows its answers.
 
 import { showAnswer } from './answers.js';
-import { fileSent } from './attachments.js';
+import { attachmentsOf, fileRefused, fileSent, preparing, sendAttachments } from './attachments.js';
 import { $ } from './dom.js';
 import { downloadExport } from './download.js';
-import { draftOf, setContext, setDraft } from './drafts.js';
+import { draftOf, insert, setContext, setDraft } from './drafts.js';
+import { chooseEmoji } from './emoji.js';
 import { showInvitation } from './invite.js';
 import { close, notice } from './notices.js';
 import { post } from './outbox.js';
@@ -13,29 +14,37 @@ import { command } from './sheet.js';
 import { changed, open, shut, toEnd, view } from './view.js';
 
 /** @import { Answer } from './answers.js' */
+/** @import { Chosen } from './drafts.js' */
 /** @import { Failure } from './link.js' */
 /** @import { Entry } from './outbox.js' */
-/** @import { KeyedMessage } from './scene.js' */
 
 /** @param {string[]} texts */
 const inLines = (...texts) => texts.filter(Boolean).join('\n');
 
-function submit() {
-  const { chat } = view;
+/** The longest caption in bytes. A longer text becomes a message of its own. */
+const CAPTION_MAX = 8000;
+
+/** @param {string} chat */
+function submit(chat) {
   const draft = draftOf(chat);
-  const text = $('#line').value;
-  if (draft.edits) return saveEdit(chat, draft.edits, text);
-  if (text.trim()) {
+  const { text, edits } = draft;
+  if (edits) return saveEdit(chat, edits, text);
+  if (preparing) return void preparing.then(() => submit(chat));
+  const hasFiles = attachmentsOf(chat).length > 0;
+  const isCaption = hasFiles && new Blob([text]).size <= CAPTION_MAX;
+  const reply_to = draft.answers?.key;
+  if (hasFiles) sendAttachments(chat, isCaption ? { caption: text.trim(), reply_to } : {});
+  if (text.trim() && !isCaption) {
     close(({ kind }) => kind === 'question');
-    post(chat, text, { pasted: draft.isPasted, reply_to: draft.answers?.key });
-    draft.answers = undefined;
+    post(chat, text, { pasted: draft.isPasted, as_text: draft.isForwarded || hasFiles, reply_to });
   }
+  if (hasFiles || text.trim()) draft.answers = undefined;
   setDraft(chat, '');
-  toEnd();
+  if (chat === view.chat) toEnd();
   $('#line').focus();
 }
 
-/** @type {(chat: string, message: KeyedMessage, text: string) => Promise<void>} */
+/** @type {(chat: string, message: Chosen, text: string) => Promise<void>} */
 async function saveEdit(chat, message, text) {
   if (!text.trim()) return;
   setContext({});
@@ -94,15 +103,19 @@ function show({ chat, text }, answer) {
  */
 export function refused(entry, error) {
   const { chat, text, how } = entry;
-  if (entry.file) return notice({ kind: 'file', user: text, text: `${text}: ${error.text}` });
+  if (entry.file) {
+    fileRefused(entry);
+    if (how.caption || how.reply_to) giveBack({ ...entry, text: how.caption ?? '' }, chat);
+    return notice({ kind: 'file', user: text, text: `${text}: ${error.text}` });
+  }
   const isShut = entry.as === 'change' && !view.chat;
   if (isShut) shut({ title: 'No conversation is open', text: 'So your next line cannot reach the wrong people. Correct the line, or choose a conversation.' });
   const back = isShut ? '' : chat;
   giveBack(entry, back);
   /** @type {(line: string, again: Entry['how']) => () => void} */
   const instead = (line, again) => () => {
-    setDraft(back, draftOf(back).text.replace(text, '').replace(/^\n+$/, ''));
     draftOf(back).answers = undefined;
+    setDraft(back, draftOf(back).text.replace(text, '').replace(/^\n+$/, ''));
     if (chat) open(chat);
     post(chat, line, again);
   };
@@ -125,15 +138,17 @@ function giveBack({ text, how }, chat) {
   const earlier = draft.returned && draft.text.startsWith(draft.returned) ? draft.returned : '';
   const since = earlier ? draft.text.slice(earlier.length).replace(/^\n/, '') : draft.text;
   draft.returned = inLines(earlier, text);
+  draft.answers ??= findMessage(how.reply_to);
   setDraft(chat, inLines(draft.returned, since));
   draft.isPasted = how.pasted;
-  draft.answers ??= findMessage(how.reply_to);
+  draft.isForwarded = how.as_text;
   changed();
 }
 
 $('#write').onsubmit = (/** @type {SubmitEvent} */ event) => {
   event.preventDefault();
-  submit();
+  submit(view.chat);
 };
+$('#emoji').onclick = () => chooseEmoji('Emoji', insert);
 // A press on Send must leave a phone's keyboard open.
 $('#send').onmousedown = () => false;

@@ -8,7 +8,9 @@ use serde_json::{Value, json};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::{Connection, HOST, PageServer, SeatId, write};
-use crate::model::{Command, DoorRequest, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold};
+use crate::model::{
+    Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold,
+};
 use crate::web::page_json;
 use crate::web::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
 
@@ -22,29 +24,38 @@ impl PageServer {
     /// Executes a command of the host. For an address, the server must listen in the network already.
     pub(in crate::web) fn handle_request(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
         let done = match request {
-            DoorRequest::Visitors(group, true) => {
-                let url = Some(self.access.url_for_others(&self.reception.open(group)));
-                return self.report(SessionEvent::Entrance { re, group: Some(group), url });
-            }
-            DoorRequest::Visitors(group, false) => {
-                self.close_door(group, false);
-                return self.report(SessionEvent::Entrance { re, group: Some(group), url: None });
-            }
-            DoorRequest::Link(is_on) => {
-                let url = is_on.then(|| self.access.url_for_others(&self.reception.link()));
-                if !is_on {
-                    self.reception.unlink();
-                    for stream in self.page_streams(|page| page.is_linked) {
-                        self.close(stream, CloseCode::Policy, "the link has ended");
-                    }
-                }
-                return self.report(SessionEvent::Entrance { re, group: None, url });
-            }
+            DoorRequest::Visitors(group, way) => return self.set_entrance(re, Some(group), way),
+            DoorRequest::Link(way) => return self.set_entrance(re, None, way),
             DoorRequest::Admit(name) => self.admit_visitor(now, re, &name),
             DoorRequest::Deny(name) => self.deny(re, &name),
         };
         if let Err((code, text)) = done {
             self.report_error(re, code, text);
+        }
+    }
+
+    /// Shows or ends the code of a group's door, or else of the link.
+    fn set_entrance(&mut self, re: Option<u64>, group: Option<GroupName>, way: Option<Encryption>) {
+        let is_https = way == Some(Encryption::Required) && !self.access.is_encrypted();
+        // A listener may know a code that has been used with plain HTTP.
+        if way.is_none() || (is_https && !self.reception.is_encrypted(group)) {
+            match group {
+                Some(group) => self.close_door(group, false),
+                None => self.close_link(),
+            }
+        }
+        let mut url = None;
+        if way.is_some() {
+            let code = self.reception.open(group, is_https);
+            url = Some(self.access.url_for_others(&code, self.reception.is_encrypted(group)));
+        }
+        self.report(SessionEvent::Entrance { re, group, url });
+    }
+
+    fn close_link(&mut self) {
+        self.reception.close(None);
+        for stream in self.page_streams(|page| page.is_linked) {
+            self.close(stream, CloseCode::Policy, "the link has ended");
         }
     }
 
@@ -144,7 +155,7 @@ impl PageServer {
 
     /// Ends a group's code, and refuses those who wait. With `is_final`, its visitors go too.
     fn close_door(&mut self, group: GroupName, is_final: bool) {
-        self.reception.close(group);
+        self.reception.close(Some(group));
         self.dismiss(None, |it, until| it.group == group && (is_final || until.is_some()));
         let is_outside = |it: &Connection| matches!(it, Connection::Caller { group: its, name: None, .. } if *its == group);
         self.close_where(CloseCode::Policy, "the code has ended", is_outside);

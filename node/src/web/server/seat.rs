@@ -13,6 +13,7 @@ use super::quota::Quota;
 use crate::model::line_number::LineNumber;
 use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
 use crate::timeline::{Request, ScreenId};
+use crate::web::files::SITE;
 use crate::web::page_files::{ABSENT, PageFileTask, PageUploads};
 use crate::web::page_lines::{self, LineId, PagePlaces};
 use crate::web::routing::OWN_LINE;
@@ -92,6 +93,7 @@ impl Seat {
     pub(super) fn beginning(&self, mut about: Value, is_lean: bool) -> Vec<u8> {
         let mut events = self.snapshot.events();
         let Some((at, ready @ SessionEvent::Ready { .. })) = events.next() else { return Vec::new() };
+        about["page"] = SITE.version.as_str().into();
         about["mark"] = self.ledger.mark().into();
         let mut lines = page_json::ready(&self.snapshot, at, &ready, about, is_lean);
         if !is_lean {

@@ -355,7 +355,10 @@ fn a_page_names_no_paths_and_each_group() {
     assert_eq!(test.server.poll_file_task(), Some((page.stream, append)));
     test.types(&mut page, "!send #lobby passwd");
     let chats = vec![Chat::Group(name("lobby"))];
-    assert_eq!(test.server.poll_line(seat::HOST).unwrap().command, Command::SendFile { chats, path });
+    assert_eq!(
+        test.server.poll_line(seat::HOST).unwrap().command,
+        Command::SendFile { chats, path, note: Default::default() }
+    );
 
     test.types(&mut page, "!accept 7");
     let accept = Command::AcceptFile { number: Some(7), path: Some("Downloads".into()) };

@@ -35,6 +35,10 @@ pub(super) fn together(setup: &Setup, diary: &Diary, hosts: &[HostId]) -> Verdic
     require(is_one && views.len() == hosts.len(), "one view", || format!("{hosts:?} do not meet"))
 }
 
+pub(super) fn can_invite(diary: &Diary, host: HostId) -> Verdict {
+    require(!diary.users[host.0].invitation.is_empty(), "one view", || format!("{host} has no invitation"))
+}
+
 pub(super) fn has_removed(diary: &Diary, admin: HostId, user: HostId) -> Verdict {
     require(diary.users[admin.0].removed.contains(&user), "removal", || {
         format!("{admin} cannot remove {user}")

@@ -44,6 +44,7 @@ pub(super) struct User {
     /// The evening on which the founder has let the user in.
     pub(super) joined: Option<u32>,
     pub(super) is_removed: bool,
+    /// It is empty while the computer is not in the group.
     pub(super) invitation: String,
     /// The answer to the last `!invite`.
     pub(super) asked_invitation: String,

@@ -17,7 +17,7 @@ use decury::identity::NodeKeys;
 use decury::machine::{Machine, Wakeup};
 use decury_node::cli::DecuryArgs;
 use decury_node::model::journal_record::SENDERS_MAX;
-use decury_node::model::{AlertRules, InputLine, StoreTask};
+use decury_node::model::{InputLine, StoreTask};
 use decury_node::runtime::config_of_options;
 use decury_node::session::{Session, SessionConfig, TrackerChoice};
 use decury_node::ui::input::parse;
@@ -67,7 +67,7 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
         tracker_choice: if setup.tracker.is_some() { TrackerChoice::Remembered } else { TrackerChoice::Open },
         peers: peers.map(|peer| peer.address().into()).collect(),
         seed: boot.seed,
-        alerts: Some(AlertRules::default()),
+        notifies: true,
         ..config_of_options(&options, boot.name, boot.protection.clone())
     }
 }
@@ -125,9 +125,8 @@ impl MemberHost {
             self.reported += 1;
             let verdict = self.diary.borrow_mut().note_event(&self.setup, self.host, &event);
             self.judge(context, verdict);
-            if let Some(invitation) = self.session.invitation(self.setup.group) {
-                self.diary.borrow_mut().users[self.host.0].invitation = invitation.to_string();
-            }
+            let invitation = self.session.invitation(self.setup.group).map(|each| each.to_string());
+            self.diary.borrow_mut().users[self.host.0].invitation = invitation.unwrap_or_default();
         }
         self.session.handle_shown(self.reported);
         while let Some(notification) = self.session.poll_notification() {

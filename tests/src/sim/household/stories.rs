@@ -55,6 +55,7 @@ impl HouseholdRun<'_> {
             self.count("invitations from a second computer");
         }
         let inviter = hosts[0];
+        self.wait(|_, diary| checks::can_invite(diary, inviter))?;
         self.diary.borrow_mut().note_invitation(&self.setup, inviter, newcomer);
         let invitation = self.diary.borrow().users[inviter.0].invitation.clone();
         self.morning(&[newcomer]);

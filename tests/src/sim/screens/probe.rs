@@ -1,5 +1,5 @@
-//! Compares a session's screens with fresh ones, and with those after a restart. It works on copies, so the run goes on
-//! undisturbed.
+//! Compares a session's screens with fresh ones, and with those after a restart, and reads in them. It works on copies,
+//! so the run goes on undisturbed.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -59,7 +59,20 @@ impl Probe {
             same("screens survive a restart", &stored_items(before), &stored_items(after))?;
             same("screens survive a restart", &unread(before, &groups), &unread(after, &groups))?;
         }
-        Ok(())
+        let mut readable = restarted.iter().filter(|scene| open_unread(scene).count > 1);
+        readable.next_back().map_or(Ok(()), |scene| self.read_out_of_order(scene))
+    }
+
+    /// Looks at all items of a scene but the first unread message, which must stay unread.
+    fn read_out_of_order(&mut self, scene: &Scene) -> Verdict {
+        let first = open_unread(scene).first;
+        let others = scene.items.iter().map(|item| item.key).filter(|key| Some(*key) != first);
+        let position = scene.window.map(|window| window.position);
+        self.open(&[position])?;
+        self.session.handle_request(self.now, 0, Request::Look(Some(others.collect())));
+        self.settle()?;
+        let after = self.open(&[position])?;
+        same("only what was shown is read", &[first], &[open_unread(&after[0]).first])
     }
 
     /// Closes all screens, so that the timeline forgets what it has read, and opens new ones.
@@ -129,6 +142,13 @@ fn unread(scene: &Scene, groups: &[GroupName]) -> Vec<(Chat, Unread)> {
     let lasting =
         scene.conversations.iter().filter(|it| it.chat.group().is_none_or(|group| groups.contains(&group)));
     lasting.filter(|it| it.unread.count > 0).map(|it| (it.chat, it.unread)).collect()
+}
+
+/// Returns what is unread in the open conversation.
+fn open_unread(scene: &Scene) -> Unread {
+    let chat = scene.window.map(|window| window.position.chat);
+    let open = scene.conversations.iter().find(|it| Some(it.chat) == chat);
+    open.map(|it| it.unread).unwrap_or_default()
 }
 
 fn same<T: PartialEq + Debug>(promise: &'static str, old: &[T], new: &[T]) -> Verdict {

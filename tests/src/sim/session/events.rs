@@ -73,6 +73,7 @@ impl SessionHost {
             | SessionEvent::Named { .. }
             | SessionEvent::Titled { .. }
             | SessionEvent::Door { .. }
+            | SessionEvent::Upkeep { .. }
             | SessionEvent::Entrance { .. }
             | SessionEvent::Nearby { .. }
             | SessionEvent::Stored { .. }

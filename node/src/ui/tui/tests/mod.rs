@@ -3,6 +3,7 @@
 mod input;
 mod pictures;
 mod reading;
+mod upkeep;
 
 use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
@@ -31,7 +32,7 @@ struct Stage {
     stored: BTreeMap<Chat, Vec<Item>>,
     /// What the screen has told the timeline.
     position: Option<rows::Position>,
-    is_watching: bool,
+    visible: Option<Vec<Key>>,
     wants_update: bool,
     counts: BTreeMap<UserName, u64>,
     /// The lines that the node has not answered.
@@ -77,7 +78,7 @@ fn found(re: Option<u64>, chat: Chat, count: u64) -> SessionEvent {
 }
 
 fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
-    Standing { number, kind: "", text: text.to_owned(), chat, user: None, knock: None }
+    Standing { number, kind: "", text: text.to_owned(), chat, user: None, knock: None, codes: Vec::new() }
 }
 
 impl Stage {
@@ -118,7 +119,7 @@ impl Stage {
             scene: Scene { people: people.into(), ..Scene::default() },
             stored: BTreeMap::new(),
             position: None,
-            is_watching: false,
+            visible: None,
             wants_update: false,
             counts: BTreeMap::new(),
             lines: Vec::new(),
@@ -160,7 +161,14 @@ impl Stage {
     fn conversation(&mut self, chat: Chat) -> &mut Conversation {
         let all = &mut self.scene.conversations;
         if all.iter().all(|it| it.chat != chat) {
-            all.push(Conversation { chat, unread: Unread::default(), latest: None, group: None });
+            all.push(Conversation {
+                chat,
+                unread: Unread::default(),
+                latest: None,
+                latest_at: None,
+                alerts: Default::default(),
+                group: None,
+            });
         }
         all.iter_mut().find(|it| it.chat == chat).unwrap()
     }
@@ -186,6 +194,7 @@ impl Stage {
             reactions: Vec::new(),
             flags: Vec::new(),
             file: None,
+            invitation: None,
             clock: PEOPLE.map(user).map(|name| (name, self.counts.get(&name).copied().unwrap_or(0))).into(),
             delivery: (from == "ann").then_some(Delivery::Unknown),
             receipts: BTreeMap::new(),
@@ -240,9 +249,11 @@ impl Stage {
             match output {
                 Output::Line(line) => self.lines.push(line),
                 Output::Timeline(Request::Next) => self.wants_update = true,
-                Output::Timeline(Request::Watch(is_on)) => self.is_watching = is_on,
+                Output::Timeline(Request::Look(keys)) => self.visible = keys,
                 Output::Timeline(Request::Open(position)) => {
-                    self.is_watching &= self.position.map(|it| it.chat) == position.map(|it| it.chat);
+                    if self.position.map(|it| it.chat) != position.map(|it| it.chat) {
+                        self.visible = None;
+                    }
                     self.position = position;
                 }
                 output => self.outputs.push(output),

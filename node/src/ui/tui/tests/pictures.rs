@@ -16,7 +16,15 @@ fn compare(stage: &Stage, name: &str) {
 fn file(state: FileState, done: u64) -> Option<File> {
     let transfers =
         vec![Transfer { by: None, state, done, bytes_per_s: Some(70_000), waits_for: None, why: None }];
-    Some(File { name: "tide table.pdf".to_owned(), bytes: 240_000, number: Some(1), path: None, transfers })
+    Some(File {
+        name: "tide table.pdf".to_owned(),
+        bytes: 240_000,
+        caption: String::new(),
+        caption_parts: Vec::new(),
+        number: Some(1),
+        path: None,
+        transfers,
+    })
 }
 
 /// Returns a conversation with all that one can have.

@@ -58,19 +58,49 @@ fn new_messages_do_not_move_a_reader() {
 }
 
 #[test]
-fn only_a_user_who_sees_the_end_reads() {
+fn a_conversation_opens_at_its_first_unread_message() {
+    let mut stage = Stage::after(0);
+    stage.types("!w ops\r");
+    for number in 1..=600 {
+        stage.stores(group("camp"), "bob", &format!("old {number}"));
+    }
+    let first = stage.items()[100].key;
+    stage.items().insert(100, Item { key: Key::Unread, at: None, content: Content::UnreadMarker });
+    stage.conversation(group("camp")).unread = Unread { count: 500, mentions: 0, first: Some(first) };
+    stage.settle();
+    stage.key(KeyCode::Function(5));
+    let shown = numbers(&stage);
+    assert_eq!(shown[0], 101, "{}", stage.screen());
+    assert_eq!(stage.visible.as_ref().map(Vec::len), Some(shown.len()));
+    stage.key(KeyCode::Escape);
+    stage.shows("old 600");
+    stage.key(KeyCode::Function(5));
+    assert_eq!(numbers(&stage), shown);
+}
+
+#[test]
+fn a_terminal_behind_a_browser_reads_nothing_until_a_key_is_pressed() {
+    let mut stage = Stage::after(3);
+    stage.app.start_behind_browser();
+    stage.says("bob", "hello");
+    assert_eq!(stage.visible, None);
+    stage.types("h");
+    assert_eq!(stage.visible.as_ref().map(Vec::len), Some(4));
+}
+
+#[test]
+fn only_a_user_who_sees_the_messages_reads() {
     let mut stage = Stage::after(100);
-    for away in [Event::FocusOut, Event::Key(KeyCode::PageUp.into()), Event::Key(KeyCode::Function(3).into())]
-    {
+    for away in [Event::FocusOut, Event::Key(KeyCode::Function(3).into())] {
         stage.input(away);
-        assert!(!stage.is_watching);
+        assert!(stage.visible.is_none());
         stage.key(KeyCode::Escape);
-        assert!(stage.is_watching);
+        assert!(stage.visible.is_some());
     }
     stage.types("!w ops\r");
-    assert!(stage.is_watching);
+    assert!(stage.visible.is_some());
     stage.resize(30, 8);
-    assert!(!stage.is_watching);
+    assert!(stage.visible.is_none());
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The door, and everything that a visitor must not reach.
 
+use crate::model::Encryption;
 use serde_json::json;
 
 use super::resuming::check;
@@ -41,7 +42,7 @@ impl TestServer {
 
     fn knock_at(&mut self, group: &str, person: &str) -> (TestPage, Value) {
         self.reports();
-        let code = self.secret_for(DoorRequest::Visitors(name(group), true));
+        let code = self.secret_for(DoorRequest::Visitors(name(group), Some(Encryption::Optional)));
         let mut page = self.enter(&code);
         self.types(&mut page, &json!({ "knock": person }).to_string());
         let answer = self.events(&mut page).pop().unwrap();
@@ -174,7 +175,7 @@ fn a_visitor_sees_nothing_of_the_host_its_network_or_its_disk() {
 fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     let home = ScratchDir::new();
     let (mut test, mut pia) = visited(&home);
-    let code = test.secret_for(DoorRequest::Visitors(name("camp"), true));
+    let code = test.secret_for(DoorRequest::Visitors(name("camp"), Some(Encryption::Optional)));
     let mut eager = test.enter(&code);
     test.types(&mut eager, "!h camp");
     assert!(test.closes(&eager).contains("expected a knock"));
@@ -185,7 +186,7 @@ fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     test.happens(message("the plan"));
     assert_eq!(test.events(&mut waiting), [Value::Null; 0]);
     assert_eq!(test.knock("a: b").1["code"], "bad_name");
-    test.host_asks(DoorRequest::Visitors(name("camp"), false));
+    test.host_asks(DoorRequest::Visitors(name("camp"), None));
     assert!(test.closes(&waiting).contains("denied"));
     let late = test.enter(&code);
     assert!(test.closes(&late).contains("wrong secret"));
@@ -216,9 +217,9 @@ fn knocks_visitors_and_their_pages_have_limits() {
 #[test]
 fn the_end_of_the_link_closes_only_its_pages() {
     let mut test = TestServer::new();
-    let link = test.secret_for(DoorRequest::Link(true));
+    let link = test.secret_for(DoorRequest::Link(Some(Encryption::Optional)));
     let (own, linked) = (test.page(), test.enter(&link));
-    test.host_asks(DoorRequest::Link(false));
+    test.host_asks(DoorRequest::Link(None));
     assert!(test.closes(&linked).contains("the link has ended") && !test.gets(own.stream).1);
     let late = test.enter(&link);
     assert!(test.closes(&late).contains("wrong secret"));
@@ -352,11 +353,11 @@ fn a_secret_opens_only_its_own_users_files_and_only_while_it_lasts() {
     let (mut test, _page) = visited(&home);
     let read = |test: &mut TestServer| test.transfer("GET /files/1", "Range: bytes=0-", "");
     test.offers(&home, "the host's");
-    test.secret = test.secret_for(DoorRequest::Link(true));
+    test.secret = test.secret_for(DoorRequest::Link(Some(Encryption::Optional)));
     check(&read(&mut test), 206, "the host's");
-    test.host_asks(DoorRequest::Link(false));
+    test.host_asks(DoorRequest::Link(None));
     check(&read(&mut test), 403, "wrong secret");
-    test.secret = test.secret_for(DoorRequest::Visitors(name("camp"), true));
+    test.secret = test.secret_for(DoorRequest::Visitors(name("camp"), Some(Encryption::Optional)));
     check(&read(&mut test), 403, "wrong secret");
     test.secret = test.knock("Tom").1["secret"].as_str().unwrap().to_owned();
     check(&read(&mut test), 403, "wrong secret");

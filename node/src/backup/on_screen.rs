@@ -1,0 +1,59 @@
+//! Backups for the web UI and the terminal UI, which have asked for the file and the pass phrase themselves.
+//!
+//! These functions take long, so they belong on a thread of their own.
+
+use std::io::{BufWriter, Write as _};
+use std::path::Path;
+
+use decury::base::id::UserName;
+
+use super::source::Source;
+use super::{BackupError, Unpacked, directory, pack, write_new};
+use crate::identity::pass_phrase::spellings;
+use crate::model::{BACKUP_MAX, PassPhrase};
+
+/// Writes the data in a directory to a new file.
+pub(crate) fn write(
+    file: &Path,
+    name: UserName,
+    directory: &Path,
+    PassPhrase(phrase): &PassPhrase,
+) -> Result<(), BackupError> {
+    if file.symlink_metadata().is_ok() {
+        return Err(BackupError::Exists(file.to_owned()));
+    }
+    // A page fetches its file from among the uploads, where the growing backup would become a part of itself.
+    let beside = if file.starts_with(directory) { directory.to_owned() } else { file.with_file_name("") };
+    let phrase = if phrase.is_empty() { None } else { Some(phrase.as_str()) };
+    write_new(file, &beside, |out| {
+        let mut out = BufWriter::new(out);
+        pack(directory, name, phrase, &mut out, file)?;
+        out.flush().map_err(|error| BackupError::Write(file.to_owned(), error))
+    })
+}
+
+/// Checks and unpacks a backup, which must be one of the user `given` if there is one. Returns its user.
+pub(crate) fn unpack(
+    file: &Path,
+    PassPhrase(phrase): &PassPhrase,
+    given: Option<UserName>,
+    data: Option<&Path>,
+) -> Result<(UserName, Unpacked), BackupError> {
+    let shown = Path::new(file.file_name().unwrap_or_default()).to_owned();
+    let about = file.metadata().map_err(|error| BackupError::Read(shown.clone(), error))?;
+    // Opening a pipe would wait for ever.
+    if !about.is_file() {
+        return Err(BackupError::Read(shown, std::io::Error::other("it is no file")));
+    }
+    if about.len() > BACKUP_MAX {
+        return Err(BackupError::TooLarge(shown));
+    }
+    let source = Source::open(file, shown, |_| Ok(spellings(phrase)))?;
+    let name = source.check(BACKUP_MAX)?;
+    if let Some(given) = given
+        && given != name
+    {
+        return Err(BackupError::NotYours(name));
+    }
+    Ok((name, Unpacked::new(source.content()?, &directory(data, name)?)?))
+}

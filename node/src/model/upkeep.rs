@@ -1,0 +1,63 @@
+//! What a screen asks of the program around the session: backups, and the start at login.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use serde::Deserialize;
+
+/// The size of a backup that a screen restores, both as a file and unpacked.
+pub const BACKUP_MAX: u64 = 8 << 30;
+
+/// A task for the program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Upkeep {
+    /// Write a backup to this new file.
+    Backup(PathBuf, PassPhrase),
+    /// Check this backup, end, put it in the place of the user's data, and start again.
+    Restore(PathBuf, PassPhrase),
+    /// Start Decury when the user logs in, or no longer. `None` only asks.
+    StartAtLogin(Option<bool>),
+}
+
+/// A pass phrase as it was typed. An empty one means none.
+#[derive(Clone, Default, PartialEq, Eq, Deserialize)]
+pub struct PassPhrase(pub String);
+
+impl fmt::Debug for PassPhrase {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("PassPhrase")
+    }
+}
+
+/// The answer to an [`Upkeep`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UpkeepNotice {
+    /// The backup is in this file.
+    BackedUp(PathBuf),
+    /// The backup is sound, and the program restarts with it.
+    Restoring,
+    /// Whether Decury starts when the user logs in.
+    StartsAtLogin(bool),
+}
+
+impl UpkeepNotice {
+    pub(super) fn kind(&self) -> &'static str {
+        match self {
+            UpkeepNotice::BackedUp(_) => "backed_up",
+            UpkeepNotice::Restoring => "restoring",
+            UpkeepNotice::StartsAtLogin(true) => "starts_at_login",
+            UpkeepNotice::StartsAtLogin(false) => "starts_by_hand",
+        }
+    }
+
+    pub(super) fn worded(&self) -> String {
+        match self {
+            UpkeepNotice::BackedUp(file) => {
+                format!("your backup is in {}; keep a copy away from this computer", file.display())
+            }
+            UpkeepNotice::Restoring => "Decury restarts with the data of the backup".to_owned(),
+            UpkeepNotice::StartsAtLogin(true) => "Decury starts in the background when you log in".to_owned(),
+            UpkeepNotice::StartsAtLogin(false) => "Decury does not start when you log in".to_owned(),
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! The unread messages that a screen has shown to the user.
+//!
+//! The store has one read mark for each conversation, in the order of arrival. A user may see messages in another order: a late
+//! one stands far above, and a jump skips many. So the mark moves only as far as all messages were seen, and this remembers
+//! the others. After a restart they count as unread again, which is the harmless error.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::MessageId;
+
+use crate::model::Chat;
+use crate::model::row_query::UnreadMessage;
+use crate::model::rows::{Key, Unread};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Seen(BTreeMap<Chat, BTreeSet<MessageId>>);
+
+impl Seen {
+    /// Notes those of a conversation's unread messages that the user has seen.
+    pub(super) fn add(&mut self, chat: Chat, unread: &[UnreadMessage], is_seen: impl Fn(MessageId) -> bool) {
+        for message in unread.iter().filter(|message| is_seen(message.id)) {
+            self.0.entry(chat).or_default().insert(message.id);
+        }
+    }
+
+    pub(super) fn contains(&self, chat: Chat, id: MessageId) -> bool {
+        self.0.get(&chat).is_some_and(|seen| seen.contains(&id))
+    }
+
+    /// Forgets the messages that the store no longer counts.
+    pub(super) fn keep_only(&mut self, chat: Chat, unread: &[UnreadMessage]) {
+        if let Some(seen) = self.0.remove(&chat) {
+            self.add(chat, unread, |id| seen.contains(&id));
+        }
+    }
+
+    /// Takes the first messages of a conversation out of `unread`, as far as all were seen. Returns the new read mark.
+    pub(super) fn advance(
+        &self,
+        unread: &mut BTreeMap<Chat, Vec<UnreadMessage>>,
+    ) -> Option<(Chat, MessageId)> {
+        for (chat, seen) in &self.0 {
+            let Some(messages) = unread.get_mut(chat) else { continue };
+            let count = messages.iter().take_while(|message| seen.contains(&message.id)).count();
+            if let Some(last) = messages.drain(..count).next_back() {
+                return Some((*chat, last.id));
+            }
+        }
+        None
+    }
+
+    /// Sums up what the user has still to read, without the messages that are `coming` into sight.
+    pub(super) fn rest(&self, chat: Chat, unread: &[UnreadMessage], coming: &BTreeSet<Key>) -> Unread {
+        let is_unseen = |id| !self.contains(chat, id) && !coming.contains(&Key::Message(id));
+        let rest = unread.iter().filter(|message| is_unseen(message.id));
+        Unread {
+            count: rest.clone().count(),
+            mentions: rest.clone().filter(|message| message.is_mention).count(),
+            first: rest.min_by_key(|message| message.rank).map(|message| Key::Message(message.id)),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+// Making a backup, and restoring one: in the settings, and at the first start.
+
+import { make } from './dom.js';
+import { showRestart } from './door.js';
+import { download } from './download.js';
+import { ask, newId } from './link.js';
+import { me } from './scene.js';
+import { form, labelled, paragraph, showSheet } from './sheet.js';
+import { dropUpload, takeExport, upload } from './transfer.js';
+
+/** The node takes no larger file. */
+const BACKUP_MAX = 8 * 2 ** 30;
+/** How a backup begins, with a pass phrase and without. */
+const SEALED = 'decury sealed backup';
+const GZIP = '\x1f\x8b';
+
+export function showBackup() {
+  showSheet('Make a backup', () => [
+    paragraph('The file has your key, groups and messages. Without a pass phrase, anyone who gets it can read them and act as you.'),
+    ['form', backupForm],
+  ]);
+}
+
+function backupForm() {
+  const [first, phrase] = labelled('Pass phrase', { type: 'password', autocomplete: 'new-password', autofocus: '' });
+  const [second, again] = labelled('The same again', { type: 'password', autocomplete: 'new-password' });
+  const advice = make('p', { class: 'soft' }, 'No one can open the backup if you forget it.');
+  return form([first, second, advice], 'Save the backup', async () => {
+    if (phrase.value !== again.value) throw { text: 'The two pass phrases differ.' };
+    const name = `${me.user}-${new Date().toLocaleDateString('sv')}.decury`;
+    await ask(JSON.stringify({ upkeep: { backup: { export: name, pass_phrase: phrase.value } } }));
+    download(await takeExport(name), name);
+    showSheet('Your backup is ready', () => [paragraph(`Your browser saves it as ${name}. Keep a copy away from this computer, such as on a USB stick.`)]);
+  });
+}
+
+export function showRestore() {
+  showSheet('Restore a backup', () => [
+    paragraph('Decury restarts with the key, groups and messages of the backup. Your present data is moved aside, and stays on this computer.'),
+    ['form', () => restoreForm((restore) => ({ upkeep: { restore } }))],
+  ]);
+}
+
+/**
+ * Returns the form that uploads a backup and restores it.
+ * @param {(restore: { upload: string, pass_phrase: string }) => object} line Makes the line for the node.
+ */
+export function restoreForm(line) {
+  const [fileLabel, chooser] = labelled('Backup file', { type: 'file', required: '' });
+  const [phraseLabel, phrase] = labelled('Pass phrase', { type: 'password' });
+  const bar = make('progress', { 'aria-label': 'Restoring', hidden: '' });
+  /** The id of the file at the node, where it stays for another attempt at the pass phrase. */
+  let id = '';
+  phraseLabel.hidden = true;
+  chooser.onchange = async () => {
+    if (id) dropUpload(id);
+    id = '';
+    phraseLabel.hidden = !(await headOf(chooser.files?.[0])).startsWith(SEALED);
+  };
+  /** @param {File} file */
+  const restore = async (file) => {
+    const head = await headOf(file);
+    if (!head.startsWith(SEALED) && !head.startsWith(GZIP)) throw { text: 'This file is no backup of Decury. Nothing was changed.' };
+    if (file.size > BACKUP_MAX) throw { text: 'This file is larger than 8 GiB. Nothing was changed.' };
+    bar.hidden = false;
+    id ||= newId();
+    await upload(id, file.name, file, { progress: (done, bytes) => { bar.value = done / bytes; } });
+    bar.removeAttribute('value');
+    await ask(JSON.stringify(line({ upload: id, pass_phrase: phrase.value })));
+    showRestart('Restoring your backup …');
+  };
+  return form([fileLabel, phraseLabel, bar], 'Restore', () => restore(/** @type {FileList} */ (chooser.files)[0]).finally(() => { bar.hidden = true; }));
+}
+
+/** @param {File | undefined} file */
+async function headOf(file) {
+  const bytes = await file?.slice(0, SEALED.length).arrayBuffer().catch(() => undefined);
+  return String.fromCharCode(...new Uint8Array(bytes ?? new ArrayBuffer(0)));
+}

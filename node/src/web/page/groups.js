@@ -1,0 +1,114 @@
+// The ways into a group: starting one, joining an open one, and accepting an invitation.
+
+import { make } from './dom.js';
+import { ask, query } from './link.js';
+import { close } from './notices.js';
+import { groupOf } from './scene.js';
+import { closeSheet, drawSheet, form, heading, labelled, paragraph, run, showSheet } from './sheet.js';
+import { open } from './view.js';
+
+/** @import { Item } from './sheet.js' */
+/** @typedef {{ name: string, members: number, limit: number }} Listed */
+
+const ORDERS = [
+  ['causal', 'an answer never before its question'],
+  ['total', 'in the same sequence for everyone'],
+  ['safe', 'in the same sequence, once everyone has them'],
+  ['fifo', 'as soon as they arrive'],
+];
+
+/**
+ * Returns the name in commands for one as people write it.
+ * @param {string} name
+ */
+const tidy = (name) => name.trim().replace(/^#\s*/, '').replace(/\s+/g, '-').toLowerCase();
+
+/**
+ * No name is that long. The node finds the invitation in such a text, or says what is wrong.
+ * @param {string} text
+ */
+const mayBeInvitation = (text) => /decury:|\S{52}/i.test(text);
+
+/** @param {string} name */
+const isMember = (name) => Boolean(groupOf(`#${name}`)?.members.length);
+
+/** @returns {Promise<Listed[]>} */
+const openGroups = async () => (await query('!g')).groups ?? [];
+
+/** @param {string} line */
+async function enter(line) {
+  const { group } = await ask(line);
+  closeSheet();
+  open(`#${group}`);
+}
+
+/** @param {string} code */
+export async function acceptInvitation(code) {
+  close(({ kind }) => kind === 'invitation');
+  const answer = await run(`!j ${code}`);
+  if (answer) open(`#${answer.group}`);
+}
+
+export function askForNewGroup() {
+  showSheet('New group', () => [['form', newGroupForm]]);
+}
+
+function newGroupForm() {
+  const [label, name] = labelled('Name of the group', { required: '', autofocus: '', placeholder: 'Summer camp' });
+  const invited = make('input', { type: 'radio', name: 'access', checked: '' });
+  const access = make(
+    'fieldset',
+    {},
+    make('legend', {}, 'Who can join?'),
+    make('label', { class: 'check' }, invited, 'Only people with an invitation'),
+    make('label', { class: 'check' }, make('input', { type: 'radio', name: 'access' }), 'Anyone nearby, also in a café'),
+    make('p', { class: 'soft' }, 'New members see recent messages.'),
+  );
+  const order = make('select', {}, ...ORDERS.map(([value, words]) => make('option', { value }, words)));
+  const advanced = make('details', {}, make('summary', {}, 'Advanced'), make('label', {}, 'Messages appear', order));
+  return form([label, access, advanced], 'Create', async () => {
+    if (!tidy(name.value)) throw { text: 'Give the group a name.' };
+    if (mayBeInvitation(name.value)) throw { text: 'This looks like an invitation. Paste it at “Join a group”.' };
+    if (isMember(tidy(name.value))) throw { text: 'You are in a group with this name already. Choose another name.' };
+    if (!invited.checked && (await openGroups()).some((group) => group.name === tidy(name.value))) {
+      throw { text: 'An open group has this name already. Choose another name, or go to “Join a group”.' };
+    }
+    await enter(`!j "${name.value.trim()}" ${order.value}${invited.checked ? ' --secret' : ''}`);
+  });
+}
+
+export async function askToJoin() {
+  /** @type {Listed[]} */
+  let groups = [];
+  showSheet('Join a group', () => [
+    paragraph('Ask a member to invite you. If you are in the same network, the invitation appears here by itself.', 'soft'),
+    ['form', joinForm],
+    groups.length > 0 && heading('Open groups that you can join'),
+    ...groups.map(listed),
+  ]);
+  groups = (await openGroups()).filter(({ name }) => !isMember(name));
+  drawSheet();
+}
+
+/** @type {(group: Listed) => Item} */
+const listed = ({ name, members, limit }) => [`group ${name}`, () => {
+  const onclick = async () => {
+    if (!await run(`!j ${name}`)) return;
+    closeSheet();
+    open(`#${name}`);
+  };
+  return make('button', { onclick }, `# ${name} `, make('small', {}, `${members} of ${limit}`));
+}];
+
+function joinForm() {
+  const [label, input] = labelled('Invitation, or the name of an open group', { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
+  return form([label], 'Join', async () => {
+    if (mayBeInvitation(input.value)) return enter(`!j ${input.value.trim()}`);
+    const name = tidy(input.value);
+    // The node would start a group of this name, and the user would wait there for friends who are in another one.
+    if (!isMember(name) && !(await openGroups()).some((group) => group.name === name)) {
+      throw { text: 'No open group has this name. If your friends’ group is secret, ask them for an invitation.' };
+    }
+    return enter(`!j ${name}`);
+  });
+}

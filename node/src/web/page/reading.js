@@ -1,0 +1,50 @@
+// What the user has seen of the conversation, and the buttons that lead to the rest.
+
+import { isAttended } from './attention.js';
+import { $, update } from './dom.js';
+import { conversationOf, markAllRead, markRead, position, shown } from './scene.js';
+import { badge, counted } from './sidebar.js';
+import { seek, toEnd, view } from './view.js';
+
+/** The pixels of a message that must be on the screen. */
+const VISIBLE_MIN = 20;
+
+/** @type {HTMLElement} */
+const box = $('#log');
+const rows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.msg[data-key]')]);
+const unread = () => conversationOf(view.chat)?.unread ?? { count: 0, first: null };
+
+export function drawReading() {
+  const isLooking = Boolean(shown()) && !view.reveal && box.clientHeight > 0 && isAttended() && !$('dialog[open]');
+  drawJumps();
+  markRead(isLooking ? visibleKeys() : null);
+}
+
+function visibleKeys() {
+  const top = box.scrollTop + VISIBLE_MIN;
+  const bottom = box.scrollTop + box.clientHeight - VISIBLE_MIN;
+  const visible = rows().filter((row) => !row.matches('.own') && row.offsetTop <= bottom && row.offsetTop + row.offsetHeight >= top);
+  return visible.map(({ dataset }) => dataset.key ?? '');
+}
+
+function drawJumps() {
+  const { count, first } = unread();
+  const row = rows().find(({ dataset }) => dataset.key === first);
+  const isAbove = row ? row.offsetTop + row.offsetHeight < box.scrollTop + VISIBLE_MIN : !isBelowWindow();
+  const hasSkipped = count > 0 && isAbove && !view.reveal;
+  $('#unread').hidden = $('#read-all').hidden = !hasSkipped;
+  $('#unread').textContent = `${counted(count)} unread${row || shown()?.window.has_end ? ' ↑' : ''}`;
+  $('#latest').hidden = !position?.around || Boolean(view.reveal);
+  update($('#latest span'), badge(hasSkipped ? 0 : count));
+  $('#jumps').hidden = !hasSkipped && $('#latest').hidden;
+}
+
+/** Whether a message that the page does not have must be a later one. */
+const isBelowWindow = () => Boolean(shown()?.window.has_start);
+
+$('#unread').onclick = () => {
+  const { first } = unread();
+  if (first) seek(first, 'start');
+};
+$('#read-all').onclick = markAllRead;
+$('#latest').onclick = toEnd;

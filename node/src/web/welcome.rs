@@ -1,0 +1,146 @@
+//! Serves the page before there is a user: it asks for a name, the code of another computer, or a backup.
+//!
+//! It is the user's own page, at the address and with the secret that it keeps afterwards. Its socket begins with the event
+//! `welcome` in the place of `ready`, and each line gets one answer.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use decury_tracker::stream_machine::StreamId;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::access::Access;
+use super::files::SITE;
+use super::page_files::{ABSENT, PageFileTask, PageUploads};
+use super::page_lines::{Envelope, LineId};
+use super::response::HttpResponse;
+use super::small_server::{Service, SmallServer};
+use super::transfer::{Action, Resource, Transfer};
+use crate::model::{BACKUP_MAX, PassPhrase};
+
+/// The number of lines that may wait. A page waits for each answer.
+const WISHES_MAX: usize = 8;
+
+/// How a person wants to begin.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Beginning {
+    /// As a new user with this name.
+    Name(String),
+    /// With the code that another computer of the user shows.
+    Device(String),
+    /// With a backup that the page has uploaded.
+    Restore { upload: PathBuf, pass_phrase: PassPhrase },
+}
+
+/// The line that an answer belongs to.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Asker {
+    stream: StreamId,
+    line: u64,
+}
+
+/// The state of the pages.
+#[derive(Debug)]
+pub(crate) struct Welcome {
+    /// The number of lines of each page so far.
+    lines: BTreeMap<StreamId, u64>,
+    uploads: PageUploads,
+    wishes: VecDeque<(Asker, Beginning)>,
+}
+
+/// The server.
+pub(crate) type WelcomeServer = SmallServer<Welcome>;
+
+impl WelcomeServer {
+    /// Creates the server. Uploads go into `directory`.
+    pub(crate) fn new(bound: SocketAddr, secret: &[u8; 32], directory: &Path) -> WelcomeServer {
+        let uploads = PageUploads::new(directory.to_owned());
+        let welcome = Welcome { lines: BTreeMap::new(), uploads, wishes: VecDeque::new() };
+        SmallServer::with(welcome, Access::new(bound, None, secret, false), &SITE)
+    }
+
+    /// Returns the page's address with its secret.
+    pub(crate) fn url(&self) -> String {
+        self.access.url()
+    }
+
+    /// Returns the next wish of a page. [`WelcomeServer::conclude`] answers it.
+    pub(crate) fn poll_wish(&mut self) -> Option<(Asker, Beginning)> {
+        self.service.wishes.pop_front()
+    }
+
+    /// Shows the digits that the user must type on the other computer.
+    pub(crate) fn show_digits(&mut self, asker: Asker, digits: &str) {
+        self.send(asker.stream, json!({ "event": "digits", "digits": digits }).to_string());
+    }
+
+    /// Says that the node starts now, or why it does not.
+    pub(crate) fn conclude(&mut self, asker: Asker, outcome: Result<(), String>) {
+        let answer = match outcome {
+            Ok(()) => json!({ "event": "starting", "re": asker.line }),
+            Err(text) => refusal(asker.line, &text),
+        };
+        self.send(asker.stream, answer.to_string());
+    }
+}
+
+fn refusal(line: u64, text: &str) -> Value {
+    json!({ "event": "error", "re": line, "code": "not_allowed", "text": text })
+}
+
+impl Welcome {
+    fn take(&mut self, asker: Asker, line: &str) -> Result<(), &'static str> {
+        let mut wish = serde_json::from_str(line).map_err(|_| "Decury has no user yet")?;
+        if let Beginning::Restore { upload, .. } = &mut wish {
+            *upload = self.uploads.find(&upload.to_string_lossy()).ok_or("upload the backup first")?;
+        }
+        if self.wishes.len() == WISHES_MAX {
+            return Err("Decury is busy; try again");
+        }
+        self.wishes.push_back((asker, wish));
+        Ok(())
+    }
+}
+
+impl Service for Welcome {
+    const HAS_SECRET: bool = true;
+
+    fn greet(&mut self, stream: StreamId) -> Option<String> {
+        self.lines.insert(stream, 0);
+        Some(json!({ "event": "welcome", "mark": 0 }).to_string())
+    }
+
+    fn answer(&mut self, stream: StreamId, text: &str) -> Option<String> {
+        // Anything but a line tests the connection.
+        let Some(line) = serde_json::from_str::<Envelope>(text).ok().and_then(|envelope| envelope.line)
+        else {
+            return Some(json!({ "event": "pong" }).to_string());
+        };
+        let count = self.lines.entry(stream).or_default();
+        *count += 1;
+        let asker = Asker { stream, line: *count };
+        self.take(asker, &line).err().map(|why| refusal(asker.line, why).to_string())
+    }
+
+    fn transfer(&mut self, transfer: &Transfer, content: &[u8]) -> HttpResponse {
+        let task = match (&transfer.resource, transfer.action) {
+            (Resource::Upload(..), Action::Append { at })
+                if at.saturating_add(content.len() as u64) > BACKUP_MAX =>
+            {
+                Err("a backup has at most 8 GiB")
+            }
+            (Resource::Upload(LineId(id), name), Action::Append { at }) => {
+                let path = self.uploads.place(id, name).ok_or("too many uploads are unfinished");
+                path.map(|path| PageFileTask::Resume { path, at, bytes: content.to_vec() })
+            }
+            (Resource::Upload(LineId(id), _), _) => {
+                self.uploads.take(Path::new(id)).map(|path| PageFileTask::Delete { path }).ok_or(ABSENT)
+            }
+            _ => Err(ABSENT),
+        };
+        transfer.response(task.unwrap_or_else(|why| PageFileTask::Refuse { why }).run())
+    }
+}

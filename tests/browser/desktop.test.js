@@ -1,0 +1,280 @@
+// Tests of a person who never types a command. They find each other by discovery, so they need a network of their own.
+
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { launch } from 'puppeteer-core';
+import { Computer } from './computer.js';
+import { ip, isolate } from './namespace.js';
+
+const PHOTO = fileURLToPath(new URL('photos/tagged.jpg', import.meta.url));
+const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsSync);
+
+await isolate('Decury works by mouse alone', import.meta.url, async () => {
+  ip('link add lan type veth peer name far', 'address add 192.0.2.1/24 dev lan', 'link set lan up', 'link set far up');
+  const steps = await import('./steps.js');
+  const { attach, button, isAccessible, says, sees, write } = steps;
+  const homes = mkdtempSync(join(tmpdir(), 'decury-homes-'));
+  after(() => rmSync(homes, { recursive: true, force: true }));
+  let count = 0;
+  const computer = (t) => new Computer(t, join(homes, `${++count}`));
+  const dialog = (page) => page.getByRole('dialog');
+
+  async function begin(t, name) {
+    const own = computer(t);
+    const page = await steps.world.page(await own.open());
+    await page.getByRole('textbox').fill(name);
+    await page.keyboard.press('Enter');
+    await page.getByRole('heading', { name: `Welcome, ${name}` }).waitFor();
+    return [own, page];
+  }
+
+  async function startGroup(page, title) {
+    await button(page.getByRole('navigation'), 'New group').click();
+    await dialog(page).getByRole('textbox').fill(title);
+    await isAccessible(page);
+    await button(page, 'Create').click();
+    await page.getByRole('heading', { name: title, exact: true }).waitFor();
+  }
+
+  async function setting(page, name) {
+    await page.keyboard.press('Escape');
+    await button(page, 'Settings').click();
+    await button(dialog(page), name).click();
+  }
+
+  async function backUp(page, phrase) {
+    await setting(page, 'Make a backup');
+    await page.getByLabel('Pass phrase').fill(phrase);
+    await page.getByLabel('The same again').fill(phrase);
+    await isAccessible(page);
+    const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Save the backup').click()]);
+    const path = steps.world.path(download.suggestedFilename());
+    await download.saveAs(path);
+    return path;
+  }
+
+  async function restore(page, path, phrase) {
+    await page.getByLabel('Backup file').setInputFiles(path);
+    if (phrase) await page.getByLabel('Pass phrase').fill(phrase);
+    await page.getByRole('button', { name: 'Restore', exact: true }).click();
+  }
+
+  const showsPhoto = (page) => page.waitForFunction(() => document.querySelector('#log .picture img')?.naturalWidth > 0);
+
+  test('from an empty home to a photo, a second computer, a backup and its restoration', async (t) => {
+    const [first, ann] = await begin(t, 'Ann Müller');
+    const [, bob] = await begin(t, 'bob');
+    await startGroup(ann, 'Summer camp');
+    await button(ann.locator('#people'), 'Invite bob').click();
+    await bob.getByRole('status').getByText('invites you to Summer camp').waitFor();
+    await isAccessible(bob);
+    await button(bob.getByRole('status'), 'Join').click();
+    await sees(bob, 'Ann Müller', 'bob');
+    await attach(ann, PHOTO, 'Our *tent*');
+    await Promise.all([showsPhoto(bob), says(bob, 'Our tent')]);
+
+    const laptop = await steps.world.page(await computer(t).open());
+    await isAccessible(laptop);
+    await button(laptop, 'I already use Decury').click();
+    await button(laptop, 'Connect to my other computer').click();
+    await setting(ann, 'Add a computer');
+    await laptop.getByRole('textbox').fill(await dialog(ann).locator('code').textContent());
+    await Promise.all([isAccessible(ann), isAccessible(laptop)]);
+    await laptop.keyboard.press('Enter');
+    await ann.getByLabel('Six digits').fill(await laptop.getByText(/^\d{3} \d{3}$/).textContent());
+    await button(ann, 'Confirm').click();
+    await Promise.all([showsPhoto(laptop), says(laptop, 'Our tent')]);
+    assert.deepEqual(await laptop.getByRole('status').locator('p').allTextContents(), [], 'nothing is wrong with a second computer');
+
+    const backup = await backUp(ann, 'grüne Wiese');
+    await ann.keyboard.press('Escape');
+    await startGroup(ann, 'Later');
+    await setting(laptop, 'Quit');
+    await button(dialog(laptop), 'Quit').click();
+    await laptop.getByRole('heading', { name: 'Decury has quit' }).waitFor();
+    await setting(ann, 'Restore a backup');
+    await restore(ann, backup, 'wrong');
+    await ann.getByRole('alert').getByText('Wrong pass phrase').waitFor();
+    await isAccessible(ann);
+    await ann.getByLabel('Pass phrase').fill('grüne Wiese');
+    await Promise.all([ann.waitForEvent('load'), ann.keyboard.press('Enter')]);
+    await button(ann, 'Summer camp').click();
+    await Promise.all([showsPhoto(ann), sees(ann, 'Ann Müller', 'bob')]);
+    assert.equal(await button(ann, 'Later').count(), 0);
+    assert.equal((await first.open()).url, ann.url());
+
+    await first.run('stop');
+    const replacement = await steps.world.page(await computer(t).open());
+    await button(replacement, 'I already use Decury').click();
+    await button(replacement, 'Restore a backup').click();
+    await restore(replacement, backup, 'grüne Wiese');
+    await sees(replacement, 'Ann Müller', 'bob');
+    await write(replacement, 'I am back');
+    await says(bob, 'I am back');
+  });
+
+  test('a wrong or oversized backup changes nothing', async (t) => {
+    const [, bob] = await begin(t, 'bob');
+    const others = await backUp(bob, '');
+    const [own, ann] = await begin(t, 'ann');
+    await startGroup(ann, 'Camp');
+    const sound = readFileSync(await backUp(ann, ''));
+    const file = (name, bytes, size) => {
+      writeFileSync(steps.world.path(name), bytes);
+      if (size) truncateSync(steps.world.path(name), size);
+      return steps.world.path(name);
+    };
+    const entry = (name, size) => {
+      const header = Buffer.alloc(512);
+      header.write(name);
+      header.write(size.toString(8).padStart(12, '0'), 124);
+      header.write('        0', 148);
+      header.write(`${header.reduce((sum, byte) => sum + byte).toString(8).padStart(6, '0')}\0`, 148);
+      return header;
+    };
+    const bomb = gzipSync(Buffer.concat([entry('decury-backup-1', 3), Buffer.from('ann'.padEnd(512, '\0')), entry('node.db', 9 * 2 ** 30)]));
+    const before = readdirSync(join(own.home, '.local/state/decury/ann'));
+    await setting(ann, 'Restore a backup');
+    for (const [path, words] of [
+      [PHOTO, 'no backup of Decury'],
+      [file('cut.decury', sound.subarray(0, -20)), 'is damaged'],
+      [file('large.decury', sound, 9 * 2 ** 30), 'larger than 8 GiB'],
+      [file('bomb.decury', bomb), 'more than 8 GiB'],
+      [others, 'another user, bob'],
+    ]) {
+      await restore(ann, path);
+      await ann.getByRole('alert').getByText(words).waitFor();
+    }
+    assert.deepEqual(readdirSync(join(own.home, '.local/state/decury/ann')), before);
+    await ann.keyboard.press('Escape');
+    await write(ann, 'still here');
+    await says(ann, 'still here');
+  });
+
+  test('the first page needs its secret, refuses a bad name or code, and ends with decury stop', async (t) => {
+    const own = computer(t);
+    const { url } = await own.open();
+    assert.equal((await own.open()).url, url);
+    const upload = await fetch(new URL('uploads/a/YQ', url), { method: 'PATCH', headers: { 'Upload-Offset': '0' }, body: 'x' });
+    assert.equal(upload.status, 403);
+    const stranger = await steps.world.page({ url: url.replace(/#./, '#!') });
+    await stranger.getByRole('heading', { name: 'Open this page at its new address' }).waitFor();
+    const page = await steps.world.page({ url });
+    await page.getByRole('textbox').fill('x'.repeat(300));
+    await page.keyboard.press('Enter');
+    await page.getByRole('alert').getByText(/\w/).waitFor();
+    await button(page, 'I already use Decury').click();
+    await button(page, 'Connect to my other computer').click();
+    await page.getByRole('textbox').fill('decury:nonsense');
+    await page.keyboard.press('Enter');
+    await page.getByRole('alert').getByText('not the code of another computer').waitFor();
+    assert.match(await own.run('stop'), /has stopped/);
+  });
+
+  test('Decury starts at login on request, and its key can be replaced', async (t) => {
+    const [own, ann] = await begin(t, 'ann');
+    const [, bob] = await begin(t, 'bob');
+    await startGroup(bob, 'Camp');
+    await button(bob.locator('#people'), 'Invite ann').click();
+    await button(ann.getByRole('status'), 'Join').click();
+    await sees(bob, 'ann', 'bob');
+    await setting(ann, 'Replace my key');
+    await button(ann, 'Replace my key').click();
+    await button(bob.getByRole('status'), 'The codes match').waitFor();
+    assert.doesNotMatch(await bob.getByRole('status').textContent() + await ann.getByRole('status').textContent(), /![a-z]/);
+    await button(bob.getByRole('status'), 'The codes match').click();
+    await write(bob, 'welcome back');
+    await says(ann, 'welcome back');
+
+    await button(ann, 'Settings').click();
+    await ann.getByLabel('Start at login').check();
+    await ann.locator('[aria-busy]').waitFor({ state: 'detached' });
+    await isAccessible(ann);
+    const [, ...words] = own.read('.config/autostart/decury-ann.desktop').match(/^Exec=(.*)/m)[1].match(/"[^"]*"/g).map((word) => JSON.parse(word));
+    await own.run('stop');
+    assert.match(await own.run(...words), /ann is running in the background/);
+    await ann.reload();
+    await button(ann, 'Settings').click();
+    await ann.getByRole('checkbox', { name: 'Start at login', checked: true }).uncheck();
+    await ann.locator('[aria-busy]').waitFor({ state: 'detached' });
+    assert.deepEqual(readdirSync(join(own.home, '.config/autostart')), []);
+  });
+
+  test('a phone connects over HTTPS, also after a restart, and gets none of the host’s controls', async (t) => {
+    const [own, ann] = await begin(t, 'ann');
+    await startGroup(ann, 'Camp');
+    await ann.locator('#invite').click();
+    await button(ann, 'Phones and browsers').click();
+    const plain = await dialog(ann).getByText(/^http:/).textContent();
+    await ann.getByLabel('Encrypt the connection').click();
+    const url = await dialog(ann).getByText(/^https:\/\/192.0.2.1:/).textContent();
+    await dialog(ann).getByText('does not stop an attacker').waitFor();
+    await isAccessible(ann);
+    await (await steps.world.page({ url: plain })).getByRole('heading', { name: 'This code no longer works' }).waitFor();
+    const pia = await steps.world.page({ url });
+    await pia.getByRole('textbox').fill('Pia');
+    await pia.keyboard.press('Enter');
+    await button(ann, 'Admit').click();
+    await sees(pia, 'ann', 'Pia');
+    const certificate = own.read('.local/state/decury/ann/visitors/%certificate.pem');
+    await own.run('stop');
+    await own.open();
+    await write(pia, 'sealed');
+    await says(ann, 'sealed');
+    assert.equal(own.read('.local/state/decury/ann/visitors/%certificate.pem'), certificate);
+
+    await button(pia, 'Settings').click();
+    assert.deepEqual(await dialog(pia).getByRole('button').allTextContents(), ['', 'Save', 'Help', 'Advanced']);
+    await write(await closed(ann), '!link --https');
+    const phone = await steps.world.page({ url: await dialog(ann).getByText(/^https:/).textContent() });
+    await sees(phone, 'ann', 'Pia');
+    const tasks = [{ backup: { export: 'a', pass_phrase: '' } }, { restore: { upload: 'a', pass_phrase: '' } }, { start_at_login: true }];
+    const lines = tasks.map((upkeep) => JSON.stringify({ upkeep }));
+    for (const [page, refused] of [[phone, lines], [pia, [...lines, '!device', '!newkey', '!q', '!invite #camp @ann']]]) {
+      for (const line of refused) assert.equal(await errorOf(page, line), 'not_allowed', line);
+    }
+  });
+
+  async function closed(page) {
+    await page.keyboard.press('Escape');
+    return page;
+  }
+
+  const errorOf = (page, line) => page.evaluate(async (line) => {
+    const { ask } = await import(new URL('link.js', document.querySelector('[type=module]').src));
+    return ask(line).then(() => 'none', ({ code }) => code);
+  }, line);
+
+  test('Firefox goes from an empty home to a photo', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
+    const [, bob] = await begin(t, 'bob');
+    const browser = await launch({ browser: 'firefox', executablePath: FIREFOX, timeout: 120_000, defaultViewport: { width: 1000, height: 700 } });
+    t.after(() => browser.close());
+    const page = await browser.newPage();
+    const errors = [];
+    page.on('pageerror', (error) => errors.push(error));
+    page.setDefaultTimeout(60_000);
+    const click = async (selector) => (await page.waitForSelector(selector, { visible: true })).click();
+    await page.goto((await computer(t).open()).url);
+    await click('#door input');
+    await page.keyboard.type('fox\n');
+    await click('#log ::-p-text(New group)');
+    await page.keyboard.type('Summer camp\n');
+    await click('#people .invite');
+    await button(bob.getByRole('status'), 'Join').click();
+    await page.waitForSelector('header ::-p-text(bob, fox)');
+    await page.evaluate((bytes) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([new Uint8Array(bytes)], 'photo.jpg'));
+      document.dispatchEvent(new DragEvent('drop', { dataTransfer }));
+    }, [...readFileSync(PHOTO)]);
+    await page.waitForSelector('#attached img');
+    await page.type('#line', 'Our tent\n');
+    await Promise.all([showsPhoto(bob), says(bob, 'Our tent')]);
+    assert.deepEqual(errors, []);
+  });
+});
