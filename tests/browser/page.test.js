@@ -189,7 +189,7 @@ test('one setting decides about notifications, and each comes once', async () =>
   await say('!p ann psst', 'bob: psst');
   await button(page, 'Details').click();
   await page.getByRole('radio', { name: 'All' }).check();
-  await ann.says(/"kind":"alerts"/);
+  await ann.says(/for #lobby, the bell rings for all/);
   ann.types('!notify off @bob');
   await ann.says(/the bell is off/);
   await say('!p ann unheard\nfor everyone', 'bob in #lobby: for everyone');

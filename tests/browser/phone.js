@@ -129,7 +129,7 @@ export async function downloaded(page, name) {
  */
 export async function suitsFingers(phone) {
   await isAccessible(phone);
-  const faults = await phone.evaluate(() => [...document.querySelectorAll('button, textarea, select, summary, .check, input:not([type=radio])')]
+  const faults = await phone.evaluate(() => [...document.querySelectorAll('button, textarea, select, summary, .check, input:not([type=radio], [type=checkbox])')]
     .filter((element) => element.checkVisibility())
     .filter((element) => {
       const { width, height, left, right } = element.getBoundingClientRect();

@@ -31,7 +31,7 @@ test('a conversation opens at its first unread message, and only what was shown 
   await page.waitForFunction((most) => Number(document.title.match(/\d+/)) <= most, 60 - shown.length);
   const left = Number((await page.title()).match(/\d+/));
   assert.ok(left >= 60 - shown.length - 1, `${left} are left`);
-  await button(page, `Latest messages ↓ ${left} new`).waitFor();
+  await button(page, new RegExp(`^Latest messages ↓ ?${left} new`)).waitFor();
   const [log, latest] = await Promise.all(['#log', '#latest'].map((selector) => page.locator(selector).boundingBox()));
   assert.ok(latest.y >= log.y + log.height, 'the button covers no text');
   await isAccessible(page);

@@ -80,7 +80,7 @@ test('a newcomer starts a group, and a friend joins with the invitation', async 
   await ann.keyboard.type('Boat trip');
   await isAccessible(ann);
   await ann.keyboard.press('Enter');
-  await ann.getByRole('heading', { name: '# boat-trip' }).first().waitFor();
+  await ann.getByRole('heading', { name: 'Boat trip' }).first().waitFor();
   await ann.getByRole('log').getByRole('button', { name: 'Invite' }).click();
   const invitation = await ann.locator('#invitation', { hasText: 'decury:' }).textContent();
   await isAccessible(ann);

@@ -17,6 +17,7 @@ test('all that came while no page was open is unread, until a tab shows it', asy
   await first.locator('#line').fill('a draft');
   await second.waitForFunction(() => document.querySelector('#line').value === 'a draft');
   await button(first, 'bob 120 new').click();
+  await button(first, 'Latest messages').click();
   await button(first, 'Mark as read').click();
   await second.waitForFunction(() => document.title === '#lobby');
   // Another browser learns it from the node.
@@ -43,11 +44,11 @@ test('a changed key and a silent inviter are shown for as long as they last', as
   await world.node('bob', '--join', 'lobby');
   await ann.says(/"view".*"bob~/);
   await page.reload();
-  await page.getByRole('status').getByText('has a different key').waitFor();
+  await page.getByRole('status').getByText('is not the bob you know').waitFor();
   const [, other] = await ann.says(/"key_changed".*"user":"([^"]+)"/);
   ann.types(`!verify ${other}`);
   ann.types((await ann.says(/type (!verify [^"]+)"/))[1]);
-  await page.getByRole('status').getByText('has a different key').waitFor({ state: 'hidden' });
+  await page.getByRole('status').getByText('is not the bob you know').waitFor({ state: 'hidden' });
 });
 
 test('each offer has its own state, which follows the disk', async () => {

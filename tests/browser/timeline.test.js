@@ -68,6 +68,8 @@ test('a new connection keeps the rows and the place, and the page does not poll'
   await sees(page, 'ann', 'bob');
   bob.types(numbered(200));
   await says(page, 'line 200');
+  await button(page, 'Mark as read').click();
+  await page.waitForFunction(() => document.title === '#lobby');
   const read = await row(page, 'line 170').elementHandle();
   const top = await read.evaluate((element) => {
     element.scrollIntoView();
@@ -85,8 +87,9 @@ test('a new connection keeps the rows and the place, and the page does not poll'
   await page.locator('.new + .msg:not(.first)').waitFor();
   assert.ok(Math.abs((await read.boundingBox()).y - top) < 2);
   await button(page, 'Latest messages').click();
+  await button(page, 'Mark as read').click();
   await page.waitForFunction(() => document.title === '#lobby');
-  const lines = sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|\})/.test(text));
+  const lines = sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|"notifies"|\})/.test(text));
   // Each of the two connections turns this on for programs in JSON mode.
   assert.deepEqual(lines.map((text) => JSON.parse(text).line), ['!progress on', '!progress on']);
 });

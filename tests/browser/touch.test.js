@@ -135,7 +135,6 @@ test('over HTTPS, a service worker notifies, and the page has a manifest', async
   });
   const phone = await withNotifications.page(ann, { ...PHONE, prepare, permissions: ['notifications'] });
   await button(phone, 'Settings').tap();
-  await phone.getByText('A closed page gets no notifications').waitFor();
   await phone.getByLabel('Show notifications in this browser').tap();
   await phone.waitForFunction(() => Object.keys(localStorage).some((key) => key.includes('browser')));
   await button(phone, 'Close').tap();

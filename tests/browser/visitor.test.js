@@ -69,6 +69,7 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   await button(phone, /Show all conversations.*1 new/).tap();
   await suitsFingers(phone);
   await button(phone, 'Settings').tap();
+  await phone.getByText('A closed page gets no notifications').waitFor();
   assert.equal(await button(phone, 'Open on my phone').count(), 0);
   await suitsFingers(phone);
   await button(phone, 'Help').tap();
@@ -131,7 +132,7 @@ test('a visitor whose browser has lost its storage gets her seat back', async (t
   const old = await visitor(page);
   node.types('!p pia psst');
   const phone = await knock(await showCode(page), 'Pia');
-  await page.getByRole('status').getByText('Admit gives that seat back').waitFor();
+  await page.getByRole('status').getByText('Admit makes this person that visitor').waitFor();
   await isAccessible(page);
   await button(page, 'Admit').click();
   await button(page, 'Someone else').waitFor({ state: 'detached' });

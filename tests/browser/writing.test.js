@@ -16,6 +16,7 @@ const status = (page) => page.getByRole('status');
  */
 const burst = (page, ...lines) => page.locator('#line').evaluate((line, lines) => lines.forEach((text) => {
   line.value = text;
+  line.dispatchEvent(new Event('input'));
   line.form.requestSubmit();
 }), lines);
 

@@ -227,14 +227,21 @@ fn closing_a_gap_or_marking_all_moves_the_stored_mark() {
 #[test]
 fn an_invitation_for_a_user_is_a_question_on_that_users_screen() {
     let mut world = camp();
-    world.join(ANN, "!j \"Mum & Dad\" --secret");
-    world.pass(SECOND);
-    world.answer(ANN, "!invite @bob");
-    world.pass(SECOND);
+    super::secret::create(&mut world, ANN, "ops");
+    super::people::manage(&mut world, ANN, crate::model::Management::Title("Mum & Dad".parse().ok()));
+    super::people::manage(&mut world, ANN, crate::model::Management::Invite("bob".parse().unwrap()));
     let scene = open(&mut world, BOB, "@ann");
     let invitation = scene.items.iter().find_map(Item::message).unwrap().invitation.clone().unwrap();
     assert_eq!(invitation.name, "Mum & Dad");
-    assert_eq!(super::invitation::first_view(&world.answer(BOB, &format!("!j {}", invitation.code))).1, 2);
+    assert_eq!(
+        super::invitation::first_view(&super::invitation::accept(
+            &mut world,
+            BOB,
+            &invitation.code.parse().unwrap()
+        ))
+        .1,
+        2
+    );
 }
 
 #[test]

@@ -4,7 +4,7 @@ import { make } from './dom.js';
 import { ask, query } from './link.js';
 import { close } from './notices.js';
 import { groupOf } from './scene.js';
-import { closeSheet, drawSheet, form, heading, labelled, paragraph, run, showSheet } from './sheet.js';
+import { closeSheet, command, drawSheet, form, heading, labelled, paragraph, run, showSheet } from './sheet.js';
 import { open } from './view.js';
 
 /** @import { Item } from './sheet.js' */
@@ -40,6 +40,7 @@ async function enter(line) {
   const { group } = await ask(line);
   closeSheet();
   open(`#${group}`);
+  return `#${group}`;
 }
 
 /** @param {string} code */
@@ -73,7 +74,10 @@ function newGroupForm() {
     if (!invited.checked && (await openGroups()).some((group) => group.name === tidy(name.value))) {
       throw { text: 'An open group has this name already. Choose another name, or go to “Join a group”.' };
     }
-    await enter(`!j "${name.value.trim()}" ${order.value}${invited.checked ? ' --secret' : ''}`);
+    const typed = name.value.trim();
+    const chat = await enter(`!j "${typed}" ${order.value}${invited.checked ? ' --secret' : ''}`);
+    // The node makes a title only of a name that commands cannot use, so "Camp" would lose its capital.
+    if (typed !== typed.toLowerCase() && /^[\w.-]+$/.test(typed)) await command(`!topic ${typed}`, chat);
   });
 }
 

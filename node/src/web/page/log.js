@@ -35,7 +35,12 @@ const RULES = {
 const box = $('#log');
 const storedRows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-key]')]);
 
+/** Where the page had scrolled to when it last followed the end, or 0. */
+let followedTop = 0;
+
 export function drawLog() {
+  // The browser reports a scroll only with its next frame, and this drawing would undo it.
+  if (box.scrollTop < followedTop) followScroll();
   $('#chat').classList.toggle('group', isGroup(view.chat));
   drawHeld();
   const top = box.scrollTop;
@@ -84,16 +89,20 @@ const isAnswered = () => shown()?.window.position.around === position?.around;
 /** Moves the window to where the user has scrolled. */
 function followScroll() {
   const window = shown()?.window;
+  // Something below the log may have taken room, although the user has not scrolled.
+  const hasStayed = followedTop > 0 && box.scrollTop >= followedTop;
+  followedTop = 0;
   if (!window || !box.clientHeight || view.reveal) return drawReading();
   const below = box.scrollHeight - box.scrollTop - box.clientHeight;
   const isNearEdge = (!window.has_start && box.scrollTop < AHEAD) || (!window.has_end && below < AHEAD);
   const wasFollowing = !position?.around;
-  if (below < NEAR_END && (wasFollowing || window.has_end)) look(view.chat);
+  if (wasFollowing ? hasStayed || below < NEAR_END : window.has_end && below < NEAR_END) look(view.chat);
   else if (wasFollowing || (isNearEdge && isAnswered())) {
     const rows = storedRows();
     const middle = rows.find((row) => row.offsetTop > box.scrollTop + box.clientHeight / 2) ?? rows.pop();
     look(view.chat, middle?.dataset.key);
   }
+  if (!position?.around) followedTop = box.scrollTop;
   if (wasFollowing !== !position?.around) changed();
   drawReading();
 }

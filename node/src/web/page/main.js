@@ -2,7 +2,6 @@
 
 import { drawAttachments, loadAttachments } from './attachments.js';
 import { offerNotifications } from './attention.js';
-import { $ } from './dom.js';
 import { complain, hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefused } from './door.js';
 import { drawDraft, typedElsewhere } from './drafts.js';
 import { drawHeader } from './header.js';

@@ -7,7 +7,7 @@ import { badge, counted } from './sidebar.js';
 import { seek, toEnd, view } from './view.js';
 
 /** The pixels of a message that must be on the screen. */
-const VISIBLE_MIN = 20;
+const VISIBLE_MIN = 30;
 
 /** @type {HTMLElement} */
 const box = $('#log');

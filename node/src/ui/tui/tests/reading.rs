@@ -48,7 +48,7 @@ fn new_messages_do_not_move_a_reader() {
     assert_eq!(numbers(&stage), before);
     stage.settle();
     assert_eq!(numbers(&stage), before);
-    stage.shows("Esc 999+ new below");
+    stage.shows("F5 999+ unread");
 
     assert_eq!(stage.app.state.viewport.anchor.unwrap().key, stage.items().remove(84).key);
     stage.settle();

@@ -102,16 +102,7 @@ fn a_visitor_has_only_the_commands_on_the_list() {
         "!link",
         "!keep camp on",
     ];
-    let host = [
-        "!peer 192.0.2.1:1",
-        "!fault cut",
-        "!fault",
-        "!s",
-        "!verify ann",
-        "!delete pia pia",
-        "!notify off",
-        "!q",
-    ];
+    let host = ["!peer 192.0.2.1:1", "!fault cut", "!fault", "!s", "!verify ann", "!delete pia pia", "!q"];
     let paths = ["!send camp /etc/passwd", "!send camp ../node.db", "!accept 1 /tmp/x", "!accept"];
     for line in [&groups[..], &powers, &host, &paths].concat() {
         assert!(matches!(command_of(&mut test, &mut page, line), Command::Refuse { .. }), "{line}");
@@ -119,6 +110,7 @@ fn a_visitor_has_only_the_commands_on_the_list() {
     for line in [
         "hello",
         "!p ann psst",
+        "!notify off",
         "!lm",
         "!h",
         "!find x",
