@@ -7,6 +7,7 @@
 
 pub mod address;
 mod arg_conflicts;
+pub mod autostart;
 pub mod data_dir;
 pub mod database;
 pub mod file;

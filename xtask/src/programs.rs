@@ -48,19 +48,19 @@ pub(crate) fn decury() -> DocumentedProgram {
     DocumentedProgram {
         environment: environment(
             &command,
-            &[LOG, NO_COLOR, TERM, ("BROWSER", "The program that --web opens.")],
+            &[LOG, NO_COLOR, TERM, ("BROWSER", "The program that open and --web start.")],
         ),
         files: [node.files, remembered].concat(),
         examples: entries(&[
             ("decury", "Talk with the people in the local network."),
-            ("decury --web", "The same in the browser."),
+            ("decury open", "The same in the browser, without a terminal."),
             ("decury 'decury:...'", "Join the group of an invitation, which the command !invite shows."),
             ("decury start", "Keep running in the background; decury then opens the screen."),
             ("df -h | decury send ops", "Post the output of a command in the group ops."),
             ("decury tracker --listen 0.0.0.0:7400", "Help people in different networks to meet."),
             ("decury lesson", "See in the browser how messages find their order."),
         ]),
-        see_also: "decury-start(1), decury-stop(1), decury-status(1), decury-send(1), decury-tail(1), \
+        see_also: "decury-open(1), decury-start(1), decury-stop(1), decury-status(1), decury-send(1), decury-tail(1), \
                    decury-backup(1), decury-restore(1), decury-identity(1), decury-lesson(1), decury-tracker(1)",
         command,
         ..node

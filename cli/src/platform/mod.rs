@@ -1,6 +1,6 @@
 //! Everything that the programs do differently on Linux, macOS and Windows.
 
-pub mod autostart;
+pub(crate) mod autostart;
 pub mod daemon;
 pub mod desktop;
 pub mod files;

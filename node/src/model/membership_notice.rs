@@ -76,7 +76,7 @@ impl MembershipNotice {
                 format!("you have followed {} to the new #{group}", names.of(*user))
             }
             Self::InvitedAgain(group, user) => format!(
-                "{} was removed from #{group}, and someone has invited them again; !remove {user} undoes that",
+                "{} was removed from #{group}, and someone has invited them again; you can remove them once more",
                 names.of(*user)
             ),
         }

@@ -127,7 +127,7 @@ impl PeopleNotice {
             ),
             PeopleNotice::Expelled(group, _) => format!("you have been removed from #{group}"),
             PeopleNotice::NewKey(group, users) => {
-                format!("the new key of #{group} goes to {}", listed(users, names))
+                format!("#{group} goes on with {}", listed(users, names))
             }
             PeopleNotice::Admin(group, user) => {
                 format!("{} may remove members from #{group}", names.of(*user))
@@ -175,7 +175,7 @@ impl PeopleNotice {
                 names.of(*user)
             ),
             PeopleNotice::LetIn(group, user) => {
-                format!("{} gets the new key of #{group} from the next member in reach", names.of(*user))
+                format!("{} is back in #{group} as soon as a member reaches them", names.of(*user))
             }
             PeopleNotice::KeysFull(user) => format!(
                 "you know too many users for the key of {user} to be remembered, so another could take \

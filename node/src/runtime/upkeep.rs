@@ -10,8 +10,8 @@ use std::thread::JoinHandle;
 use crossbeam_channel::{Receiver, bounded};
 use decury::base::id::UserName;
 use decury::io::Waker;
+use decury_cli::autostart::Autostart;
 use decury_cli::data_dir::DataDir;
-use decury_cli::platform::autostart::Autostart;
 use decury_cli::platform::daemon;
 
 use super::error::RunError;

@@ -112,7 +112,7 @@ pub(super) fn read(
         true => of_json(message, names).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
         false => (input::parse_script(InputText::Whole(message.as_bytes()), names)?, None),
     };
-    // A link for a phone must not be enough to take the user's key, or to replace it.
+    // A link for a phone must not be enough to change this computer's data or its programs at login.
     if matches!(command, Command::Upkeep(_)) && places.downloads.is_none() {
         return Some((
             refuse(ErrorCode::NotAllowed, "this works only in a browser on Decury's own computer"),

@@ -87,8 +87,13 @@ fn after_a_kill_the_next_start_has_the_history_and_knows_what_was_read() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let (mut ann, mut bob) = pair(&world, &tracker, &[]);
-    (1..=150).for_each(|number| _ = bob.types(&format!("line {number}.")));
-    ann.shows("line 150.");
+    for number in 1..=150 {
+        bob.types(&format!("line {number}."));
+        // Only what the screen shows counts as read.
+        if number % 10 == 0 {
+            ann.shows(&format!("line {number}."));
+        }
+    }
     // A private message is on the disk before it is confirmed, and with it all that came before.
     ann.press("/query bob\r");
     ann.shows("@bob>");

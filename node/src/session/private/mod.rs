@@ -292,13 +292,18 @@ impl PrivateMessages {
 
     /// The other's node has a message for good. The message stays in the store until the receipt is shown.
     pub(crate) fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
-        if let Some(PrivateMessage { id, text, status, .. }) = self.queues.confirm(by, id) {
-            let is_late =
-                matches!(status, KnownStatus::Unconfirmed | KnownStatus::Carried | KnownStatus::Stored);
-            let late = is_late.then(|| private_codec::text(id, text));
-            core.record_fate(by, id, Receipt::Delivered);
-            core.emit(SessionEvent::Receipt { id, by, late });
+        let Some(PrivateMessage { re, id, text, status, .. }) = self.queues.confirm(by, id) else { return };
+        // A node acknowledges what a retired key sends, and then drops it.
+        if core.retirements.is_retired(core.me) {
+            core.give_up_private(by, id);
+            let text = private_codec::text(id, text).excerpt();
+            let text = format!("{by} may not get {text}, because this computer's key is retired");
+            return core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }
+        let is_late = matches!(status, KnownStatus::Unconfirmed | KnownStatus::Carried | KnownStatus::Stored);
+        let late = is_late.then(|| private_codec::text(id, text));
+        core.record_fate(by, id, Receipt::Delivered);
+        core.emit(SessionEvent::Receipt { id, by, late });
     }
 
     /// A conversation is over before all of it was confirmed.

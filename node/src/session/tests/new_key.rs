@@ -63,6 +63,23 @@ fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() 
 }
 
 #[test]
+fn a_computer_with_a_retired_key_shows_no_delivery_of_what_the_receiver_drops() {
+    let mut world = camp();
+    let laptop = second(&mut world, BOB);
+    stop(&mut world, ANN);
+    run(&mut world, laptop, "!p ann still there?");
+    stop(&mut world, laptop);
+    run(&mut world, BOB, "!newkey");
+    come_back(&mut world, ANN, None);
+    let laptop = come_back(&mut world, laptop, None);
+    world.pass(60 * SECOND);
+    let events = &world.nodes[laptop].events;
+    let is_acknowledged = |event: &SessionEvent| matches!(event, SessionEvent::Receipt { .. });
+    assert!(has_notice(&world, laptop, "own_key_retired"));
+    assert!(!events.iter().any(is_acknowledged), "{events:#?}");
+}
+
+#[test]
 fn members_shut_the_old_key_out_while_the_admin_is_away() {
     let mut world = camp();
     let dee = enter(&mut world, "dee", ANN, None);

@@ -2,9 +2,8 @@
 
 use decury::base::id::UserName;
 
-use super::overlay::{Action, Kind, Menu, Overlay};
+use super::overlay::{Action, Kind, Menu, Overlay, Question};
 use super::requests::Asked;
-use super::upkeep::Question;
 use super::{App, Output, menus};
 use crate::model::mentions::rings;
 use crate::model::{

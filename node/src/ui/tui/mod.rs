@@ -44,11 +44,10 @@ use crate::model::{Chat, InputLine};
 use crate::timeline::{Request, Scene, Update};
 use draft::Draft;
 use notices::Notices;
-use overlay::{Areas, Kind, Menu, Overlay};
+use overlay::{Areas, Kind, Menu, Overlay, Question};
 use picture::Picture;
 use requests::Requests;
 use state::State;
-use upkeep::Question;
 use viewport::{Opening, Viewport};
 
 /// The smallest window, in columns and rows.

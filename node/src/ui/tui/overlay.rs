@@ -1,5 +1,7 @@
 //! What covers the conversation for a moment: a text, a menu, or a QR code.
 
+use std::path::PathBuf;
+
 use decury::base::id::{MessageId, UserName};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Position, Rect};
@@ -8,10 +10,9 @@ use ratatui::text::{Line, Text};
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
 
 use super::picture::Link;
-use super::upkeep::Question;
 use super::wrap::{cut, width, wrap};
-use crate::model::Chat;
 use crate::model::rows::Key;
+use crate::model::{Chat, PassPhrase};
 use crate::ui::qr_code;
 
 /// The columns of the text beside a QR code.
@@ -71,6 +72,17 @@ pub(super) struct Areas {
     pub(super) links: Vec<Link>,
     /// The messages on the screen.
     pub(super) messages: Vec<Key>,
+}
+
+/// What the user is asked to type.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Question {
+    /// The digits that a new computer shows.
+    Digits,
+    NewPassPhrase,
+    SameAgain(PassPhrase),
+    BackupFile,
+    PassPhraseOf(PathBuf),
 }
 
 #[derive(Debug)]

@@ -1,23 +1,10 @@
 //! The menu about the user's computers, key and backups, and the questions that it leads to.
 
-use std::path::PathBuf;
-
 use decury_cli::typed_path;
 
 use super::App;
-use super::overlay::{Action, Kind, Menu};
+use super::overlay::{Action, Kind, Menu, Question};
 use crate::model::{Command, PassPhrase, Upkeep};
-
-/// What the user is asked to type.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Question {
-    /// The digits that a new computer shows.
-    Digits,
-    NewPassPhrase,
-    SameAgain(PassPhrase),
-    BackupFile,
-    PassPhraseOf(PathBuf),
-}
 
 pub(super) fn menu() -> Menu {
     let new_key = "Replace your key? Do that if a computer was lost or stolen. Your other computers get nothing more until you \

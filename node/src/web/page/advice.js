@@ -64,7 +64,7 @@ const ADVICE = {
     text: 'A computer asks for your key and your messages.',
     choices: [['It is mine', () => showDeviceCode()], runs('Refuse', '!device off')],
   }),
-  no_local_peers: () => ({
+  nobody_near: () => ({
     text: 'No one else was found in your network. Some networks hide computers from each other; an invitation may still work.',
   }),
   verified: ({ user }) => ({ text: `You have confirmed that this is ${named(user)}.` }),

@@ -75,7 +75,7 @@ export function showPassing(event) {
   if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
   else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
   else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
-  else if (kind === 'alert_choices') notice(event);
+  else if (kind === 'notify') notice(event);
   else notice({ ...event, ...advise({ ...event, chat: group && `#${group}` }) });
 }
 
