@@ -98,6 +98,18 @@ test('a newcomer starts a group, and a friend joins with the invitation', async 
   await isAccessible(bob);
 });
 
+test('an open group is joined by its name in any script, and keeps its title once it is left', async () => {
+  const [ann, bob] = await Promise.all(['ann', 'bob'].map(async (name) => world.page(await world.node(name))));
+  await create(ann, 'Наша семья');
+  await write(ann, 'привет');
+  await says(ann, 'привет');
+  await join(bob, 'наша семья');
+  await says(bob, 'привет');
+  await bob.getByRole('heading', { name: 'Наша семья', exact: true }).waitFor();
+  for (const name of ['Details', 'Leave', 'Leave']) await button(bob, name).click();
+  await button(bob.locator('#former'), 'Наша семья').waitFor();
+});
+
 test('the page is accessible before the node has answered', async () => {
   const prepare = (page) => page.routeWebSocket('**/socket*', () => {});
   await isAccessible(await world.page(await world.node('ann'), { prepare }));

@@ -134,6 +134,14 @@ pub(crate) fn lasts(notice: &Notice) -> bool {
 impl StandingNotice {
     fn is_ended_by(&mut self, event: &SessionEvent, is_member: impl Fn(UserName) -> bool) -> bool {
         if let Notice::KeyChanged { user } = self.notice {
+            // The new key may show up before the statement that explains it, which has a notice of its own.
+            if let SessionEvent::Notice {
+                notice: Notice::Key(KeyNotice::KeyRetired(name, _) | KeyNotice::KeyConflict(name, _)),
+                ..
+            } = event
+            {
+                return *name == user.unmarked();
+            }
             let verified = Notice::Verified { user: user.unmarked() };
             self.is_verified |= matches!(event, SessionEvent::Notice { notice, .. } if *notice == verified);
             // If the code was compared with the known user, the other one keeps the mark, and the warning stays.

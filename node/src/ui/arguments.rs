@@ -340,6 +340,15 @@ impl<'a> Arguments<'a> {
         }
     }
 
+    /// Parses an optional group, which may have any name if that is in quotation marks.
+    pub(super) fn quoted_group_or_none(&mut self) -> Result<Option<GroupName>, CommandError> {
+        if !self.peek().starts_with(is_quote) {
+            return self.group_or_none();
+        }
+        let words: Vec<&str> = self.take_rest().split_whitespace().collect();
+        Ok(Some(self.spoken_name(&words)?.0))
+    }
+
     /// Parses an optional group.
     pub(super) fn group_or_none(&mut self) -> Result<Option<GroupName>, CommandError> {
         self.word().map(|word| self.named_group(word)).transpose()

@@ -84,7 +84,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!lm [GROUP]",
         about: "list the members of a group (default: the current one), and how each is connected; multicast marks those whom yours reaches",
         example: "!lm lobby",
-        parse: Some(|arguments| Ok(Command::Members { group: arguments.group_or_none()? })),
+        parse: Some(|arguments| Ok(Command::Members { group: arguments.quoted_group_or_none()? })),
     },
     CommandSpec {
         names: &["u", "list"],

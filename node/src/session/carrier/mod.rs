@@ -138,7 +138,7 @@ impl Carrier {
             return;
         }
         // A receiver may share no group with this node any more. Its profile must come all the same.
-        core.endpoint.watch_users(core.now, self.bag.receivers());
+        core.watch_receivers(self.bag.receivers());
         for key in self.bag.receivers() {
             if let Some(node) = node_of(core, key) {
                 self.deliver(core, &node, key);

@@ -29,7 +29,10 @@ impl Conversations {
             JournalRecord::Named { group, name } => self.change(group, |it| it.identity.name = name),
             JournalRecord::Rekeyed { group, key } => self.change(group, |it| it.identity.key = Some(key)),
             JournalRecord::Facts { group, ref facts } => self.change(group, |it| {
-                it.identity.charter = facts.facts.charter.as_ref().map(Charter::blank);
+                // An invitation that no one answers brings no charter, and must not hide whose group this is.
+                let fits = |charter: &Charter| it.identity.key.is_some_and(|key| charter.fits(key));
+                let known = it.identity.charter.clone().filter(fits);
+                it.identity.charter = facts.facts.charter.as_ref().map(Charter::blank).or(known);
                 it.predecessor.clone_from(&facts.predecessor);
             }),
             JournalRecord::Renamed { from, to } => {

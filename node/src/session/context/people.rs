@@ -14,6 +14,8 @@ use crate::model::{
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
 const STEP: u64 = 50_000;
+/// The number of strangers nearby whose display names a screen gets.
+const STRANGERS_MAX: usize = 16;
 
 /// What is known about people.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +27,8 @@ pub(crate) struct People {
     nodes: BTreeSet<Incarnation>,
     /// Whether the last three may be out of date.
     pub(super) is_stale: bool,
+    /// The users for whom this node carries messages.
+    receivers: BTreeSet<UserKey>,
 }
 
 impl People {
@@ -53,6 +57,46 @@ impl Core {
     /// Returns what people are called.
     pub(crate) fn names(&self) -> &Names {
         &self.people.names
+    }
+
+    /// Asks for the cards of the users for whom this node carries messages.
+    pub(crate) fn watch_receivers(&mut self, receivers: BTreeSet<UserKey>) {
+        self.people.receivers = receivers;
+        self.watch_users();
+    }
+
+    /// Asks for the cards that no group brings. Those of strangers cost heartbeats, and only screens need them.
+    pub(crate) fn watch_users(&mut self) {
+        let mut users = self.people.receivers.clone();
+        if self.config.lists_nearby && self.timeline.has_screens() {
+            let strangers = self.endpoint.certificates().filter(|its| self.key_of(its.name).is_none());
+            users.extend(strangers.map(|its| its.user).take(STRANGERS_MAX));
+        }
+        self.endpoint.watch_users(self.now, users);
+    }
+
+    /// Adds the display names of strangers nearby, which are only for screens. One that looks like a known name is left out.
+    pub(crate) fn names_with_strangers(&self) -> Names {
+        let mut names = self.people.names.clone();
+        for &node in &self.people.nodes {
+            let card = self.endpoint.card(node).and_then(|card| Stamp::decode(card));
+            let Some((name, its)) = card.and_then(|card| card.name).zip(self.endpoint.certificate(node))
+            else {
+                continue;
+            };
+            if self.key_of(its.name).is_some() {
+                continue;
+            }
+            let shown =
+                names.shown().iter().filter(|(user, _)| **user != its.name).map(|(_, it)| it.as_str());
+            let logins = self.known_users.iter().map(|known| known.user.as_str());
+            let forms = looks(name.as_str());
+            let taken = shown.chain(logins).chain([self.config.name.as_str()]);
+            if !taken.flat_map(looks).any(|form| forms.contains(&form)) {
+                names.set(its.name, Some(name));
+            }
+        }
+        names
     }
 
     /// Returns the time in microseconds since 1970, or 0 if it is unknown.
@@ -136,6 +180,13 @@ impl Core {
         self.report_change(re, PeopleNotice::Nick(name, is_ambiguous));
     }
 
+    /// Gives the user's next key the present display name.
+    pub(crate) fn pass_name_on(&mut self, key: UserKey) {
+        if let Some(me) = self.people.get(self.me) {
+            self.append(JournalRecord::Person(Box::new(Person { key, ..me.clone() })));
+        }
+    }
+
     /// Blocks a user, or no longer.
     pub(crate) fn block(&mut self, re: Option<u64>, user: UserName, is_on: bool) {
         self.meet_absent(user);
@@ -202,8 +253,14 @@ impl Core {
 
     /// Works out which names to show and who is blocked, and reports the changes.
     fn show_names(&mut self) {
-        let persons =
-            || self.people.persons.values().map(|person| (self.name_of(person.name, person.key), person));
+        let persons = || {
+            let all =
+                self.people.persons.values().map(|person| (self.name_of(person.name, person.key), person));
+            // A key that has given its name to a successor is no look-alike of that one.
+            all.filter(|(user, it)| {
+                !user.is_marked() || it.is_blocked || !self.retirements.is_retired(it.key)
+            })
+        };
         let logins = || {
             let known = self.known_users.iter().map(|known| (known.user, known.key));
             known

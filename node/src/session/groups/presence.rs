@@ -17,7 +17,7 @@ impl Groups {
         left: &[UserName],
         cause: Cause,
     ) {
-        if self.is_following(core, group) {
+        if self.is_following(core, group) || core.groups.is_leaving(group) {
             return;
         }
         let present = self.present.entry(group).or_insert_with(|| view.names().collect());

@@ -35,6 +35,7 @@ impl Renewal {
         }
         let secret = UserSecret::from_bytes(&core.secrets.random());
         let statement = KeyChange::signed(core.config.name, core.letters.user(), &secret, core.latest_time());
+        core.pass_name_on(statement.new);
         core.append(JournalRecord::NewKey(Box::new((secret, Retirement::of(statement)))));
         *self = Renewal::Saving { re, records: core.journal.records() };
     }

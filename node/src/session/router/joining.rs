@@ -121,7 +121,10 @@ impl Session {
             self.groups.rejoin_invited(&mut self.core, re, invitation);
         } else {
             if core.groups.is_member(group) {
-                core.notice(None, PeopleNotice::NotCarriedOver(group));
+                let invited = GroupIdentity::new(group, key);
+                if !core.conversation(group).is_some_and(|known| known.identity.is_same(&invited)) {
+                    core.notice(None, PeopleNotice::NotCarriedOver(group));
+                }
                 self.groups.leave_on_request(core, None, group);
             }
             self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });

@@ -22,6 +22,9 @@ impl Session {
     pub fn handle_request(&mut self, now: Instant, screen: ScreenId, request: Request) {
         self.core.now = now;
         self.core.timeline.handle_request(screen, request);
+        if !self.core.timeline.has_screens() {
+            self.core.watch_users();
+        }
         self.settle();
     }
 
@@ -78,6 +81,7 @@ impl Session {
     }
 
     pub(super) fn draw_screens(&mut self) {
+        self.core.watch_users();
         let core = &self.core;
         let groups: BTreeMap<_, _> = self.groups.memberships(&self.core).collect();
         let mut lacking = Vec::new();
@@ -91,7 +95,7 @@ impl Session {
         let present = Present {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
-            names: core.names().clone(),
+            names: core.names_with_strangers(),
             alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
             verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),

@@ -70,8 +70,8 @@ fn a_computer_with_a_retired_key_shows_no_delivery_of_what_the_receiver_drops() 
     run(&mut world, laptop, "!p ann still there?");
     stop(&mut world, laptop);
     run(&mut world, BOB, "!newkey");
-    come_back(&mut world, ANN, None);
     let laptop = come_back(&mut world, laptop, None);
+    come_back(&mut world, ANN, None);
     world.pass(60 * SECOND);
     let events = &world.nodes[laptop].events;
     let is_acknowledged = |event: &SessionEvent| matches!(event, SessionEvent::Receipt { .. });
@@ -238,4 +238,19 @@ fn a_deletion_by_a_new_key_takes_effect_once_that_is_trusted() {
     assert!(is_proven(&mut world, CID, "before") && !is_proven(&mut world, CID, "after"));
     run(&mut world, CID, "!trust bob");
     assert!(!is_proven(&mut world, CID, "before") && is_proven(&mut world, CID, "after"));
+}
+
+#[test]
+fn a_new_key_keeps_the_display_name_and_gives_one_warning() {
+    let mut world = camp();
+    super::people::ask(&mut world, BOB, PeopleCommand::Nick("Борис".parse().ok()));
+    run(&mut world, BOB, "!newkey");
+    let scene = super::timeline::open(&mut world, ANN, "#camp");
+    assert_eq!(Vec::from_iter(scene.notices.iter().map(|it| it.kind)), ["key_retired"]);
+    run(&mut world, ANN, "!trust bob");
+    stop(&mut world, BOB);
+    let bob = come_back(&mut world, BOB, None);
+    for node in [ANN, bob] {
+        assert_eq!(world.nodes[node].session.core.names().of("bob".parse().unwrap()), "Борис");
+    }
 }

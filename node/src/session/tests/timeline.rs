@@ -311,3 +311,38 @@ fn a_reply_quotes_a_message_outside_of_its_window_and_of_its_run() {
     world
         .wait(ann, |event| matches!(event, in_group!({ text, .. }) if text.quote.as_deref() == Some(&quote)));
 }
+
+#[test]
+fn a_removed_user_sees_no_one_leave_and_keeps_one_history_after_trying_the_old_invitation() {
+    use super::invitation::{accept, invite};
+    let mut world = camp();
+    let old = invite(&mut world, ANN);
+    write(&mut world, CID, 1);
+    super::people::remove(&mut world, ANN, "cid");
+    assert_eq!(last_words(&open(&mut world, CID, "#camp")), ["cid: 1", "you have been removed from #camp"]);
+    accept(&mut world, CID, &old);
+    world.pass(10 * SECOND);
+    let new = invite(&mut world, ANN);
+    accept(&mut world, CID, &new);
+    world.pass(10 * SECOND);
+    for kind in ["namesake", "not_carried_over"] {
+        assert!(!super::stories::has_notice(&world, CID, kind), "{kind}");
+    }
+    assert_eq!(super::stories::typed(&mut world, CID, "#camp"), ["1"]);
+}
+
+#[test]
+fn a_stranger_nearby_has_a_display_name_unless_it_looks_like_a_known_one() {
+    let mut world = super::invitation::strangers(&[]);
+    (world.discover, world.lists_nearby, world.is_sealed) = (true, true, true);
+    super::people::start(&mut world, "ann", None);
+    // The second name has a Cyrillic A.
+    for (login, name, shown) in [("u1", "Борис", "Борис"), ("u2", "Аnn", "u2")] {
+        world.peers = vec![world::address(ANN)];
+        let stranger = super::people::start(&mut world, login, None);
+        ask(&mut world, stranger, PeopleCommand::Nick(name.parse().ok()));
+        world.pass(20 * SECOND);
+        let scene = open(&mut world, ANN, "#camp");
+        assert_eq!(scene.people.iter().find(|it| it.user.as_str() == login).unwrap().name, shown);
+    }
+}

@@ -93,7 +93,12 @@ fn a_name_that_is_no_handle_becomes_the_title() {
         ("!j \"keep safe\"", "keep safe", None),
     ] {
         let (group, title) = crate::model::Title::as_name(title).unwrap();
-        assert_eq!(parsed(line), Command::Titled(title, Box::new(Command::Join { group, order })), "{line}");
+        assert_eq!(
+            parsed(line),
+            Command::Titled(title.clone(), Box::new(Command::Join { group, order })),
+            "{line}"
+        );
+        assert_eq!(parsed(&format!("!lm \"{title}\"")), Command::Members { group: Some(group) });
     }
 }
 

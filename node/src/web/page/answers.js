@@ -4,6 +4,7 @@ import { showDeviceCode, showVerifyCode } from './computers.js';
 import { showLink, showVisitors } from './invite.js';
 import { plainEvent } from './markup.js';
 import { named, visitorMark } from './names.js';
+import { notice } from './notices.js';
 import { personOf } from './scene.js';
 import { action, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
@@ -72,6 +73,7 @@ export function showAnswer(answer, isVisitor) {
   else if (event === 'link') showLink({ url, qr });
   else if (kind === 'device_code') showDeviceCode(code);
   else if (kind === 'verify_code') showVerifyCode({ user, code });
+  else if (kind === 'notify') notice({ kind, text: answer.text });
   else if (event === 'stats') showRows('Statistics', flat(answer));
   else if (event === 'fault') showRows('Simulated faults', flat(answer));
   else if (LISTS[event]) showRows(LISTS[event][0], answer[LISTS[event][1]].map(LISTS[event][2]));

@@ -18,10 +18,11 @@ const ORDERS = [
 ];
 
 /**
- * Returns the name in commands for one as people write it.
+ * Finds a group by its name as people write it: an open one, or one of the user's.
  * @param {string} name
+ * @returns {Promise<string | undefined>} Its name in commands.
  */
-const tidy = (name) => name.trim().replace(/^#\s*/, '').replace(/\s+/g, '-').toLowerCase();
+const findGroup = async (name) => (await query(`!lm "${name.trim()}"`)).group;
 
 /**
  * No name is that long. The node finds the invitation in such a text, or says what is wrong.
@@ -47,7 +48,9 @@ async function enter(line) {
 export async function acceptInvitation(code) {
   close(({ kind }) => kind === 'invitation');
   const answer = await run(`!j ${code}`);
-  if (answer) open(`#${answer.group}`);
+  if (!answer) return;
+  closeSheet();
+  open(`#${answer.group}`);
 }
 
 export function askForNewGroup() {
@@ -68,12 +71,11 @@ function newGroupForm() {
   const order = make('select', {}, ...ORDERS.map(([value, words]) => make('option', { value }, words)));
   const advanced = make('details', {}, make('summary', {}, 'Advanced'), make('label', {}, 'Messages appear', order));
   return form([label, access, advanced], 'Create', async () => {
-    if (!tidy(name.value)) throw { text: 'Give the group a name.' };
+    if (!name.value.replace('#', '').trim()) throw { text: 'Give the group a name.' };
     if (mayBeInvitation(name.value)) throw { text: 'This looks like an invitation. Paste it at “Join a group”.' };
-    if (isMember(tidy(name.value))) throw { text: 'You are in a group with this name already. Choose another name.' };
-    if (!invited.checked && (await openGroups()).some((group) => group.name === tidy(name.value))) {
-      throw { text: 'An open group has this name already. Choose another name, or go to “Join a group”.' };
-    }
+    const namesake = await findGroup(name.value);
+    if (namesake && isMember(namesake)) throw { text: 'You are in a group with this name already. Choose another name.' };
+    if (namesake && !invited.checked) throw { text: 'An open group has this name already. Choose another name, or go to “Join a group”.' };
     const typed = name.value.trim();
     const chat = await enter(`!j "${typed}" ${order.value}${invited.checked ? ' --secret' : ''}`);
     // The node makes a title only of a name that commands cannot use, so "Camp" would lose its capital.
@@ -108,9 +110,9 @@ function joinForm() {
   const [label, input] = labelled('Invitation, or the name of an open group', { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
   return form([label], 'Join', async () => {
     if (mayBeInvitation(input.value)) return enter(`!j ${input.value.trim()}`);
-    const name = tidy(input.value);
+    const name = await findGroup(input.value);
     // The node would start a group of this name, and the user would wait there for friends who are in another one.
-    if (!isMember(name) && !(await openGroups()).some((group) => group.name === name)) {
+    if (!name) {
       throw { text: 'No open group has this name. If your friends’ group is secret, ask them for an invitation.' };
     }
     return enter(`!j ${name}`);

@@ -11,7 +11,7 @@ import './keys.js';
 import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
-import { recall, rememberFor } from './memory.js';
+import { recall, remember, rememberFor } from './memory.js';
 import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
@@ -61,6 +61,9 @@ const INSIDE = {
     const title = groupOf(view.chat)?.title ?? view.chat;
     apply(update);
     if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${title}`, text: CHOOSE });
+    for (const { chat, group } of scene.conversations) {
+      if (group?.members.length && group.title !== (recall(`title ${chat}`) ?? null)) remember(`title ${chat}`, group.title);
+    }
     showStanding();
     const first = !view.chat && !view.reason && firstChat();
     if (first) open(first);

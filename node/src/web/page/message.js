@@ -86,7 +86,7 @@ function row(message, classes) {
   const isIntroduced = isFirst && isGroup(view.chat) && author !== me.user;
   const remarks = listed([visitorMark(author), flags.includes('caught_up') && 'written earlier']);
   const time = at && new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
-  const label = listed([flags.includes('edited') && 'edited', time, flags.includes('not_uniform') && 'others may lack this', flags.includes('unproven') && 'unproven']);
+  const label = listed([flags.includes('edited') && 'edited', time, flags.includes('not_uniform') && 'others may lack this', flags.includes('unproven') && 'passed on']);
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */

@@ -1,7 +1,8 @@
 // What people and conversations are called, and their avatars.
 
 import { hue, make } from './dom.js';
-import { groupOf, isGroup, personOf } from './scene.js';
+import { recall } from './memory.js';
+import { groupOf, isFormer, isGroup, personOf } from './scene.js';
 import { isolated } from './words.js';
 
 /** @param {string} user */
@@ -13,8 +14,11 @@ export const nameOf = (user) => personOf(user)?.name ?? user;
  */
 export const named = (user) => isolated(nameOf(user));
 
+/** @param {string} chat The node forgets the title of a group that the user has left. */
+const formerTitle = (chat) => (isFormer(chat) ? recall(`title ${chat}`) : undefined);
+
 /** @param {string} chat */
-export const titleOf = (chat) => (isGroup(chat) ? groupOf(chat)?.title ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
+export const titleOf = (chat) => (isGroup(chat) ? groupOf(chat)?.title ?? formerTitle(chat) ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
 
 /** @param {string} chat */
 export const faceOf = (chat) => avatar(chat.replace(/^@/, ''), titleOf(chat));

@@ -3,9 +3,10 @@
 import { advise } from './advice.js';
 import { notify } from './attention.js';
 import { acceptInvitation } from './groups.js';
+import { query } from './link.js';
 import { named } from './names.js';
 import { close, notice } from './notices.js';
-import { me, scene } from './scene.js';
+import { conversationOf, me, scene } from './scene.js';
 import { run } from './sheet.js';
 import { isolated } from './words.js';
 
@@ -72,10 +73,11 @@ export function showPassing(event) {
   if (!re && (standing || logged || kind === 'nick')) return;
   // With a tracker, only one of the user's computers is signed in. Another program that does this gets a standing notice.
   if (kind === 'signed_in_elsewhere') return;
+  // The choice shows where it was made.
+  if (kind === 'notify') return;
   if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
   else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
   else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
-  else if (kind === 'notify') notice(event);
   else notice({ ...event, ...advise({ ...event, chat: group && `#${group}` }) });
 }
 
@@ -86,10 +88,15 @@ export function announce({ chat, title, body }) {
 
 /**
  * Asks about an invitation that has just come. Its message keeps the question for later.
- * @param {{ from: string, invitation?: { name: string, code: string } }} event
+ * @param {{ from: string, id: string, display_name?: string, invitation?: { name: string, code: string } }} event
  */
-export function askAboutInvitation({ from, invitation }) {
+export function askAboutInvitation({ from, id, display_name: name, invitation }) {
   if (!invitation || from === me.user || me.host) return;
-  const choices = [['Join', () => acceptInvitation(invitation.code)], ['Not now', () => {}]];
-  notice({ kind: 'invitation', user: from, title: named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
+  const join = () => {
+    // Earlier messages of this person must stay unread.
+    if (conversationOf(`@${from}`)?.unread.count === 1) query(JSON.stringify({ read: id, in: `@${from}` }));
+    acceptInvitation(invitation.code);
+  };
+  const choices = [['Join', join], ['Not now', () => {}]];
+  notice({ kind: 'invitation', user: from, title: name ? isolated(name) : named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
 }

@@ -155,7 +155,7 @@ export function form(fields, words, act) {
     await act().catch((/** @type {Failure} */ { text }) => { wrong.textContent = capitalised(withoutCommands(text)); });
     button.disabled = false;
   };
-  return make('form', { onsubmit }, ...fields, wrong, button);
+  return make('form', { onsubmit, oninput: () => wrong.replaceChildren() }, ...fields, wrong, button);
 }
 
 /** @type {(yes: string, act: () => unknown) => Item} */

@@ -5,7 +5,7 @@ import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
 import { isReadable, readersOfOwner, readersOfVisitor } from './privacy.js';
-import { isGroup, me, scene } from './scene.js';
+import { isFormer, isGroup, me, scene } from './scene.js';
 import { run } from './sheet.js';
 import { open, view } from './view.js';
 
@@ -22,11 +22,11 @@ export function drawSidebar() {
   // Without the node, the page knows nothing about the others.
   const people = scene.people.filter(({ user, route, is_nearby, is_blocked }) => isConnected() && user !== me.user && !is_blocked && (route || is_nearby));
   people.sort((one, other) => Number(one.route?.kind === 'lost') - Number(other.route?.kind === 'lost'));
-  update($('#groups ul'), scene.conversations.filter(({ chat }) => isGroup(chat)).map(conversationEntry));
+  update($('#groups ul'), scene.conversations.filter(({ chat }) => isGroup(chat) && !isFormer(chat)).map(conversationEntry));
   drawSection('#private', scene.conversations.filter(({ chat }) => !isGroup(chat)).map(conversationEntry));
   drawSection('#nearby', isConnected() ? scene.nearby.map(nearbyEntry) : []);
   drawSection('#people', people.map(personEntry));
-  drawSection('#former', scene.former.map(conversationEntry));
+  drawSection('#former', [...scene.conversations, ...scene.former].filter(({ chat }) => isFormer(chat)).map(conversationEntry));
   const name = nameOf(me.user);
   update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
   $('#begin').hidden = Boolean(me.host);
