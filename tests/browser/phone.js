@@ -119,7 +119,11 @@ export async function attach(page, ...files) {
  */
 export async function downloaded(page, name) {
   const row = page.locator('#log .msg:not(.sending)', { hasText: name });
-  const [download] = await Promise.all([page.waitForEvent('download'), button(row, 'Download').click()]);
+  // A photo's button is in its large view.
+  const isPhoto = name.endsWith('.jpg');
+  if (isPhoto) await row.locator('.picture:has(img[src])').click();
+  const [download] = await Promise.all([page.waitForEvent('download'), button(isPhoto ? page.getByRole('dialog') : row, 'Download').click()]);
+  if (isPhoto) await page.keyboard.press('Escape');
   return readFileSync(await download.path());
 }
 
