@@ -142,8 +142,7 @@ await isolate('a phone on a thin link', import.meta.url, async () => {
     /** @param {Page} page */
     const settled = async (page) => {
       await page.waitForFunction(() => [...document.querySelectorAll('.file img')].filter((image) => image.naturalWidth).length === 6);
-      await page.waitForFunction(() => !document.querySelector('#log .sending, #log progress'));
-      await page.getByText('ann has it').nth(2).waitFor();
+      await page.waitForFunction(() => !document.querySelector('#log .sending, #log progress, #log .file p'));
       return page.locator('#log > :not(.new)').evaluateAll((rows) => rows.map((row) => [row.dataset.key, row.textContent, row.querySelector('.mark')?.innerHTML]));
     };
     const rows = await settled(phone);

@@ -200,17 +200,17 @@ fn a_restart_with_a_full_log_needs_little_more_than_twice_the_state() {
     const RESTARTED: &str = "RESTARTED_DIRECTORY";
     const STATE: usize = 50 << 20;
     let ann = node("ann", &[]);
+    // A busy computer needs long to store so much.
+    let patient = options(&["ann"]).give_up_after(crate::PATIENCE * 6);
     if let Some(place) = std::env::var_os(RESTARTED) {
-        let replica =
-            Replica::start(&ann, "blob", options(&["ann"]).directory(place), Blob(Vec::new())).unwrap();
+        let replica = Replica::start(&ann, "blob", patient.directory(place), Blob(Vec::new())).unwrap();
         assert_eq!(replica.read(|blob| blob.0.len()).wait().unwrap(), STATE);
         let status = fs::read_to_string("/proc/self/status").unwrap();
         let peak = status.split("VmHWM:").nth(1).unwrap().split_whitespace().next().unwrap();
         return assert!(peak.parse::<usize>().unwrap() * 1_024 <= STATE * 5 / 2, "{peak} KiB");
     }
     let place = tempdir().unwrap();
-    let replica =
-        Replica::start(&ann, "blob", options(&["ann"]).directory(&place), Blob(vec![7; STATE])).unwrap();
+    let replica = Replica::start(&ann, "blob", patient.directory(&place), Blob(vec![7; STATE])).unwrap();
     for _ in 0..STATE / 61_000 / 50 {
         for call in Vec::from_iter((0..50).map(|_| replica.submit(&"x".repeat(60_000)))) {
             call.wait().unwrap();

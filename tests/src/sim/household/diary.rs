@@ -277,13 +277,12 @@ impl Diary {
         let &Arrival { chat, origin, message: HistoryEntry { id, from, ref text, .. }, .. } = arrival;
         let user = &mut self.users[host.0];
         let is_forgotten = user.has_gap && setup.store < STORE_MESSAGES && user.caught_up.contains(&id);
+        user.arrived.push((chat, id));
+        user.desktop.note_message(setup.name(host), chat, id, from, text);
         if is_forgotten && origin == Origin::CaughtUp {
-            user.desktop.note_message(setup.name(host), chat, id, from, text);
             self.count("excused: repeated after a gap and an overflow");
             return Ok(());
         }
-        user.arrived.push((chat, id));
-        user.desktop.note_message(setup.name(host), chat, id, from, text);
         match origin {
             Origin::Live(delivery) => {
                 user.read.push(id);
