@@ -15,6 +15,7 @@ try {
   await ann.says(/"members":\["ann","bob"\]/);
   await write(bob, ann, 'old', HISTORY);
   const page = await world.page(ann);
+  for (const name of ['Latest messages', 'Mark as read']) await page.getByRole('button', { name }).click();
   await page.getByText(`old ${HISTORY}`, { exact: true }).waitFor();
   await page.evaluate(watch);
 
