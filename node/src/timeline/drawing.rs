@@ -31,6 +31,8 @@ pub(crate) struct Present {
     /// A visitor learns nothing about its host's disk or network.
     pub(crate) is_visitor: bool,
     pub(crate) names: Names,
+    /// The same with strangers nearby, for the list of people. Stored lines must not change when a stranger goes.
+    pub(crate) listed_names: Names,
     pub(crate) alerts: AlertRules,
     pub(crate) blocked: Vec<UserName>,
     pub(crate) verified: BTreeSet<UserName>,
@@ -164,7 +166,7 @@ impl Drawing<'_> {
         let rounded = |micros: u64| micros - micros % 10_u64.pow(micros.max(1_000).ilog10() - 1);
         Person {
             user,
-            name: self.present.names.of(user),
+            name: self.present.listed_names.of(user),
             is_nearby: self.reported.nearby_users.contains(&user),
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),

@@ -95,7 +95,8 @@ impl Session {
         let present = Present {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
-            names: core.names_with_strangers(),
+            names: core.names().clone(),
+            listed_names: core.names_with_strangers(),
             alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
             verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),
