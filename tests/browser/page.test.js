@@ -154,18 +154,24 @@ test('search finds a message and shows it where it was said', async () => {
   await says(page, 'line 250');
 });
 
-test('one setting decides about notifications, and each comes once', async () => {
+test('one setting decides about notifications, and each comes once', { timeout: 120_000 }, async () => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   // Chromium without a screen shows no notifications, and all its pages have the focus.
-  const prepare = (page) => page.addInitScript(() => {
-    window.notified = [];
+  const notified = [];
+  let wake = () => {};
+  const report = (text) => {
+    notified.push(text);
+    wake();
+  };
+  const pretend = (page) => page.addInitScript(() => {
     window.Notification = class {
       static permission = 'granted';
       static requestPermission = async () => 'granted';
-      constructor(title, { body, renotify }) { window.notified.push(`${title}: ${body}${renotify ? '' : ' (silent)'}`); }
+      constructor(title, { body, renotify }) { window.report(`${title}: ${body}${renotify ? '' : ' (silent)'}`); }
     };
     document.hasFocus = () => !window.isAway;
   });
+  const prepare = (page) => Promise.all([page.exposeFunction('report', report), pretend(page)]);
   const page = await world.page(ann, { prepare });
   const tab = await world.page(ann, { prepare, beside: page });
   await Promise.all([sees(page, 'ann', 'bob'), sees(tab, 'ann', 'bob')]);
@@ -179,11 +185,11 @@ test('one setting decides about notifications, and each comes once', async () =>
   await setAway(true);
   const all = [];
   const say = async (line, notification) => {
+    const shown = new Promise((resolve) => { wake = resolve; });
     bob.types(line);
+    await shown;
     all.push(notification);
-    const notified = async () => [...await page.evaluate('notified'), ...await tab.evaluate('notified')];
-    while ((await notified()).length < all.length) await page.waitForTimeout(50);
-    assert.deepEqual((await notified()).sort(), all.sort());
+    assert.deepEqual(notified, all);
   };
   await say('Joann is late\ntea, *Ann*?', 'bob in #lobby: tea, Ann?');
   await say('!p ann psst', 'bob: psst');
