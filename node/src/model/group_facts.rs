@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupId, UserName};
-use decury::identity::UserKey;
+use decury::base::id::{GroupId, GroupName, UserName};
+use decury::identity::{GroupKey, UserKey};
 use serde::{Deserialize, Serialize};
 
 use super::charter::{Charter, ROSTER_MAX};
-use super::conversation::{Continuation, GroupIdentity};
+use super::conversation::{Continuation, Conversation, GroupIdentity};
 use super::short_text::Title;
 use super::visit::Visit;
 
@@ -57,13 +57,23 @@ pub struct StoredFacts {
     /// The groups to which members have moved from this one.
     #[serde(skip)]
     pub continuations: BTreeMap<UserKey, Continuation>,
+    /// The charter of an earlier membership, without entries. An invitation that no one answers brings no charter.
+    #[serde(skip)]
+    pub former_charter: Option<Charter>,
 }
 
 impl StoredFacts {
+    /// Returns the conversation of the group with this name and key, to which these facts belong.
+    pub fn conversation(&self, name: GroupName, key: Option<GroupKey>) -> Conversation {
+        let former = self.former_charter.as_ref().filter(|charter| key.is_some_and(|key| charter.fits(key)));
+        let charter = self.facts.charter.as_ref().or(former).map(Charter::blank);
+        Conversation { identity: GroupIdentity { name, key, charter }, predecessor: self.predecessor.clone() }
+    }
+
     /// Encodes the facts for the store.
     pub fn encode(&self) -> Vec<u8> {
         // Encoding into memory cannot fail.
-        let succession = (&self.predecessor, &self.continuations);
+        let succession = (&self.predecessor, &self.continuations, &self.former_charter);
         postcard::to_stdvec(&(self, &self.facts.details, &self.former_title, succession)).unwrap_or_default()
     }
 
@@ -74,7 +84,10 @@ impl StoredFacts {
             ((stored.facts.details, stored.former_title), rest) = postcard::take_from_bytes(rest)?;
         }
         if !rest.is_empty() {
-            (stored.predecessor, stored.continuations) = postcard::from_bytes(rest)?;
+            ((stored.predecessor, stored.continuations), rest) = postcard::take_from_bytes(rest)?;
+        }
+        if !rest.is_empty() {
+            stored.former_charter = postcard::from_bytes(rest)?;
         }
         Ok(stored)
     }

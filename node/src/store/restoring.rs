@@ -17,9 +17,8 @@ use super::row::{
     pending_invitation,
 };
 use super::{limit, offered_files};
-use crate::model::charter::Charter;
 use crate::model::choice::DatedChoice;
-use crate::model::conversation::{Conversation, GroupIdentity};
+use crate::model::conversation::Conversation;
 use crate::model::group_facts::StoredFacts;
 use crate::model::journal_record::{
     KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage,
@@ -164,10 +163,7 @@ fn stored_facts(row: &Row<'_>, column: usize) -> Result<StoredFacts, Error> {
 
 fn conversations(db: &Connection) -> Result<BTreeMap<GroupName, Conversation>, Error> {
     list(db, "SELECT name, coalesce(public_name, name), secret, facts FROM talks WHERE kind = 0", |row| {
-        let StoredFacts { facts, predecessor, .. } = stored_facts(row, 3)?;
-        let charter = facts.charter.as_ref().map(Charter::blank);
-        let identity = GroupIdentity { name: parsed(row, 1)?, key: key(row, 2)?, charter };
-        Ok((parsed(row, 0)?, Conversation { identity, predecessor }))
+        Ok((parsed(row, 0)?, stored_facts(row, 3)?.conversation(parsed(row, 1)?, key(row, 2)?)))
     })
 }
 

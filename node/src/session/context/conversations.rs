@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::GroupName;
 
 use super::Core;
-use crate::model::charter::Charter;
 use crate::model::conversation::{Conversation, GroupIdentity};
 use crate::model::group_facts::{GroupFacts, StoredFacts};
 use crate::model::invitation::SECRET_NAME_MAX;
@@ -28,13 +27,9 @@ impl Conversations {
             }
             JournalRecord::Named { group, name } => self.change(group, |it| it.identity.name = name),
             JournalRecord::Rekeyed { group, key } => self.change(group, |it| it.identity.key = Some(key)),
-            JournalRecord::Facts { group, ref facts } => self.change(group, |it| {
-                // An invitation that no one answers brings no charter, and must not hide whose group this is.
-                let fits = |charter: &Charter| it.identity.key.is_some_and(|key| charter.fits(key));
-                let known = it.identity.charter.clone().filter(fits);
-                it.identity.charter = facts.facts.charter.as_ref().map(Charter::blank).or(known);
-                it.predecessor.clone_from(&facts.predecessor);
-            }),
+            JournalRecord::Facts { group, ref facts } => {
+                self.change(group, |it| *it = facts.conversation(it.identity.name, it.identity.key));
+            }
             JournalRecord::Renamed { from, to } => {
                 let moved = self.0.remove(&from);
                 self.0.extend(moved.map(|conversation| (to, conversation)));

@@ -78,6 +78,11 @@ impl Rosters {
         let mut groups = BTreeMap::new();
         for (&group, former) in restored.former.iter().filter(|(_, former)| former.is_complete) {
             let place = restored.groups.iter().find(|place| place.group == group);
+            // Without its key, the handle of a secret group would stand for the open one of that name.
+            let is_secret = restored.conversations.get(&group).is_some_and(|it| it.identity.key.is_some());
+            if place.is_none() && is_secret {
+                continue;
+            }
             let order = place.map(|place| place.order).unwrap_or_default();
             let mut entries = restored.rosters.remove(&group).unwrap_or_default();
             let ticket = entries.remove(&restored.user.key()).and_then(|own| own.ticket);

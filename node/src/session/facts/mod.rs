@@ -69,6 +69,10 @@ impl KnownGroup {
 
     fn save(&mut self, core: &mut Core, group: GroupName) {
         self.prune_details();
+        self.stored.former_charter = match self.stored.facts.charter {
+            Some(_) => None,
+            None => core.conversation(group).and_then(|it| it.identity.charter),
+        };
         self.publish(core, group);
         core.append(JournalRecord::Facts { group, facts: Box::new(self.stored.clone()) });
         // Also a computer that sleeps now must get the change.

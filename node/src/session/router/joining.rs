@@ -90,6 +90,7 @@ impl Session {
             // The group has a key that no one has given to this user, who was removed and is invited again.
             self.facts.replace_key(core, group, (key, order), core.me, BTreeMap::new());
         }
+        debug_assert_eq!(core.secrets.contains(group), key.is_some());
         let is_mine = inviter == core.endpoint.incarnation();
         if !is_mine {
             self.seek_inviter(invitation);

@@ -2,10 +2,11 @@
 
 use super::devices::second;
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, camp, come_back, remove, start, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, key, remove, start, stop};
 use super::stories::{download, has_notice, offer, run, stored};
 use super::world::{SessionWorld, address, group};
 use super::*;
+use crate::session::Session;
 use crate::user_files::{ScratchDir, is_same};
 
 fn joined(world: &SessionWorld, node: usize) -> Vec<String> {
@@ -95,6 +96,39 @@ fn a_removed_user_who_is_invited_again_keeps_the_history_and_the_founder_is_told
     run(&mut world, CID, "second");
     assert_eq!(stored(&mut world, CID, "#camp"), ["first", "second"]);
     assert!(has_notice(&world, ANN, "invited_again") && !has_notice(&world, BOB, "invited_again"));
+}
+
+#[test]
+fn a_removed_user_keeps_the_history_across_an_old_invitation_and_a_restart() {
+    let mut world = camp();
+    let old = invite(&mut world, ANN);
+    run(&mut world, CID, "first");
+    remove(&mut world, ANN, "cid");
+    accept(&mut world, CID, &old);
+    run(&mut world, CID, "!e");
+    accept(&mut world, CID, &old);
+    stop(&mut world, CID);
+    let cid = come_back(&mut world, CID, None);
+    let new = invite(&mut world, ANN);
+    accept(&mut world, cid, &new);
+    run(&mut world, cid, "second");
+    assert_eq!(stored(&mut world, cid, "#camp"), ["first", "second"]);
+}
+
+/// A visitor's node starts without the groups that its host is not in.
+#[test]
+fn a_secret_group_that_a_start_has_left_out_is_not_joined_as_an_open_one() {
+    let mut world = camp();
+    let invitation = invite(&mut world, ANN);
+    stop(&mut world, CID);
+    let cid = world.restart(CID);
+    let mut restored = world.nodes[cid].restored();
+    restored.groups.clear();
+    let config = world.nodes[cid].session.core.config.clone();
+    world.nodes[cid].session = Session::new(config, restored, world.now);
+    let joined = accept(&mut world, cid, &invitation);
+    assert!(matches!(joined, SessionEvent::Joined { is_open: false, .. }), "{joined:?}");
+    assert_eq!(key(&world, cid), key(&world, ANN));
 }
 
 #[test]
