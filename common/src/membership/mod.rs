@@ -16,6 +16,15 @@
 //! `blockers` (the members that a change waits for); `key_holders` (the nodes that take part in a secret group);
 //! `full_view` (the members that are left out if there are too many); `attempt_numbers` (the ones that are believed);
 //! `merge_plan`, `cut` and `known_messages` (computations); `bulk_transfer` (transport of large messages).
+//!
+//! A hostile member can delay view changes, force others out of a view, and disrupt the messages sent meanwhile. When it
+//! stops, however, the group recovers:
+//!
+//! - Attempt numbers can't be used up, because a member that picks one ignores numbers far above its own view's.
+//! - A forged high sequence number counts only while its sender keeps repeating it.
+//! - A join request contains addresses to try, so it counts only if its node has echoed a heartbeat.
+//! - A view in which nothing has moved for ten seconds is replaced, which ends forged acknowledgements and priorities.
+//! - After three failures to fetch a cut, the coordinator continues alone, and the missing message arrives after the merge.
 
 mod attempt;
 mod attempt_numbers;

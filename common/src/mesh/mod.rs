@@ -14,6 +14,9 @@
 //! on. So if two nodes reach each other, both are in one strongly connected part of the graph of links. The graph is
 //! known from sets of [`Links`], which all nodes pass on. These sets, and the pings that test whether a link works
 //! again, only travel directly.
+//!
+//! A link counts as down after five missed heartbeats, and as up again after two in a row, so a lossy link doesn't flap.
+//! Relayed peers keep getting direct pings, and a healed link is used again as quickly as a dead one is avoided.
 
 mod audit;
 mod carriers;

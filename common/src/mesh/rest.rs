@@ -2,6 +2,9 @@
 //!
 //! A node that rests sends a peer no regular heartbeats. It *asks* with one when it has waited for the peer for a while,
 //! when it has news, and as a keepalive. The suspicion time runs from the beginning of the wait.
+//!
+//! A keepalive every 20 seconds keeps NAT mappings open. If a link fails after a silence and soon returns, its mapping
+//! probably expired early, so the node halves that interval, down to four seconds.
 
 use std::time::Duration;
 

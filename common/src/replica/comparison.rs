@@ -1,4 +1,6 @@
 //! Which members have the same state.
+//!
+//! An empty batch asks each member to hash its saved state, and to send the hash to the batch's author.
 
 use crate::base::id::UserName;
 

@@ -1,4 +1,7 @@
 //! The entries of a log, and what they decide besides the application's state. These types are on the wire and on disk.
+//!
+//! A proposal's number is at least the median of the clocks in reach, in microseconds. The agreed time is the highest
+//! committed number. A command's index is that of its entry times 65,536, plus its place in the entry.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -8,7 +8,7 @@
 //!
 //! Each folder has the state machines of one feature. Such a part borrows the `context` for one call, and queues an
 //! `Effect` there if it has news for another part. The `router` passes input to the parts, and then runs the effects
-//! until none is left. `ARCHITECTURE.md` says which folder may import which.
+//! until none is left. `tests/tests/tidy/layers.rs` says which folder may import which.
 //!
 //! Each group passes through several `GroupState`s, and the session through several `SessionPhase`s. A line that must
 //! wait, because its group is being joined or the window is full, waits in a queue. [`Session::wants_input`] then
@@ -16,6 +16,26 @@
 //!
 //! Deliveries stay in the endpoint until [`Session::poll_event`] asks for them, so a stalled reader slows its groups
 //! down.
+//!
+//! | folder | owns |
+//! |---|---|
+//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, known users, retired keys, handles, names and blocks, secrets, the member table, sort times, the user's other nodes, the queues of events and effects |
+//! | `groups` | joining and leaving, and the current group |
+//! | `network` | searches for peers and users, addresses, pauses, injected faults |
+//! | `account` | sign-in, the choice of the tracker, deletion |
+//! | `files` | offers, transfers and the cache |
+//! | `keys` | `!newkey`, and the news of retired keys |
+//! | `devices` | `!device`, the user's choices, and the exchange with the user's other computers |
+//! | `mail` | the inbox and the outbox of stored messages |
+//! | `notifications` | the notifications for the desktop and for browsers |
+//! | `carrier` | messages carried for others, and notes that wait |
+//! | `private` | the queues of private messages |
+//! | `facts` | titles, key holders, visitors' hosts, charters, new group keys and succession |
+//! | `keeper` | the messages that mailboxes lack |
+//! | `receipts` | who has the user's group messages |
+//! | `sync` | the exchange with other stores |
+//! | `queries` | open requests, and what the user has seen |
+//! | `router` | lines that wait |
 
 mod account;
 mod carrier;

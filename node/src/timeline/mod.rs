@@ -3,6 +3,16 @@
 //! A screen's [`Scene`] is a function of the store and of the session's present state. When either changes, the timeline
 //! reads the open windows again, draws the scene anew, and sends the difference. So a screen that has followed along
 //! shows the same as one that opens now.
+//!
+//! | on a screen | comes from |
+//! |---|---|
+//! | messages, quotes, reactions | the store (`store/rows.rs`) |
+//! | unread counts | the store's read mark, and what was seen beyond it (`timeline/seen.rs`) |
+//! | delivery status | stored ranges of receipts |
+//! | system lines: joins, departures, titles, removals, gaps | the store; `timeline/lines.rs` chooses and words them |
+//! | members, routes, pending and held messages | the session (`router/screens.rs`) |
+//! | notices about a lasting state | `timeline/standing.rs` |
+//! | answers, errors and other notices | events, which are not part of the scene |
 
 mod diff;
 mod drawing;

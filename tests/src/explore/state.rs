@@ -1,4 +1,8 @@
 //! A state of an exploration: some nodes, the datagrams between them, and the time.
+//!
+//! States count as equal if they differ only in absolute time, in the random generator, or in the details of a node that is
+//! gone. `--exact` turns those rules off. A state is stored as a 64-bit digest, so two of `n` states collide with a
+//! probability of about `n² / 2^65`.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;

@@ -1,4 +1,7 @@
 //! The token of a closed tracker, and the proof that a client holds it.
+//!
+//! The proof is an HMAC-SHA-256 of the client's public key followed by the tracker's. The HMAC's key is the first 16 bytes
+//! of the SHA-256 of `decury tracker token` followed by the token's text.
 
 use std::fmt;
 use std::str::FromStr;

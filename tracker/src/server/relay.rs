@@ -3,6 +3,9 @@
 //! The nodes have sealed them for each other, so the tracker can only deliver or drop them. It drops what exceeds the
 //! limits, as a network does. No client's connection suffers from the datagrams of others: a client gets only as many
 //! as it has confirmed to read, so a slow one has little unread data.
+//!
+//! At most 32 KiB are in flight to the tracker, which leaves room for heartbeats on a slow line. At most 64 KiB are in
+//! flight to a node, so a slow reader loses datagrams rather than its connection.
 
 use decury::base::id::Incarnation;
 use decury::base::time::Instant;

@@ -7,6 +7,10 @@
 //! message is missing. So are the members of its own side, which may have read a message from a mailbox.
 //!
 //! A request names what the member knows in a digest. In a group that has outgrown those, the two compare senders first.
+//!
+//! Reactions, edits and titles don't count towards a newcomer's hundred messages. If a signature also covers earlier
+//! messages, the newcomer fetches up to 2,048 more, only to check it. An answer depends only on earlier views, so members
+//! can't deadlock. Two messages may be out of order if no source has both.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;

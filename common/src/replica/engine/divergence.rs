@@ -2,6 +2,10 @@
 //!
 //! Such members take no part in each other's elections, and neither copy replaces the other. One that differs from most
 //! voters stops.
+//!
+//! With each status, a member describes the last entry that both have committed. Members that differ also refuse requests
+//! while the other has a leader. A follower takes entries only after it has checked its commit point against the leader's
+//! log, and no one installs a snapshot that contradicts its own log.
 
 use super::{Engine, Role};
 use crate::base::id::UserName;

@@ -10,6 +10,17 @@
 //! After `sent`, a message is stored until it is confirmed, in this run of the program or a later one. If the
 //! receiver's node disappears before that, the author gets one notice, and the message is sent again when the
 //! receiver is back.
+//!
+//! A message to a user who is away goes this way:
+//!
+//! 1. `private/mod.rs` queues the message of `!p bob`, finds no reachable node of Bob, and pushes `Effect::Locate`.
+//! 2. `network/reachability.rs` asks the tracker, decides that Bob is away, and pushes `Effect::Located`.
+//! 3. `private/letters.rs` records the message, which gives `sent`, and hands it to the outbox.
+//! 4. `mail/outbox.rs` seals it, posts it part by part, and pushes `Effect::Posted`.
+//! 5. `private/letters.rs` reports `stored`.
+//! 6. When Bob signs in, his `mail/inbox.rs` opens the stored message. Once it is on his disk, it is shown, and the tracker replaces it
+//!    with a receipt for the sender.
+//! 7. The sender's inbox pushes `Effect::Receipt`, and `private/letters.rs` reports `receipt`.
 
 mod letters;
 mod queue;

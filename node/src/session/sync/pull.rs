@@ -1,4 +1,11 @@
 //! One pull: narrows down where another store has more than this one, and fetches that, the latest messages first.
+//!
+//! A pull stalls if its source is silent for half the suspicion time. It has these steps:
+//!
+//! 1. `Roster` fetches the source's users and cutoffs. Between one user's computers, `Read` fetches the read position.
+//! 2. `Parts` fetches hashes over ranges of 4,096 messages, the latest first. A range that differs is split into 16.
+//! 3. `List` fetches the ids and times in a range that is small enough.
+//! 4. `Messages` fetches the missing messages, along with the others under the same signature.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -2,6 +2,9 @@
 //!
 //! `script` has what users and faults do, `host` runs a session, `journal` checks each record as it is made, and `checks`
 //! has what must hold once the faults have ended.
+//!
+//! A removed user must get nothing new, the others must end under one key, and all must show the same edits. Removed users
+//! don't pool their keys.
 
 mod checks;
 mod host;

@@ -3,6 +3,10 @@
 //! All replicas must apply one sequence, and the clients' calls must be linearizable, however many voters restart. Once
 //! the faults end, all must commit again. Only if most voters have lost their memory may that take a forced recovery.
 //! Runs with a careless `operator` have promises of their own.
+//!
+//! All replicas must apply one sequence, and a member that keeps reporting `Ok` must get results. In some runs, an operator
+//! puts old, cloned, missing and swapped directories in place. These may lose commands, but no member may mix two histories
+//! or lose its own, and two that have met never both report `Ok` with different states.
 
 mod client;
 mod computer;

@@ -1,4 +1,10 @@
 //! The format of a replica's database: four tables of redb, with values in the format of `postcard`.
+//!
+//! - `facts` has the format, the names of the member and group, and the snapshot's header.
+//! - `snapshot` has each `submit_once` caller's last number and the saved state, in parts of 60,000 bytes.
+//! - `appendix` has the leaderships, the agreed time, the recent ids and the kept outputs. It names its snapshot, because
+//!   release 0.3.0 doesn't update it.
+//! - `log` has the entries by index. Its highest key holds the term, origin, era, commit point and holder flag.
 
 use std::fs::File;
 use std::io::{self, Cursor, Read};
