@@ -114,11 +114,9 @@ impl Core {
         if let Some(conversation) = conversation {
             self.note_key_of(conversation.incarnation);
         }
-        // A visitor gets a group's new key only together with its host. A founder's new key sends a note too, which counts
-        // once that key is trusted. Its text would only open a second conversation with the same person.
-        let is_unwanted =
-            private_codec::is_follow_text(payload) && (is_visitor || self.is_untrusted_successor(from));
-        !is_unwanted && !self.is_blocked(from, None)
+        // A visitor gets a group's new key only together with its host.
+        let has_forbidden_key = is_visitor && private_codec::is_follow_text(payload);
+        !has_forbidden_key && !self.is_blocked(from, None)
     }
 
     /// Returns a message as the user sees it, if at all. The store reports what an amendment changes.

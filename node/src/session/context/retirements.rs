@@ -97,11 +97,6 @@ impl Core {
         self.known_users.key(marked).is_some_and(is_doubtful)
     }
 
-    /// Whether a name stands for a key that claims the place of another, and that the user has not accepted.
-    pub(super) fn is_untrusted_successor(&self, user: UserName) -> bool {
-        user.is_marked() && self.retirements.0.iter().any(|it| self.name_of(it.name, it.new) == user)
-    }
-
     pub(crate) fn is_retired_node(&self, node: Incarnation) -> bool {
         !self.retirements.0.is_empty()
             && self.endpoint.certificate(node).is_some_and(|its| self.retirements.is_retired(its.user))

@@ -148,7 +148,6 @@ fn a_founder_with_a_new_key_continues_the_group_and_trust_follows() {
     for node in [BOB, CID] {
         run(&mut world, node, "!trust ann");
         assert_eq!(key(&world, node), key(&world, ANN));
-        assert_eq!(super::stories::private_texts(&world, node), [""; 0]);
     }
     run(&mut world, CID, "after");
     assert_eq!(typed(&mut world, ANN, "#camp"), ["before", "after"]);

@@ -65,7 +65,7 @@ pub(super) fn has_notice(world: &SessionWorld, node: usize, kind: &str) -> bool 
     world.nodes[node].events.iter().any(|event| is_notice(event, kind))
 }
 
-pub(super) fn private_texts(world: &SessionWorld, node: usize) -> Vec<String> {
+fn private_texts(world: &SessionWorld, node: usize) -> Vec<String> {
     let text = |event: &SessionEvent| match event {
         in_private!({ text, .. }) => Some(text.safe().into_owned()),
         _ => None,
