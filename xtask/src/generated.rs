@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::{fs, io};
 
+use clap::builder::PossibleValuesParser;
+use clap::{Arg, Command};
 use clap_complete::Shell;
 
 use crate::manual;
@@ -31,13 +33,39 @@ pub(crate) fn completions(programs: &[DocumentedProgram]) -> Vec<(String, Vec<u8
 fn completion(program: &DocumentedProgram, shell: Shell) -> (String, Vec<u8>) {
     let mut script = Vec::new();
     let name = program.command.get_name().to_owned();
-    clap_complete::generate(shell, &mut program.command.clone(), &name, &mut script);
+    clap_complete::generate(shell, &mut completable(program.command.clone()), &name, &mut script);
     let file = match shell {
         Shell::Zsh => format!("_{name}"),
         Shell::Fish => format!("{name}.fish"),
         _ => name,
     };
     (format!("{shell}/{file}"), script)
+}
+
+/// Adds what the programs parse by themselves: the choices in a value's name, and the options of `start` and `open`.
+fn completable(command: Command) -> Command {
+    let mut command = command.mut_args(with_choices);
+    let options: Vec<Arg> =
+        command.get_arguments().filter(|option| !option.is_positional()).cloned().collect();
+    for name in ["start", "open"] {
+        if command.find_subcommand(name).is_some() {
+            command = command.mut_subcommand(name, |old| {
+                let about = old.get_about().cloned().unwrap_or_default();
+                Command::new(name).about(about).args(options.clone())
+            });
+        }
+    }
+    command
+}
+
+/// Lets an option with a value like `off|mentions|all` offer these words.
+fn with_choices(option: Arg) -> Arg {
+    let Some([name]) = option.get_value_names() else { return option };
+    if !name.contains('|') || name.contains(char::is_uppercase) {
+        return option;
+    }
+    let choices: Vec<String> = name.split('|').map(str::to_owned).collect();
+    option.value_parser(PossibleValuesParser::new(choices))
 }
 
 /// Writes files below a directory.
@@ -108,6 +136,25 @@ mod tests {
             ]) {
                 assert!(page.contains(&format!("\n.SH {section}\n")), "{name} lacks {section}");
             }
+        }
+    }
+
+    #[test]
+    fn bash_completes_choices_and_the_options_of_open() {
+        let (_, script) = completion(&programs::decury(), Shell::Bash);
+        for (line, wanted) in [("--notify m", "mentions"), ("open --no-d", "--no-discover")] {
+            let ask = format!(
+                "COMP_WORDS=(decury {line}) COMP_CWORD=2; _decury decury ${{COMP_WORDS[2]}} ${{COMP_WORDS[1]}}; \
+                 echo $COMPREPLY >&2"
+            );
+            assert_eq!(complaints("bash", &[], &[&script, ask.as_bytes()].concat()).trim(), wanted);
+        }
+    }
+
+    #[test]
+    fn the_pages_name_no_page_that_is_missing() {
+        for (name, page) in man(&programs::all()).unwrap() {
+            assert!(!String::from_utf8(page).unwrap().contains("\\-help(1)"), "{name}");
         }
     }
 

@@ -151,6 +151,7 @@ fn tracker() -> DocumentedProgram {
 /// Man pages and completions would otherwise show them.
 fn shown(command: &Command) -> Command {
     let mut shown = Command::new(command.get_name().to_owned())
+        .disable_help_subcommand(true)
         .args(command.get_arguments().filter(|option| !option.is_hide_set()).cloned())
         .subcommands(command.get_subcommands().filter(|command| !command.is_hide_set()).map(self::shown));
     if let Some(about) = command.get_about() {
