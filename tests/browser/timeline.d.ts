@@ -32,7 +32,7 @@ export type Scene = {
  */
 conversations: Array<Conversation>,
 /**
- * The groups that the user is no longer in, if messages of them are stored.
+ * The groups that the user is no longer in, if they have messages, and conversations that continue under another name.
  */
 former: Array<Conversation>,
 /**

@@ -2,11 +2,15 @@
 
 use std::fmt;
 
+use bytes::Bytes;
+
 use super::invitation::Invitation;
 use super::short_text::Title;
 
 const BEFORE_TITLE: &str = "Invitation to “";
 const AFTER_TITLE: &str = "”: ";
+/// Follows the group's name in the message that brings a new key to a user who must follow by hand.
+const FOLLOW: &str = "continues with a new key. To follow, type";
 /// No longer message is examined.
 const BYTES_MAX: usize = 2_048;
 
@@ -19,6 +23,9 @@ pub(crate) struct InvitationLine {
 impl InvitationLine {
     /// Reads a message that is an invitation and nothing else.
     pub(super) fn read(text: &[u8]) -> Option<InvitationLine> {
+        if is_follow_text(text) {
+            return InvitationLine::read_follow_text(text);
+        }
         let may_be_one = text.starts_with(b"decury:") || text.starts_with(BEFORE_TITLE.as_bytes());
         if !may_be_one || text.len() > BYTES_MAX {
             return None;
@@ -38,6 +45,13 @@ impl InvitationLine {
         Some(InvitationLine { title, invitation: code.parse().ok()? })
     }
 
+    /// Reads the invitation to a group's new key. Its words are meant for those who type commands.
+    fn read_follow_text(text: &[u8]) -> Option<InvitationLine> {
+        let code = text.rsplit(|&byte| byte == b' ').next().filter(|code| code.len() <= BYTES_MAX)?;
+        let invitation = str::from_utf8(code).ok()?.parse().ok()?;
+        (follow_text(&invitation) == text).then_some(InvitationLine { title: None, invitation })
+    }
+
     /// Returns what the inviter calls the group.
     pub(crate) fn name(&self) -> String {
         self.title.as_ref().map_or_else(|| format!("#{}", self.invitation.group), Title::to_string)
@@ -48,4 +62,17 @@ impl fmt::Display for InvitationLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{BEFORE_TITLE}{}{AFTER_TITLE}{}", self.name(), self.invitation)
     }
+}
+
+/// Returns the message that invites a user to a group's new key.
+pub(crate) fn follow_text(invitation: &Invitation) -> Bytes {
+    let group = invitation.group;
+    format!("#{group} {FOLLOW} !follow, or with Decury 0.3 and earlier, !e {group} and then !j {invitation}")
+        .into()
+}
+
+/// Whether a text is such a message.
+pub(crate) fn is_follow_text(text: &[u8]) -> bool {
+    let after_group = text.strip_prefix(b"#").and_then(|rest| rest.splitn(2, |&byte| byte == b' ').nth(1));
+    after_group.is_some_and(|rest| rest.starts_with(FOLLOW.as_bytes()))
 }

@@ -21,7 +21,7 @@ mod fold;
 pub mod group_facts;
 mod host_name;
 pub(crate) mod invitation;
-mod invitation_line;
+pub(crate) mod invitation_line;
 pub mod journal_record;
 mod key_notice;
 #[cfg(feature = "io")]

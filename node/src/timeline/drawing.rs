@@ -36,6 +36,8 @@ pub(crate) struct Present {
     pub(crate) alerts: AlertRules,
     pub(crate) blocked: Vec<UserName>,
     pub(crate) verified: BTreeSet<UserName>,
+    /// The marked names that those users may have had before their keys were accepted.
+    pub(crate) former_names: BTreeSet<UserName>,
     pub(crate) groups: BTreeMap<GroupName, Membership>,
     pub(crate) members: BTreeMap<GroupName, Vec<MemberSummary>>,
     pub(crate) away: BTreeMap<GroupName, Vec<AwayMember>>,
@@ -100,7 +102,7 @@ impl Drawing<'_> {
         self.stored.unread.get(&chat).map(|unread| self.seen.rest(chat, unread, coming)).unwrap_or_default()
     }
 
-    /// Returns the user's conversations, and the groups of which only the messages are left.
+    /// Returns the user's conversations, and those of which only the messages are left.
     fn conversations(&self) -> (Vec<Conversation>, Vec<Conversation>) {
         let groups = self.present.groups.keys().chain(self.reported.groups.keys());
         let mut chats: BTreeSet<Chat> = groups.copied().map(Chat::Group).collect();
@@ -117,7 +119,13 @@ impl Drawing<'_> {
                 alerts: self.present.alerts.of(chat),
                 group: chat.group().and_then(|name| self.group(name)),
             };
-            if chat.user().is_some() || conversation.group.is_some() {
+            let is_current = match chat {
+                Chat::User(user) => {
+                    conversation.unread.count > 0 || !self.present.former_names.contains(&user)
+                }
+                Chat::Group(_) => conversation.group.is_some(),
+            };
+            if is_current {
                 current.push(conversation);
             } else if conversation.latest.is_some() && !self.present.is_visitor {
                 former.push(conversation);

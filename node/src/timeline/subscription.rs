@@ -48,7 +48,7 @@ pub struct Window {
 pub struct Scene {
     /// The user's groups, and then the private conversations that have begun, each by name.
     pub conversations: Vec<Conversation>,
-    /// The groups that the user is no longer in, if messages of them are stored.
+    /// The groups that the user is no longer in, if they have messages, and conversations that continue under another name.
     pub former: Vec<Conversation>,
     /// The messages that notify the user in a conversation without a choice of its own.
     pub alerts: Alerts,

@@ -9,7 +9,6 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
 use super::extra::Extra;
 use super::kind::{GROUP_MAIL, MESSAGE};
-use crate::model::invitation::Invitation;
 use crate::model::subscription::Ticket;
 use crate::model::text::Text;
 
@@ -23,9 +22,6 @@ const TIMES_FROM: u64 = 1_000_000_000_000_000;
 
 /// Begins a letter that names the message before it. Other letters begin with a random key.
 const AFTER: &[u8] = b"after:";
-
-/// Follows the group's name in the message that brings a new key to a user who must follow by hand.
-const FOLLOW: &str = "continues with a new key. To follow, type";
 
 const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
@@ -53,19 +49,6 @@ pub(crate) fn written_at(id: MessageId) -> Option<u64> {
 /// Returns the text of a private message that has no id yet.
 pub(crate) fn content(bytes: Bytes) -> Text {
     Extra::decode(&bytes).map_or_else(|| Text::new(bytes), Extra::into_text)
-}
-
-/// Returns the message that invites a user to a group's new key.
-pub(crate) fn follow_text(invitation: &Invitation) -> Bytes {
-    let group = invitation.group;
-    format!("#{group} {FOLLOW} !follow, or with Decury 0.3 and earlier, !e {group} and then !j {invitation}")
-        .into()
-}
-
-/// Whether a text is such a message.
-pub(crate) fn is_follow_text(text: &[u8]) -> bool {
-    let after_group = text.strip_prefix(b"#").and_then(|rest| rest.splitn(2, |&byte| byte == b' ').nth(1));
-    after_group.is_some_and(|rest| rest.starts_with(FOLLOW.as_bytes()))
 }
 
 /// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::GroupName;
 
 use super::Core;
+use crate::model::charter::Charter;
 use crate::model::conversation::{Conversation, GroupIdentity};
 use crate::model::group_facts::{GroupFacts, StoredFacts};
 use crate::model::invitation::SECRET_NAME_MAX;
@@ -80,6 +81,18 @@ impl Core {
             .copied()
             .filter(|group| self.conversation(*group).is_some_and(|it| matches(&it)));
         found.min_by_key(|group| !self.is_in_use(*group))
+    }
+
+    /// Returns the group that has replaced this one, whose founder's key is retired. No one admits anyone to the old one.
+    pub(crate) fn find_renewed(&self, identity: &GroupIdentity) -> Option<GroupName> {
+        let is_replaced = |old: &GroupIdentity| {
+            let founder = old.charter.as_ref().map(Charter::founder);
+            old.is_same(identity) && founder.is_some_and(|founder| self.retirements.is_retired(founder))
+        };
+        let has_replaced = |known: &Conversation| {
+            known.predecessor.as_ref().is_some_and(is_replaced) && !known.identity.is_same(identity)
+        };
+        self.find_conversation(has_replaced).filter(|group| self.is_in_use(*group))
     }
 
     /// Returns the handle that a group has, or else the one that it would get. That is `wanted`, unless another group uses it.

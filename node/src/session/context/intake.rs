@@ -11,6 +11,7 @@ use decury::endpoint::StoredMessage;
 
 use super::Core;
 use super::duplicates::DuplicateFilter;
+use crate::model::invitation_line;
 use crate::model::journal_record::HistoryEntry;
 use crate::model::payload::{self, group_codec, private_codec};
 use crate::model::times::Times;
@@ -115,7 +116,7 @@ impl Core {
             self.note_key_of(conversation.incarnation);
         }
         // A visitor gets a group's new key only together with its host.
-        let has_forbidden_key = is_visitor && private_codec::is_follow_text(payload);
+        let has_forbidden_key = is_visitor && invitation_line::is_follow_text(payload);
         !has_forbidden_key && !self.is_blocked(from, None)
     }
 

@@ -7,9 +7,9 @@ use decury::identity::UserKey;
 use super::{Facts, KnownGroup, reader};
 use crate::model::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
 use crate::model::group_facts::GroupFacts;
+use crate::model::invitation_line;
 use crate::model::payload::note::Note;
 use crate::model::payload::parcel::ParcelContent;
-use crate::model::payload::private_codec;
 use crate::model::{ErrorCode, KeyNotice, PeopleNotice};
 use crate::session::context::{Core, Effect, Recall, Refusal};
 use crate::session::mail::Outbox;
@@ -24,7 +24,7 @@ pub(crate) struct Request {
 /// Invites a user whose node cannot follow by itself.
 pub(super) fn invite(core: &mut Core, Request { group, view, .. }: &Request, user: UserName) {
     let invitation = core.invitation(*group, view.order);
-    core.push(Effect::Tell(user, private_codec::follow_text(&invitation)));
+    core.push(Effect::Tell(user, invitation_line::follow_text(&invitation)));
 }
 
 impl Request {

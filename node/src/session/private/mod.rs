@@ -37,6 +37,7 @@ use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
+use crate::model::invitation_line;
 use crate::model::journal_record::{UnconfirmedMessage, UnsentLine};
 use crate::model::obstacle::AbsenceCause;
 use crate::model::payload::{self, extra::Extra, private_codec};
@@ -199,7 +200,7 @@ impl PrivateMessages {
         let to = node.name;
         while let Some(message) = self.queues.next(to) {
             // A visitor gets a key only together with its host. This node may not have known it as one.
-            let has_key = message.re.is_none() && private_codec::is_follow_text(&message.text);
+            let has_key = message.re.is_none() && invitation_line::is_follow_text(&message.text);
             if has_key && may_show_card(core, node.incarnation) {
                 let until = *self.cards_due.entry(node.incarnation).or_insert(core.now + CARD_WITHIN);
                 if core.now < until {

@@ -67,7 +67,11 @@ impl Session {
             self.groups.choose(&mut self.core, re, group);
             return self.facts.take_offer(&mut self.core, re, group, by);
         }
-        let group = self.core.handle_for(&GroupIdentity::new(name, key), name);
+        let identity = GroupIdentity::new(name, key);
+        if let Some(group) = self.core.find_renewed(&identity) {
+            return self.act_on(re, Some(group), GroupAction::Join(None));
+        }
+        let group = self.core.handle_for(&identity, name);
         if self.core.groups.is_leaving(group) {
             return self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
         }

@@ -92,6 +92,7 @@ impl Session {
         }
         lacking.retain(|&(.., receipt)| receipt != Receipt::Delivered);
         let members = |&group| (group, own_members(core, group, self.reachability.absent_from(group)));
+        let verified = || core.known_users.iter().filter(|it| it.is_verified);
         let present = Present {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
@@ -99,7 +100,8 @@ impl Session {
             listed_names: core.names_with_strangers(),
             alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
-            verified: core.known_users.iter().filter(|it| it.is_verified).map(|it| it.user).collect(),
+            verified: verified().map(|it| it.user).collect(),
+            former_names: verified().map(|it| it.user.marked(it.key.mark())).collect(),
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),

@@ -346,3 +346,36 @@ fn a_stranger_nearby_has_a_display_name_unless_it_looks_like_a_known_one() {
         assert_eq!(scene.people.iter().find(|it| it.user.as_str() == login).unwrap().name, shown);
     }
 }
+
+#[test]
+fn a_founders_new_key_leaves_one_conversation_with_her_and_one_group() {
+    use super::invitation::{accept, invite};
+    use super::stories::run;
+    let mut world = camp();
+    let old = invite(&mut world, ANN);
+    run(&mut world, ANN, "!p bob before");
+    run(&mut world, ANN, "!newkey");
+    world.pass(10 * SECOND);
+    let chats = |scene: &Scene| Vec::from_iter(scene.conversations.iter().map(|it| it.chat));
+    let listed = chats(&open(&mut world, BOB, "#camp"));
+    let marked = listed.iter().filter_map(|chat| chat.user()).find(|user| user.is_marked()).unwrap();
+    let opening = Request::Open(Some(end_of(&format!("@{marked}"), 300)));
+    let scene = show(&mut world, BOB, std::slice::from_ref(&opening));
+    let message = scene.items.iter().find_map(Item::message).unwrap();
+    assert_eq!(message.invitation.as_ref().unwrap().name, "#camp");
+
+    // An unread message keeps the conversation in the list.
+    run(&mut world, BOB, "!trust ann");
+    assert_eq!(chats(&open(&mut world, BOB, "#camp")), listed);
+    let mut scene = Scene::default();
+    for request in [opening, Request::ReadAll] {
+        world.nodes[BOB].session.handle_request(world.now, 0, request);
+        follow(&mut world, BOB, &mut scene);
+    }
+    world.nodes[BOB].session.handle_request(world.now, 0, Request::Close);
+    assert_eq!(scene.former[0].chat.user(), Some(marked));
+
+    accept(&mut world, BOB, &old);
+    let remaining = chats(&open(&mut world, BOB, "#camp"));
+    assert_eq!(remaining, Vec::from_iter(listed.into_iter().filter(|chat| chat.user() != Some(marked))));
+}

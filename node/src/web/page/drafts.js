@@ -117,7 +117,7 @@ export function drawDraft() {
   }
   const isClosed = isFormer(chat);
   $('#closed').hidden = !isClosed;
-  $('#closed').textContent = groupOf(chat) ? 'You were removed from this group. Its messages stay here.' : 'You are no longer in this group. Its messages stay here.';
+  $('#closed').textContent = whyClosed(chat);
   $('#write').hidden = isClosed || (!chat && !view.reason);
   line.placeholder = chat ? 'Message' : 'Choose a conversation first';
   line.setAttribute('aria-label', chat ? `Message ${isGroup(chat) ? chat : titleOf(chat)}` : 'Command');
@@ -139,3 +139,9 @@ line.addEventListener('beforeinput', ({ inputType, data }) => {
 line.oninput = () => setDraft(view.chat, line.value);
 $('#drop-context').onclick = () => setContext({});
 completeMentions(() => groupOf(view.chat)?.members.filter((user) => user !== me.user) ?? []);
+
+/** @param {string} chat */
+function whyClosed(chat) {
+  if (!isGroup(chat)) return `You have accepted this key. Write on in your conversation with ${named(chat.slice(1).split('~')[0])}.`;
+  return `${groupOf(chat) ? 'You were removed from' : 'You are no longer in'} this group. Its messages stay here.`;
+}

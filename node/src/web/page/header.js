@@ -39,6 +39,7 @@ function readersOf(chat) {
   if (!isGroup(chat)) {
     const user = chat.slice(1);
     if (personOf(user)?.is_blocked) return 'private · blocked';
+    if (isFormer(chat)) return 'private · from before you accepted this key';
     if (user.includes('~')) return `private · has another key than the ${user.split('~')[0]} you know`;
     return ['private', visitorMark(user)].filter(Boolean).join(' · ');
   }

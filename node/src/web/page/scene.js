@@ -118,7 +118,7 @@ export const conversationOf = (chat) => [...scene.conversations, ...scene.former
 export const groupOf = (chat) => conversationOf(chat)?.group;
 
 /**
- * Whether the user has left a group, or was removed.
+ * Whether the user has left a group or was removed, or a private conversation continues under another name.
  * @param {string} chat
  */
 export const isFormer = (chat) => groupOf(chat)?.membership === 'removed' || scene.former.some((group) => group.chat === chat);

@@ -26,7 +26,7 @@ export function drawSidebar() {
   drawSection('#private', scene.conversations.filter(({ chat }) => !isGroup(chat)).map(conversationEntry));
   drawSection('#nearby', isConnected() ? scene.nearby.map(nearbyEntry) : []);
   drawSection('#people', people.map(personEntry));
-  drawSection('#former', [...scene.conversations, ...scene.former].filter(({ chat }) => isFormer(chat)).map(conversationEntry));
+  drawSection('#former', [...scene.conversations, ...scene.former].filter(({ chat }) => isGroup(chat) && isFormer(chat)).map(conversationEntry));
   const name = nameOf(me.user);
   update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
   $('#begin').hidden = Boolean(me.host);
