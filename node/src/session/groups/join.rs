@@ -185,6 +185,10 @@ impl Groups {
         group: GroupName,
         result: Result<Joined, QuestionFailure>,
     ) {
+        // A node that stands aside has asked nothing, so this answers an earlier join.
+        if self.aside_until.contains_key(&group) {
+            return;
+        }
         match (core.groups.get(group), result) {
             (Some(&GroupState::Asking(intent)), Ok(joined)) => {
                 let Joined { mut id, mut order, .. } = joined;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::endpoint::{Correspondent, StoredMessage};
+use decury_tracker::client::QuestionFailure;
 
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remove, start, stop};
@@ -278,6 +279,20 @@ fn two_sides_with_one_computer_each_become_one() {
     world.pass(30 * SECOND);
     assert_eq!([ANN, laptop].map(|node| members(&world, node)), [3, 1]);
     assert_eq!(stored(&mut world, BOB, "#camp"), ["apart"]);
+}
+
+#[test]
+fn a_computer_that_stands_aside_returns_although_an_earlier_question_to_the_tracker_fails() {
+    let mut world = camp();
+    let (laptop, camp) = (second(&mut world, ANN), world::group("camp"));
+    let session = &mut world.nodes[laptop].session;
+    session.groups.step_aside(&mut session.core, camp);
+    world.pass(SECOND);
+    let session = &mut world.nodes[laptop].session;
+    session.groups.handle_join_answer(&mut session.core, camp, Err(QuestionFailure::Unavailable));
+    world.pass(10 * SECOND);
+    write(&mut world, BOB, ["afterwards"]);
+    assert_eq!(stored(&mut world, laptop, "#camp"), ["afterwards"]);
 }
 
 #[test]
