@@ -217,7 +217,8 @@ fn a_lid_that_closes_while_the_node_returns_to_a_group_does_not_end_that() {
         world.pass(Duration::from_millis(1));
     }
     world.nodes[ann].asleep = true;
-    world.pass(3_600 * SECOND);
+    // A join gives up after 30 seconds.
+    world.pass(120 * SECOND);
     world.nodes[ann].asleep = false;
     world.pass(10 * SECOND);
     assert!(matches!(world.answer(ann, "hello"), SessionEvent::Sent { .. }));

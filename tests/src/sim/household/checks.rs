@@ -139,6 +139,20 @@ pub(super) fn has_text(diary: &Diary, reader: HostId, serial: u64, promise: &'st
     })
 }
 
+/// Checks that a reader has a text or one of its edits, unless its author has deleted it.
+pub(super) fn has_amended_text(diary: &Diary, reader: HostId, serial: u64, promise: &'static str) -> Verdict {
+    let mut versions = vec![serial];
+    for (&edit, replaced) in &diary.edited {
+        if versions.contains(replaced) {
+            versions.push(edit);
+        }
+    }
+    let texts = &diary.users[reader.0].texts;
+    let is_settled =
+        versions.iter().any(|version| texts.contains(version) || diary.deleted.contains(version));
+    require(is_settled, promise, || format!("{reader} lacks {}", marker(serial)))
+}
+
 /// A member's store.
 struct Store<'a> {
     host: HostId,

@@ -113,6 +113,8 @@ pub(super) struct Diary {
     pub(super) all_had: BTreeMap<MessageId, BTreeSet<MessageId>>,
     /// The texts that their authors have deleted.
     pub(super) deleted: BTreeSet<u64>,
+    /// For each edit, the text that it replaces.
+    pub(super) edited: BTreeMap<u64, u64>,
     /// The only users who may get each of these texts.
     pub(super) audiences: BTreeMap<u64, BTreeSet<HostId>>,
     /// The computer that a thief has, and the texts whose writers knew that its key is retired.

@@ -232,9 +232,8 @@ impl HouseholdRun<'_> {
             let name = self.setup.name(owner).marked(key.map_or(0, |key| key.mark()));
             self.type_line(host, format!("!trust {name}"));
         }
-        let deleted = self.diary.borrow().deleted.clone();
-        for text in texts.into_iter().filter(|text| !deleted.contains(text)) {
-            self.wait(|_, diary| checks::has_text(diary, owner, text, "a new key"))?;
+        for text in texts {
+            self.wait(|_, diary| checks::has_amended_text(diary, owner, text, "a new key"))?;
         }
         self.meet(&[])?;
         self.count(if owner == FOUNDER { "founders' new keys" } else { "members' new keys" });

@@ -290,6 +290,10 @@ impl HouseholdRun<'_> {
         match (self.rng.below(8), target, chat) {
             (0, Some(target), _) => format!("!react {} +1", target.id),
             (1, Some(target), _) if target.from == self.setup.name(host) => {
+                self.diary
+                    .borrow_mut()
+                    .edited
+                    .extend(diary::serial(&target.text).map(|old| (self.serial, old)));
                 format!("!edit {} {text}", target.id)
             }
             (2 | 3, Some(target), _) if target.from == self.setup.name(host) => {
