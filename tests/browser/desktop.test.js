@@ -205,6 +205,48 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     assert.deepEqual(readdirSync(join(own.home, '.config/autostart')), []);
   });
 
+  test('a dismissed question stays with its group, which is called by its title', async (t) => {
+    const [founders, ann] = await begin(t, 'ann');
+    const [, bob] = await begin(t, 'bob');
+    const [, cid] = await begin(t, 'cid');
+    await startGroup(ann, 'Mum & Dad');
+    for (const [name, page] of Object.entries({ bob, cid })) {
+      await button(ann.locator('#people'), `Invite ${name}`).click();
+      await button(page.getByRole('status'), 'Join').click();
+    }
+    await sees(bob, 'ann', 'bob', 'cid');
+    await write(bob, 'before');
+    await says(cid, 'before');
+    const answer = async (words) => {
+      await button(cid.getByRole('status').locator('div', { has: button(cid, words) }), 'Dismiss').click();
+      await button(cid, 'A question waits').click();
+      await isAccessible(cid);
+      await button(dialog(cid), words).click();
+      await cid.locator('#questions').waitFor({ state: 'hidden' });
+      await cid.keyboard.press('Escape');
+    };
+
+    await founders.run('stop');
+    await sees(bob, 'bob', 'cid');
+    await button(bob, 'Details').click();
+    for (const words of ['Advanced', 'Continue as my group', 'Continue as mine']) await button(dialog(bob), words).click();
+    await bob.getByRole('log').getByText('Mum & Dad continues as your secret group').waitFor();
+    await answer('Follow');
+    await write(bob, 'after');
+    await says(cid, 'after');
+
+    await setting(bob, 'Replace my key');
+    await button(bob, 'Replace my key').click();
+    const stranger = button(cid.getByRole('navigation'), /bob~.*1 new/);
+    await stranger.waitFor();
+    await answer('The codes match');
+    await write(cid, 'with the new key');
+    await Promise.all([says(bob, 'with the new key'), says(cid, 'before')]);
+    assert.doesNotMatch(await cid.getByRole('log').textContent(), /#mum/);
+    await stranger.click();
+    await cid.getByText('Write on in your conversation with bob').waitFor();
+  });
+
   test('a phone connects over HTTPS, also after a restart, and gets none of the host’s controls', async (t) => {
     const [own, ann] = await begin(t, 'ann');
     await startGroup(ann, 'Camp');

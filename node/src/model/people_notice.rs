@@ -133,7 +133,7 @@ impl PeopleNotice {
                 format!("{} may remove members from #{group}", names.of(*user))
             }
             PeopleNotice::Secured(group, users) => format!(
-                "#{group} is now your secret group; a private invitation goes to {}",
+                "#{group} continues as your secret group; a private invitation goes to {}",
                 listed(users, names)
             ),
             PeopleNotice::Knock(group, user, name) => {

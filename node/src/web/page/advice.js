@@ -1,10 +1,10 @@
 // The page's own words for those notices of the node that tell the user to type a command. Here they have buttons.
 
 import { compareCodes, showDeviceCode } from './computers.js';
-import { named, titleOf } from './names.js';
-import { groupOf, me } from './scene.js';
+import { named, reworded, titleOf } from './names.js';
+import { groupOf, me, scene } from './scene.js';
 import { run } from './sheet.js';
-import { isolated, withoutCommands } from './words.js';
+import { isolated } from './words.js';
 
 /** @import { Notice } from './notices.js' */
 
@@ -76,5 +76,16 @@ const ADVICE = {
  * @returns {Pick<Notice, 'text' | 'choices'>}
  */
 export function advise({ kind = '', text, user, chat, codes }) {
-  return ADVICE[kind]?.({ user: user ?? '', chat: chat ?? '', codes: codes ?? [] }) ?? { text: withoutCommands(text) };
+  return ADVICE[kind]?.({ user: user ?? '', chat: chat ?? '', codes: codes ?? [] }) ?? { text: reworded(text) };
+}
+
+/**
+ * Returns the questions about a conversation or its people that wait for an answer, also those that the user has dismissed.
+ * @param {string} chat
+ */
+export function openQuestions(chat) {
+  const group = groupOf(chat);
+  const people = group ? [...group.members, ...group.absent, ...group.away.map(([user]) => user)] : [chat.slice(1)];
+  const concerning = scene.notices.filter((notice) => (notice.chat ? notice.chat === chat : people.includes(notice.user ?? '')));
+  return concerning.map(advise).filter(({ choices }) => choices);
 }

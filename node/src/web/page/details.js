@@ -1,12 +1,13 @@
 // The details of a conversation: its title and members, and what can be done about them.
 
+import { openQuestions } from './advice.js';
 import { compareCodes } from './computers.js';
 import { search } from './dialogs.js';
 import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { canInvite, invite, inviteButton } from './invite.js';
 import { ask } from './link.js';
-import { avatar, nameOf, named, titleOf, visitorMark } from './names.js';
+import { avatar, nameOf, named, reworded, titleOf, visitorMark, withTitles } from './names.js';
 import { notice } from './notices.js';
 import { toggleOrder } from './order.js';
 import { READERS_THROUGH_VISITORS, readersOfVisitor } from './privacy.js';
@@ -15,8 +16,8 @@ import { notifications } from './settings.js';
 import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, run, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 import { open } from './view.js';
-import { withoutCommands } from './words.js';
 
+/** @import { Notice } from './notices.js' */
 /** @import { Item, MaybeItem } from './sheet.js' */
 
 /** @param {string} user */
@@ -26,6 +27,7 @@ const isOwnVisitor = (user) => personOf(user)?.host === me.user;
 export function showDetails(chat) {
   const isMember = () => Boolean(groupOf(chat)?.members.length);
   showSheet(titleOf(chat), () => [
+    ...openQuestions(chat).flatMap(question),
     ...(isGroup(chat) ? aboutGroup(chat) : [paragraph(chat, 'soft'), ...invitations(chat.slice(1))]),
     !isFormer(chat) && notifications(chat),
     actions(['Search', afterClosing(search)], ['Export as text', () => exportChat(chat, 'text')], isMember() && ['Advanced', () => showAdvanced(chat)]),
@@ -33,6 +35,13 @@ export function showDetails(chat) {
     isGroup(chat) ? isMember() && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),
     Boolean(me.host) && paragraph(readersOfVisitor(named(me.host)), 'soft'),
   ]);
+}
+
+/** @type {(question: Pick<Notice, 'text' | 'choices'>) => Item[]} */
+function question({ text, choices = [] }) {
+  // Several questions may have buttons with the same words.
+  const [, makeButtons] = actions(...choices);
+  return [paragraph(text), [`answers ${text}`, makeButtons]];
 }
 
 /** @type {(chat: string) => MaybeItem[]} */
@@ -64,7 +73,7 @@ function invitations(user) {
 /** @param {string} chat */
 function showAdvanced(chat) {
   const others = () => groupOf(chat)?.members.filter((user) => user !== me.user).sort() ?? [];
-  const question = {
+  const takeover = {
     title: 'Continue this group as yours?',
     text: 'Do this if its founder is gone, or to close an open group. Each member is asked to follow you, and then only you can remove people.',
     yes: 'Continue as mine',
@@ -72,7 +81,7 @@ function showAdvanced(chat) {
   showSheet('Advanced', () => [
     table([['Name in commands', chat], ['Order', groupOf(chat)?.order ?? ''], ...others().map((user) => [`Way to ${named(user)}`, reach(personOf(user), true)])]),
     action('Order of messages', afterClosing(toggleOrder)),
-    !me.host && action('Continue as my group', () => confirmFirst(question, () => command('!secret', chat))),
+    !me.host && action('Continue as my group', () => confirmFirst(takeover, () => command('!secret', chat))),
   ]);
 }
 
@@ -133,10 +142,10 @@ function blocking(user) {
  */
 function remove(chat, user) {
   return ask(`!remove ${user} ${chat}`).catch((error) => {
-    if (error.code !== 'not_secret') return notice({ ...error, text: withoutCommands(error.text) });
+    if (error.code !== 'not_secret') return notice({ ...error, text: reworded(error.text) });
     const why = groupOf(chat)?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
     const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except ${named(user)}.`;
-    confirmFirst({ title: `Make ${chat} secret?`, text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
+    confirmFirst({ title: withTitles(`Make ${chat} secret?`), text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
   });
 }
 

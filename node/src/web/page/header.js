@@ -1,5 +1,6 @@
 // What describes the open conversation: the bar above it, the tab's title, and the words in an empty log.
 
+import { openQuestions } from './advice.js';
 import { showDetails } from './details.js';
 import { search } from './dialogs.js';
 import { $, make, update } from './dom.js';
@@ -30,6 +31,7 @@ export function drawHeader() {
   $('#title').textContent = chat ? titleOf(chat) : 'Decury';
   $('#subtitle').textContent = chat && readersOf(chat);
   $('#details').hidden = !chat;
+  $('#questions').hidden = !chat || !openQuestions(chat).length;
   $('#invite').hidden = !isGroup(chat) || isFormer(chat) || Boolean(me.host);
 }
 
@@ -90,4 +92,5 @@ $('#settings').onclick = showSettings;
 $('#search').onclick = search;
 $('#invite').onclick = () => invite(view.chat);
 $('#details').onclick = () => showDetails(view.chat);
+$('#questions').onclick = () => showDetails(view.chat);
 $('#heading').onclick = () => view.chat && showDetails(view.chat);

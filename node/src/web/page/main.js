@@ -12,6 +12,7 @@ import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
 import { recall, remember, rememberFor } from './memory.js';
+import { reworded } from './names.js';
 import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
@@ -23,7 +24,6 @@ import { drawSheet } from './sheet.js';
 import { drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
 import { showDigits, showWelcome } from './welcome.js';
-import { withoutCommands } from './words.js';
 import { answered, refused, understood } from './writing.js';
 
 const CHOOSE = 'Choose a conversation, or join a group.';
@@ -79,7 +79,7 @@ const INSIDE = {
   private: askAboutInvitation,
   notice: showPassing,
   error(event) {
-    if (!event.id && !event.re) notice({ ...event, text: withoutCommands(event.text) });
+    if (!event.id && !event.re) notice({ ...event, text: reworded(event.text) });
   },
 };
 

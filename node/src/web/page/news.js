@@ -4,7 +4,7 @@ import { advise } from './advice.js';
 import { notify } from './attention.js';
 import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
-import { named } from './names.js';
+import { named, withTitles } from './names.js';
 import { close, notice } from './notices.js';
 import { conversationOf, me, scene } from './scene.js';
 import { run } from './sheet.js';
@@ -58,7 +58,7 @@ function standingNotice(standing) {
   return {
     ...common,
     title: `${isolated(name)} wants to join`,
-    text: seat ? again : `${chat} as @${user}.`,
+    text: withTitles(seat ? again : `${chat} as @${user}.`),
     choices: [['Admit', () => run(`!admit ${seat ?? user}`)], seat && ['Someone else', () => run(`!admit ${user}`)], ['Deny', () => run(`!deny ${user}`)]],
   };
 }
@@ -92,6 +92,8 @@ export function announce({ chat, title, body }) {
  */
 export function askAboutInvitation({ from, id, display_name: name, invitation }) {
   if (!invitation || from === me.user || me.host) return;
+  // The question about an unknown key comes first.
+  if (from.includes('~')) return;
   const join = () => {
     // Earlier messages of this person must stay unread.
     if (conversationOf(`@${from}`)?.unread.count === 1) query(JSON.stringify({ read: id, in: `@${from}` }));

@@ -2,8 +2,9 @@
 
 import { $, make, update } from './dom.js';
 import { ask } from './link.js';
+import { reworded } from './names.js';
 import { notice } from './notices.js';
-import { capitalised, withoutCommands } from './words.js';
+import { capitalised } from './words.js';
 
 /** @import { Failure } from './link.js' */
 
@@ -152,7 +153,7 @@ export function form(fields, words, act) {
     event.preventDefault();
     wrong.textContent = '';
     button.disabled = true;
-    await act().catch((/** @type {Failure} */ { text }) => { wrong.textContent = capitalised(withoutCommands(text)); });
+    await act().catch((/** @type {Failure} */ { text }) => { wrong.textContent = capitalised(reworded(text)); });
     button.disabled = false;
   };
   return make('form', { onsubmit, oninput: () => wrong.replaceChildren() }, ...fields, wrong, button);
@@ -184,4 +185,4 @@ export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).c
 export const run = (line) => ask(line).catch(report);
 
 /** @param {Failure} error */
-const report = (error) => notice({ ...error, text: withoutCommands(error.text) });
+const report = (error) => notice({ ...error, text: reworded(error.text) });
