@@ -209,12 +209,10 @@ impl Devices {
         }
     }
 
-    /// Tells those that follow this one who wants messages in a mailbox. Only members of a view learn that otherwise.
+    /// Tells the other computers who wants messages in a mailbox. Only members of a view learn that otherwise.
     pub(crate) fn share_subscribers(&mut self, core: &mut Core) {
         for group in core.groups.joined() {
-            if let Some(id) = core.groups.id(group).filter(|id| core.devices.are_in(*id))
-                && core.leader(group).is_none()
-            {
+            if let Some(id) = core.groups.id(group).filter(|id| core.devices.are_in(*id)) {
                 let subscribers = core
                     .subscribers(group)
                     .into_iter()

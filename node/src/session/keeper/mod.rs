@@ -22,6 +22,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::model::journal_record::StoreTrouble;
 use crate::model::payload::{group_codec, private_codec};
+use crate::model::roster::RosterEntry;
 use crate::model::rows::MessageRange;
 use crate::model::subscription::SUBSCRIPTIONS_MAX;
 use crate::model::times::Times;
@@ -78,6 +79,25 @@ impl Keeper {
         }
         for (user, subscription) in changes {
             self.subscribe(core, group, user, subscription);
+        }
+    }
+
+    /// Adds the subscriptions that a following computer of the user has learnt while this one was off.
+    ///
+    /// It changes none, or two computers would swap theirs for ever. Members of the view report their own.
+    pub(crate) fn add_subscribers(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        theirs: &[(UserName, Subscription)],
+    ) {
+        for &(name, subscription) in theirs {
+            let user = core.name_of(name.unmarked(), subscription.key);
+            let is_away = subscription.key != core.me && !core.rosters.is_here(group, subscription.key);
+            let is_missing = |entry: RosterEntry| entry.ticket.is_none() && !entry.has_left;
+            if is_away && core.rosters.get(group, subscription.key).is_none_or(is_missing) {
+                self.subscribe(core, group, user, Some(subscription));
+            }
         }
     }
 

@@ -54,9 +54,13 @@ impl Session {
                 }
             }
             DeviceNote::Subscribers(id, subscribers) => {
-                let leads = |group: &GroupName| core.leader(*group).is_some_and(|it| it.incarnation == node);
-                if let Some(group) = core.groups.with_id(id).filter(leads) {
-                    self.keeper.adopt_subscribers(core, group, &subscribers);
+                let Some(group) = core.groups.with_id(id) else { return };
+                match core.leader(group).map(|leader| leader.incarnation) {
+                    None => self.keeper.add_subscribers(core, group, &subscribers),
+                    Some(leader) if leader == node => {
+                        self.keeper.adopt_subscribers(core, group, &subscribers)
+                    }
+                    Some(_) => {}
                 }
             }
             DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}

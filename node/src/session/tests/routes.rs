@@ -119,6 +119,23 @@ fn deliver(world: &mut SessionWorld, route: Route, line: &str) -> (usize, usize,
     (if meets_author { author } else { wake(world, ANN) }, reader, id)
 }
 
+#[test]
+fn a_computer_that_wakes_learns_from_the_other_who_wants_a_mailbox() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    world.nodes[ANN].asleep = true;
+    world.pass(30 * SECOND);
+    keep(&mut world, BOB);
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    world.nodes[ANN].asleep = false;
+    world.pass(30 * SECOND);
+    for node in [ANN, laptop] {
+        let subscribers = world.nodes[node].session.core.subscribers(group("camp"));
+        assert!(subscribers.contains_key(&"bob".parse().unwrap()), "{node}");
+    }
+}
+
 fn assert_noticed(
     world: &mut SessionWorld,
     route: Route,
