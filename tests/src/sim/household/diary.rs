@@ -89,7 +89,7 @@ pub(super) struct User {
 
 impl User {
     /// Notes that the user has read a conversation up to the message that has arrived with this id.
-    fn note_read(&mut self, chat: Chat, id: MessageId) {
+    pub(super) fn note_read(&mut self, chat: Chat, id: MessageId) {
         let listed = self.disk.iter().flat_map(|disk| disk.listed(chat));
         let highest = listed.map(|listed| listed.sort_time).max().unwrap_or(0);
         let read_up_to = self.read_up_to.entry(chat).or_default();

@@ -17,7 +17,7 @@ use decury::identity::NodeKeys;
 use decury::machine::{Machine, Wakeup};
 use decury_node::cli::DecuryArgs;
 use decury_node::model::journal_record::SENDERS_MAX;
-use decury_node::model::{InputLine, StoreTask};
+use decury_node::model::{InputLine, JournalRecord, StoreTask};
 use decury_node::runtime::config_of_options;
 use decury_node::session::{Session, SessionConfig, TrackerChoice};
 use decury_node::ui::input::parse;
@@ -165,6 +165,12 @@ impl MemberHost {
             return false;
         }
         self.screens.note_commit(&self.writing);
+        // The program may be killed before it reports what the user has read.
+        for task in &self.writing {
+            if let StoreTask::Append(JournalRecord::Read { chat, id }) = *task {
+                self.diary.borrow_mut().users[self.host.0].note_read(chat, id);
+            }
+        }
         // A disk that is shared would be copied.
         self.diary.borrow_mut().users[self.host.0].disk = None;
         for reply in self.disk.run(context.now + self.epoch, self.writing.drain(..)) {
