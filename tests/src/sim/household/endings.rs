@@ -134,10 +134,15 @@ impl HouseholdRun<'_> {
         self.evening()
     }
 
+    /// Whether a computer that has not heard of its user's departure may have brought the user back (`docs/promises.md`).
+    fn may_have_returned(&self) -> bool {
+        self.setup.twin_of.is_some_and(|user| self.diary.borrow().users[user.0].is_removed)
+    }
+
     /// The founder leaves without naming anyone, and the member who has joined first can remove others.
     fn hand_over(&mut self) -> Verdict {
-        // A computer that has not heard of its user's departure brings the user back (`docs/promises.md`), and so the heir.
-        if self.setup.twin_of.is_some_and(|user| self.diary.borrow().users[user.0].is_removed) {
+        // That user could be the heir.
+        if self.may_have_returned() {
             return Ok(());
         }
         let heir = self.modern_people()[1];
@@ -161,6 +166,10 @@ impl HouseholdRun<'_> {
 
     /// The founder vanishes. One member continues the group, the others follow one by one, and an unattended node by itself.
     fn continuation(&mut self) -> Verdict {
+        // That user would count for the majority.
+        if self.may_have_returned() && self.setup.always_on.is_some() {
+            return Ok(());
+        }
         self.meet(&self.members())?;
         self.night();
         for host in self.computers(FOUNDER) {
