@@ -243,6 +243,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await write(cid, 'with the new key');
     await Promise.all([says(bob, 'with the new key'), says(cid, 'before')]);
     assert.doesNotMatch(await cid.getByRole('log').textContent(), /#mum/);
+    await write(cid, '!topic Not #mum-dad');
+    await cid.getByRole('log').getByText('named the group “Not #mum-dad”').waitFor();
     await stranger.click();
     await cid.getByText('Write on in your conversation with bob').waitFor();
   });

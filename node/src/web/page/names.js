@@ -21,10 +21,12 @@ const formerTitle = (chat) => (isFormer(chat) ? recall(`title ${chat}`) : undefi
 export const titleOf = (chat) => (isGroup(chat) ? groupOf(chat)?.title ?? formerTitle(chat) ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
 
 /**
- * Calls the user's groups by their titles. The node's words have their names in commands.
+ * Calls the user's groups by their titles. The node's words have their names in commands. What they quote is a user's text.
  * @param {string} text
  */
-export const withTitles = (text) => text.replace(/#[\w.-]*\w/g, (chat) => isolated(groupOf(chat)?.title ?? formerTitle(chat) ?? chat));
+export function withTitles(text) {
+  return text.replace(/“.*”|"[^"]*"|#[\w.-]*\w/g, (found) => (isGroup(found) ? isolated(groupOf(found)?.title ?? formerTitle(found) ?? found) : found));
+}
 
 /**
  * Adapts the node's words to a person who has typed no command.
