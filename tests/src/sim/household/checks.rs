@@ -278,8 +278,9 @@ fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'
                 times.get(effect) == Some(&after) && times.get(cause).is_some_and(|lower| *lower < after)
             });
             // Sync corrects no time from before a newcomer's floor (`docs/promises.md`).
-            let is_before_joining = setup.has_wrong_clock()
-                && stores.iter().filter_map(|other| other.times.get(cause)).any(|&time| Some(time) < floor);
+            let mut elsewhere = stores.iter().filter_map(|other| other.times.get(cause));
+            let is_before_joining =
+                setup.has_wrong_clock() && elsewhere.any(|&lower| Some(lower) < floor && lower < after);
             let is_excused = Some(after) < floor || is_unsynced || is_before_joining;
             require(before < after || is_excused || diary.untimed.contains(cause), "causal order", || {
                 format!("{} has {effect} at {after}, and its cause {cause} at {before}", store.host)
