@@ -5,6 +5,7 @@ use std::fmt;
 use bytes::Bytes;
 
 use super::invitation::Invitation;
+use super::sanitise::is_unsafe;
 use super::short_text::Title;
 
 const BEFORE_TITLE: &str = "Invitation to “";
@@ -75,4 +76,47 @@ pub(crate) fn follow_text(invitation: &Invitation) -> Bytes {
 pub(crate) fn is_follow_text(text: &[u8]) -> bool {
     let after_group = text.strip_prefix(b"#").and_then(|rest| rest.splitn(2, |&byte| byte == b' ').nth(1));
     after_group.is_some_and(|rest| rest.starts_with(FOLLOW.as_bytes()))
+}
+
+/// Checks that an invitation in a message is safe to show, and survives both ways of writing it, for the fuzzer.
+#[doc(hidden)]
+pub fn check_invitation_line(text: &[u8]) {
+    let Some(line) = InvitationLine::read(text) else { return };
+    assert!(!line.name().contains(is_unsafe), "a terminal would obey {:?}", line.name());
+    let again = InvitationLine::read(line.to_string().as_bytes());
+    assert_eq!(
+        again.map(|again| (again.name(), again.invitation)),
+        Some((line.name(), line.invitation.clone()))
+    );
+    let followed = InvitationLine::read(&follow_text(&line.invitation));
+    assert_eq!(followed.map(|followed| followed.invitation), Some(line.invitation));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::sample;
+
+    const CODE: &str = "decury:AP77777777777777AECWY33CMJ4QEAABADAAAAQB5A4QAAAHA4DQOBYHA4DQOBYHA4DQOBYHZ3MQ";
+
+    proptest::proptest! {
+        #![proptest_config(sample::seeded(256))]
+
+        #[test]
+        fn any_title_survives(title in "[a-z“”: #日]{0,20}[a-z]") {
+            let line = InvitationLine { title: Some(title.parse().unwrap()), invitation: CODE.parse().unwrap() };
+            let text = line.to_string();
+            check_invitation_line(text.as_bytes());
+            assert_eq!(InvitationLine::read(text.as_bytes()), Some(line));
+        }
+
+        #[test]
+        fn further_words_make_it_an_ordinary_message(words in "[ \n][a-z ]{0,20}[a-z]") {
+            let line = InvitationLine { title: None, invitation: CODE.parse().unwrap() };
+            for text in [CODE.into(), line.to_string().into(), follow_text(&line.invitation)] {
+                assert!(InvitationLine::read(&text).is_some());
+                assert_eq!(InvitationLine::read(&[&text, words.as_bytes()].concat()), None);
+            }
+        }
+    }
 }

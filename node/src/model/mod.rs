@@ -74,6 +74,7 @@ pub use invitation::{
     BadInvitation, DeviceCode, INVITATION_MAX, Invitation, PairingSecret, VERSION as INVITATION_VERSION,
 };
 pub(crate) use invitation_line::InvitationLine;
+pub use invitation_line::check_invitation_line;
 pub use journal_record::{HistoryPart, JournalRecord, Restored};
 pub use key_notice::KeyNotice;
 pub use membership_notice::MembershipNotice;

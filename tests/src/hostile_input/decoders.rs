@@ -23,7 +23,7 @@ use decury_node::model::payload::parcel::{CarrierNote, ParcelContent};
 use decury_node::model::payload::sync::{Answer, SyncNote};
 use decury_node::model::payload::{Payload, private_codec};
 use decury_node::model::visit::HostTag;
-use decury_node::model::{Invitation, Text, markup};
+use decury_node::model::{FileNote, Invitation, Text, check_invitation_line, markup};
 use decury_node::ui::input;
 use decury_node::ui::line_reader::LineReader;
 use decury_node::ui::tui::keyboard::Keyboard;
@@ -109,6 +109,7 @@ pub(super) fn http(bytes: &[u8]) {
 pub(super) fn invitation(bytes: &[u8]) {
     text::<Invitation>(bytes);
     text::<DeviceCode>(bytes);
+    check_invitation_line(bytes);
 }
 
 pub(super) fn identity_file(bytes: &[u8]) {
@@ -129,6 +130,13 @@ pub(super) fn stored_text(bytes: &[u8]) {
     let shown = Text::new(Bytes::copy_from_slice(bytes));
     let is_unsafe = |c: char| c.is_control() && c != '\n' && c != '\t';
     assert!(!shown.safe().contains(is_unsafe), "a terminal would obey {:?}", shown.safe());
+    if let Some(offer) = shown.offer() {
+        assert!(!offer.name.contains(['/', '\\', '\n']) && !offer.name.starts_with('.'), "{:?}", offer.name);
+        let note = FileNote { reply_to: shown.reply_to(), caption: shown.caption() };
+        let again = Text::new(offer.encode(&note));
+        assert_eq!(again.offer(), Some(offer));
+        assert_eq!(FileNote { reply_to: again.reply_to(), caption: again.caption() }, note);
+    }
 }
 
 /// Reads a script as a node reads its input, and looks for markup in each line.
