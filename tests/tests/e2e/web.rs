@@ -1,5 +1,6 @@
 //! The page's socket: what a browser would do, without a browser. Tests in a real one are in `tests/browser`.
 
+use std::io::ErrorKind;
 use std::net::TcpStream;
 use std::time::Instant;
 
@@ -109,16 +110,21 @@ fn a_page_that_does_not_read_never_slows_its_group() {
     }
     ann.until("all messages", |said| (messages(&said.lines, "lobby").count() == COUNT).then_some(()));
 
-    // The page was disconnected. It connects again, and finds in the history what it has missed.
-    let deadline = Instant::now() + PATIENCE;
-    while sleeping.socket.read().is_ok() {
-        assert!(Instant::now() < deadline, "the page is still connected");
-    }
+    // A page that connects again finds in the history what it has missed.
     let mut page = SocketPage::open(&ann);
     page.types("!h lobby 2");
     let history = page.event(|event| event["event"] == "history");
     let text = history["messages"][1]["text"].as_str().unwrap();
     assert!(text.starts_with(&format!("{COUNT} x")), "{}", &text[..20]);
+
+    // The thread of the pages may lag behind the node, but that answer came after all messages.
+    let end = loop {
+        if let Err(end) = sleeping.socket.read() {
+            break end;
+        }
+    };
+    let has_timed_out = matches!(end, tungstenite::Error::Io(error) if error.kind() == ErrorKind::WouldBlock);
+    assert!(!has_timed_out, "the page is still connected");
 }
 
 #[test]
