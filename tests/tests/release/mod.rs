@@ -6,6 +6,7 @@ mod builds;
 mod library;
 mod library_0_2;
 mod library_0_3;
+mod library_0_4;
 mod mixed;
 mod stored;
 mod versions;
