@@ -3,10 +3,12 @@
 //! The tests in `mixed` need the releases' programs. `scripts/release-check` builds those, and runs them.
 
 mod builds;
+mod hearing;
 mod library;
 mod library_0_2;
 mod library_0_3;
 mod library_0_4;
+mod map;
 mod mixed;
 mod stored;
 mod versions;

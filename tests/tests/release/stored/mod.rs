@@ -4,6 +4,9 @@ mod v0_1;
 mod v0_2;
 mod v0_3;
 mod v0_3_replicas;
+mod v0_4;
+mod v0_4_replicas;
+mod whole;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,6 +22,7 @@ struct Release(&'static str);
 const V0_1: Release = Release("0.1.0");
 const V0_2: Release = Release("0.2.0");
 const V0_3: Release = Release("0.3.0");
+const V0_4: Release = Release("0.4.0");
 
 impl Release {
     fn path(self, name: &str) -> PathBuf {

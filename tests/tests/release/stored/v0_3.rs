@@ -6,66 +6,14 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use decury_node::model::DeviceCode;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{V0_3, address, covers, fingerprint};
+use super::whole::{WITH_PAGE, assert_whole, restore_backup};
+use super::{V0_3, address, covers};
 use crate::background::Ann;
-use crate::harness::{RunningNode, TestWorld};
+use crate::harness::TestWorld;
 use crate::people::ask;
-use crate::process::{PATIENCE, program};
-use crate::web::SocketPage;
-
-const WITH_PAGE: [&str; 3] = ["--no-tracker", "--web", "127.0.0.1:0"];
-
-/// Checks that a node which serves its page has all that the release has reported about this data directory.
-fn assert_whole(node: &mut RunningNode, directory: &str) {
-    let facts = &V0_3.facts()[directory];
-    assert_eq!(fingerprint(node), facts["fingerprint"]);
-    for old in facts["events"].as_array().unwrap() {
-        node.event(&old.to_string(), |new| covers(new, old));
-    }
-    for (question, old) in facts["answers"].as_object().unwrap() {
-        let new = ask(node, question);
-        assert!(covers(&new, old), "{directory} answers {question} with\n{new}\nand the release with\n{old}");
-    }
-    for (chat, old_items) in facts["timelines"].as_object().unwrap() {
-        // This start may have added lines.
-        let mut new_items = timeline(node, chat).into_iter();
-        for old in old_items.as_array().unwrap() {
-            assert!(new_items.any(|new| is_same_item(&new, old)), "{chat} of {directory} lacks {old}");
-        }
-    }
-}
-
-/// Returns what the screens show in a conversation: messages with their receipts, and system lines.
-fn timeline(node: &RunningNode, chat: &str) -> Vec<Value> {
-    let mut page = SocketPage::open(node);
-    page.types(
-        &json!({ "timeline": { "open": { "chat": chat, "around": null, "reach": 100 } } }).to_string(),
-    );
-    page.types(&json!({ "timeline": "next" }).to_string());
-    let update = page.event(|event| event["event"] == "timeline");
-    update["items"][0]["values"].as_array().unwrap_or_else(|| panic!("no items in {update}")).clone()
-}
-
-fn is_same_item(new: &Value, old: &Value) -> bool {
-    if old["content"]["kind"] != "system" {
-        return covers(new, old);
-    }
-    // The words of a system line may improve.
-    new["content"]["kind"] == "system" && new["at"] == old["at"]
-}
-
-/// Restores one of the release's backups as ann's data directory.
-fn restore_backup(world: &TestWorld, file: &str, pass_phrase: Option<String>) {
-    let mut restore = program("decury");
-    restore.arg("restore").arg(V0_3.path(file)).arg("--data").arg(world.data("ann"));
-    if let Some(pass_phrase) = pass_phrase {
-        restore.env("DECURY_PASS_PHRASE", pass_phrase);
-    }
-    let ended = world.run("restore", &mut restore).ended();
-    assert_eq!(ended.code, Some(0), "{:?}", ended.said.errors);
-}
+use crate::process::PATIENCE;
 
 /// Returns the content of the uploaded file in ann's data directory.
 fn upload(world: &TestWorld) -> Option<String> {
@@ -78,7 +26,7 @@ fn a_node_has_its_synced_messages_receipts_and_system_lines() {
         let world = TestWorld::new();
         V0_3.restore(&world, directory);
         let mut node = world.start_in(directory, user, &[&["--ui", "json"], &WITH_PAGE[..]].concat());
-        assert_whole(&mut node, directory);
+        assert_whole(V0_3, &mut node, directory);
     }
 }
 
@@ -145,21 +93,21 @@ fn decury_remembers_what_to_notify_of() {
 fn backups_are_restored_whole() {
     for (file, pass_phrase) in [("plain.decury", None), ("sealed.decury", Some(V0_3.fact("pass_phrase")))] {
         let world = TestWorld::new();
-        restore_backup(&world, file, pass_phrase);
+        restore_backup(V0_3, &world, file, pass_phrase);
         assert_eq!(upload(&world), Some(V0_3.fact("upload_content")), "{file}");
         let settings = |path| serde_json::from_slice::<Value>(&fs::read(path).unwrap()).unwrap();
         assert!(covers(
             &settings(world.data("ann/settings.json")),
             &settings(V0_3.path("ann/settings.json"))
         ));
-        assert_whole(&mut world.node("ann", &WITH_PAGE), "ann");
+        assert_whole(V0_3, &mut world.node("ann", &WITH_PAGE), "ann");
     }
 }
 
 #[test]
 fn an_upload_is_still_offered_after_a_restore_at_another_path() {
     let world = TestWorld::new();
-    restore_backup(&world, "plain.decury", None);
+    restore_backup(V0_3, &world, "plain.decury", None);
     V0_3.restore(&world, "cid");
     let ann = world.node("ann", &WITH_PAGE);
     let mut cid = world.node("cid", &["--no-tracker", "--peer", &address(&ann)]);

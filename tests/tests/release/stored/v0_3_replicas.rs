@@ -1,35 +1,12 @@
 //! The directories that replicas of 0.3.0 have written.
 
-use std::collections::BTreeMap;
-use std::io::{self, BufReader, Read, Write};
-
-use decury::{Node, Replica, ReplicaOptions, StateMachine};
+use decury::{Node, Replica, ReplicaOptions};
 use serde_json::json;
 
 use super::V0_3;
 use crate::harness::TestWorld;
 use crate::process::PATIENCE;
-
-/// The state of the release's example `replicated_map`. Today's example is free to change its formats.
-#[derive(Default)]
-struct Map(BTreeMap<String, String>);
-
-impl StateMachine for Map {
-    type Command = (String, String);
-    type Output = Option<String>;
-
-    fn apply(&mut self, (key, value): (String, String)) -> Option<String> {
-        self.0.insert(key, value)
-    }
-
-    fn save(&self, to: &mut dyn Write) -> io::Result<()> {
-        Ok(serde_json::to_writer(to, &self.0)?)
-    }
-
-    fn load(from: &mut dyn Read) -> io::Result<Map> {
-        Ok(Map(serde_json::from_reader(BufReader::new(from))?))
-    }
-}
+use crate::release::map::Map;
 
 #[test]
 fn any_two_directories_have_the_voters_and_all_acknowledged_commands() {
