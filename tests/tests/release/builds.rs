@@ -14,6 +14,7 @@ pub(super) enum Build {
     V0_1,
     V0_2,
     V0_3,
+    V0_4,
     Current,
 }
 
@@ -28,6 +29,7 @@ impl Build {
             Build::V0_1 => "b024a02",
             Build::V0_2 => "3ca1add",
             Build::V0_3 => "d200e83",
+            Build::V0_4 => "404beef0",
             Build::Current => return current,
         };
         let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");

@@ -1,4 +1,4 @@
-//! One user's computers, of which one runs 0.3.0 and one today's build.
+//! One user's computers, of which one runs a release and one today's build.
 
 use serde_json::Value;
 

@@ -2,6 +2,7 @@
 
 mod background;
 mod devices;
+mod identities;
 mod replicas;
 mod sync;
 
@@ -10,7 +11,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::builds::Build::{self, Current, V0_1, V0_2, V0_3};
+use super::builds::Build::{self, Current, V0_1, V0_2, V0_3, V0_4};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::people::ask;
 use crate::process::Process;
@@ -18,11 +19,23 @@ use crate::process::Process;
 const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
 
 /// Each release with today's build, in both roles.
-const BOTH_WAYS: [(Build, Build); 6] =
-    [(V0_1, Current), (Current, V0_1), (V0_2, Current), (Current, V0_2), (V0_3, Current), (Current, V0_3)];
+const BOTH_WAYS: [(Build, Build); 8] = [
+    (V0_1, Current),
+    (Current, V0_1),
+    (V0_2, Current),
+    (Current, V0_2),
+    (V0_3, Current),
+    (Current, V0_3),
+    (V0_4, Current),
+    (Current, V0_4),
+];
 
 /// The same for the features that have come with 0.3.0.
-const BOTH_WAYS_SINCE_0_3: [(Build, Build); 2] = [(V0_3, Current), (Current, V0_3)];
+const BOTH_WAYS_SINCE_0_3: [(Build, Build); 4] =
+    [(V0_3, Current), (Current, V0_3), (V0_4, Current), (Current, V0_4)];
+
+/// The same for the features that have come with 0.4.0.
+const BOTH_WAYS_SINCE_0_4: [(Build, Build); 2] = [(V0_4, Current), (Current, V0_4)];
 
 fn all_see(nodes: &[RunningNode]) {
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
@@ -99,9 +112,18 @@ fn groups_with_0_3_survive_a_merge_and_a_crash_in_every_order() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_with_0_4_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([V0_4, Current, Current, V0_4]);
+    merge_and_crash([Current, V0_4, V0_4, Current]);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
 fn groups_with_all_releases_survive_a_merge_and_a_crash_in_every_order() {
     merge_and_crash([Current, V0_1, V0_2, V0_3]);
     merge_and_crash([V0_2, Current, V0_1, V0_3]);
+    merge_and_crash([V0_4, V0_1, Current, V0_3]);
+    merge_and_crash([V0_3, V0_4, V0_2, Current]);
 }
 
 /// The first build also runs the tracker.
@@ -176,7 +198,7 @@ fn a_hole_that_0_2_has_left_is_filled_after_the_upgrade() {
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn private_messages_and_mailboxes_work_between_all_builds() {
     for (at, (one, other)) in
-        [V0_1, V0_2, V0_3, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
+        [V0_1, V0_2, V0_3, V0_4, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
     {
         eprintln!("from {one:?} to {other:?}, at the tracker {at:?}");
         let world = TestWorld::new();
@@ -285,6 +307,7 @@ fn a_cluster_is_updated_one_tracker_at_a_time() {
     update_cluster(V0_1);
     update_cluster(V0_2);
     update_cluster(V0_3);
+    update_cluster(V0_4);
 }
 
 fn update_cluster(release: Build) {
@@ -376,8 +399,8 @@ fn release_0_1_follows_a_removal_with_the_invitation_that_it_gets() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn amendments_removals_tokens_and_bans_work_with_0_2_and_0_3() {
-    for (one, other) in [(V0_2, Current), (Current, V0_2), (V0_3, Current), (Current, V0_3)] {
+fn amendments_removals_tokens_and_bans_work_with_every_release_since_0_2() {
+    for (one, other) in [(V0_2, Current), (Current, V0_2)].into_iter().chain(BOTH_WAYS_SINCE_0_3) {
         let world = TestWorld::new();
         let token = world.data("token");
         fs::write(&token, "sesame").unwrap();

@@ -3,9 +3,12 @@
 use std::fs;
 use std::net::UdpSocket;
 
-use super::{Build, Current, V0_2, V0_3};
+use decury::{Node, Replica, ReplicaOptions};
+
+use super::{Build, Current, V0_2, V0_3, V0_4};
 use crate::harness::TestWorld;
-use crate::process::Process;
+use crate::process::{PATIENCE, Process};
+use crate::release::map::Map;
 
 const NAMES: [&str; 3] = ["ann", "bob", "cid"];
 
@@ -49,12 +52,14 @@ fn ask_map(map: &Process, line: &str) -> String {
 fn replicas_are_updated_and_rolled_back_one_at_a_time() {
     update_and_roll_back(V0_2, false);
     update_and_roll_back(V0_3, false);
+    update_and_roll_back(V0_4, false);
 }
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn durable_replicas_are_updated_and_rolled_back_one_at_a_time() {
     update_and_roll_back(V0_3, true);
+    update_and_roll_back(V0_4, true);
 }
 
 fn update_and_roll_back(release: Build, is_durable: bool) {
@@ -85,14 +90,19 @@ fn update_and_roll_back(release: Build, is_durable: bool) {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn directories_and_snapshots_pass_between_0_3_and_today_after_a_power_cut() {
+fn directories_and_snapshots_pass_between_a_release_and_today_after_a_power_cut() {
+    cut_the_power(V0_3);
+    cut_the_power(V0_4);
+}
+
+fn cut_the_power(release: Build) {
     let world = TestWorld::new();
     let voters = Voters::new(&world);
-    let mut maps = [0, 1, 2].map(|n| voters.start(V0_3, n, true));
+    let mut maps = [0, 1, 2].map(|n| voters.start(release, n, true));
     for map in &maps {
         ask_map(map, "round=0");
     }
-    for (round, (build, other)) in (1..).zip([(Current, V0_3), (V0_3, Current)]) {
+    for (round, (build, other)) in (1..).zip([(Current, release), (release, Current)]) {
         // After a megabyte, a snapshot replaces the log.
         let large = round.to_string().repeat(50_000);
         for _ in 0..25 {
@@ -141,4 +151,30 @@ fn replicas_of_0_2_get_directories_and_then_an_old_one_stays_out() {
     let refusal = maps[0].until("an answer", |said| said.lines.first().cloned());
     assert!(refusal.as_str().unwrap().contains("no quorum"), "{refusal}");
     assert_eq!(ask_map(&maps[1], "answer"), "is 42");
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn replicas_of_0_4_take_repeats_and_answer_a_comparison() {
+    let world = TestWorld::new();
+    let voters = Voters::new(&world);
+    let maps = [0, 1, 2].map(|n| voters.start(V0_4, n, true));
+    for map in &maps {
+        ask_map(map, "answer=42");
+    }
+
+    // The example has no line for these calls, so a member in this process makes them.
+    let dan = Node::builder("dan").bind(&world.bind).peer(&voters.addresses[0]).start().unwrap();
+    let options = ReplicaOptions::new(NAMES).give_up_after(PATIENCE).join_only();
+    let at_dan = Replica::start(&dan, "map", options, Map::default()).unwrap();
+    for value in ["43", "a repeat"] {
+        let command = ("answer".to_owned(), value.to_owned());
+        at_dan.submit_retrying("job", 1, &command).within(PATIENCE).unwrap();
+    }
+    for map in &maps {
+        assert_eq!(ask_map(map, "answer"), "is 43");
+    }
+    let comparison = at_dan.compare_states().wait().unwrap();
+    let agreeing: Vec<&str> = comparison.groups[0].iter().map(|name| name.as_str()).collect();
+    assert_eq!(agreeing, ["ann", "bob", "cid", "dan"], "{comparison:?}");
 }
