@@ -4,7 +4,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use crate::platform::files::{create_private_dirs, make_private, private, sync_name};
+use crate::platform::files::{create_private_dirs, make_private, private, sync_content, sync_name};
 
 /// Opens a file with these options. A new file is private, and an existing one becomes so.
 pub fn open(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
@@ -20,7 +20,7 @@ pub fn create_new(path: &Path) -> io::Result<File> {
 /// Writes a new private file durably. After an error, there is no such file. It is an error if the file exists.
 pub fn write_new(path: &Path, content: &[u8]) -> io::Result<()> {
     let mut file = create_new(path)?;
-    file.write_all(content).and_then(|()| file.sync_all()).inspect_err(|_| _ = fs::remove_file(path))
+    file.write_all(content).and_then(|()| sync_content(&file)).inspect_err(|_| _ = fs::remove_file(path))
 }
 
 /// Replaces a file by a private one, so that a crash leaves either the old or the new content.
@@ -31,7 +31,7 @@ pub fn replace(path: &Path, fill: impl FnOnce(&mut File, &Path) -> io::Result<()
     remove_if_there(&aside)?;
     let mut file = create_new(&aside)?;
     let renamed =
-        fill(&mut file, &aside).and_then(|()| file.sync_all()).and_then(|()| fs::rename(&aside, path));
+        fill(&mut file, &aside).and_then(|()| sync_content(&file)).and_then(|()| fs::rename(&aside, path));
     // A part of the file would keep the disk full.
     renamed.inspect_err(|_| _ = fs::remove_file(&aside))?;
     sync_name(path)

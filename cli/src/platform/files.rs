@@ -52,7 +52,7 @@ mod system {
     };
     use std::path::{Path, PathBuf};
 
-    use rustix::fs::{CWD, RenameFlags, fstatvfs, renameat_with};
+    use rustix::fs::{CWD, RenameFlags, fstatvfs, fsync, renameat_with};
     use rustix::io::Errno;
 
     /// The permissions of the group and of all others.
@@ -73,19 +73,40 @@ mod system {
         }
     }
 
+    /// The errors with which file systems say that they lack a kind of sync.
+    const UNSUPPORTED: [Errno; 5] =
+        [Errno::INVAL, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOSYS, Errno::NOTTY];
+
+    /// Makes a file's content as durable as its file system can. Use this instead of [`File::sync_all`].
+    pub fn sync_content(file: &File) -> io::Result<()> {
+        // On macOS, `sync_all` also empties the drive's cache. SMB shares and some external disks refuse that, but
+        // have the plain `fsync`.
+        first_supported([&|| file.sync_all(), &|| Ok(fsync(file)?)])
+    }
+
+    /// Returns the result of the first kind of sync that the file system has. It is no error if it has none.
+    pub(super) fn first_supported(kinds: [&dyn Fn() -> io::Result<()>; 2]) -> io::Result<()> {
+        for sync in kinds {
+            match sync() {
+                Err(error) if is_one_of(&error, &UNSUPPORTED) => log::debug!("cannot sync a file: {error}"),
+                synced => return synced,
+            }
+        }
+        Ok(())
+    }
+
     /// Makes a file's name durable, where the file system can do that.
     pub fn sync_name(path: &Path) -> io::Result<()> {
         let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-        match File::open(directory.unwrap_or(Path::new("."))).and_then(|directory| directory.sync_all()) {
-            Err(error) if cannot_sync(&error) => Ok(()),
+        match File::open(directory.unwrap_or(Path::new("."))).and_then(|directory| sync_content(&directory)) {
+            // Some network shares refuse to sync a directory, and a drop folder that can only be written cannot be opened.
+            Err(error) if is_one_of(&error, &[Errno::BADF, Errno::ACCESS, Errno::PERM]) => Ok(()),
             synced => synced,
         }
     }
 
-    /// Network shares refuse to sync a directory, and a drop folder that can only be written cannot be opened for it.
-    fn cannot_sync(error: &io::Error) -> bool {
-        let refusals = [Errno::INVAL, Errno::NOTSUP, Errno::NOSYS, Errno::BADF, Errno::ACCESS, Errno::PERM];
-        Errno::from_io_error(error).is_some_and(|errno| refusals.contains(&errno))
+    fn is_one_of(error: &io::Error, errors: &[Errno]) -> bool {
+        Errno::from_io_error(error).is_some_and(|errno| errors.contains(&errno))
     }
 
     pub(crate) fn is_device(found: &Metadata) -> bool {
@@ -151,6 +172,10 @@ mod system {
         Ok(())
     }
 
+    pub fn sync_content(file: &File) -> io::Result<()> {
+        file.sync_all()
+    }
+
     /// A directory cannot be synced. NTFS has a journal for names.
     pub fn sync_name(_: &Path) -> io::Result<()> {
         Ok(())
@@ -202,6 +227,29 @@ mod tests {
         assert!(File::open("/proc").unwrap().sync_all().is_err());
         sync_name(Path::new("/proc/version")).unwrap();
         assert!(sync_name(Path::new("/proc/missing/file")).is_err());
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_file_that_cannot_be_synced_is_no_error() {
+        let file = File::open("/proc/version").unwrap();
+        assert!(file.sync_all().is_err());
+        sync_content(&file).unwrap();
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_share_without_the_full_sync_gets_the_plain_one_and_no_failure_is_hidden() {
+        use rustix::io::Errno;
+
+        let fails = |errno: Errno| move || Err(io::Error::from(errno));
+        for refusal in [Errno::NOTSUP, Errno::NOTTY, Errno::INVAL] {
+            system::first_supported([&fails(refusal), &|| Ok(())]).unwrap();
+            let error = system::first_supported([&fails(refusal), &fails(Errno::NOSPC)]).unwrap_err();
+            assert_eq!(error.kind(), io::ErrorKind::StorageFull);
+        }
+        // A second attempt may succeed although the data is lost.
+        assert!(system::first_supported([&fails(Errno::IO), &|| Ok(())]).is_err());
     }
 
     #[test]

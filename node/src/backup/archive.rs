@@ -7,6 +7,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Component, Path};
 
 use decury::base::id::UserName;
+use decury_cli::platform::files::sync_content;
 use decury_cli::private_file;
 use flate2::Compression;
 use flate2::read::GzDecoder;
@@ -128,7 +129,7 @@ pub(super) fn read_entries(tar: impl Read, mut room: u64, into: Option<&Path>) -
             path.parent().map(private_file::create_dir_all).transpose()?;
             let mut file = private_file::create_new(&path)?;
             io::copy(&mut entry, &mut file)?;
-            file.sync_all()?;
+            sync_content(&file)?;
         }
     }
     io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(unreadable)?;

@@ -20,7 +20,7 @@ use decury::io::{NoEntropy, random_bytes};
 use decury_cli::data_dir::{self, DataDir, DataError};
 use decury_cli::database::DatabaseError;
 use decury_cli::pipe;
-use decury_cli::platform::files::{rename_to_new, sync_name};
+use decury_cli::platform::files::{rename_to_new, sync_content, sync_name};
 use decury_cli::platform::owner;
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use tempfile::NamedTempFile;
@@ -162,7 +162,7 @@ fn write_new(
     let mut part =
         NamedTempFile::with_prefix_in(".decury-", beside).map_err(|it| unwritable(it.kind().into()))?;
     fill(&mut part)?;
-    part.as_file().sync_all().map_err(unwritable)?;
+    sync_content(part.as_file()).map_err(unwritable)?;
     let part = part.into_temp_path();
     rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)
 }

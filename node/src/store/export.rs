@@ -3,7 +3,7 @@
 use std::io::{self, BufWriter, ErrorKind};
 use std::path::Path;
 
-use decury_cli::platform::files::rename_to_new;
+use decury_cli::platform::files::{rename_to_new, sync_content};
 use decury_cli::{private_file, typed_path};
 
 use super::shiviz::ShivizLog;
@@ -67,7 +67,7 @@ fn write(
         })?;
         transcript.finish()?
     };
-    output.into_inner()?.sync_all()?;
+    sync_content(&output.into_inner()?)?;
     rename_to_new(&draft, path)?;
     Ok(count)
 }

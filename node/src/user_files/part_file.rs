@@ -8,7 +8,7 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use decury_cli::platform::files::{free_bytes, is_same_file, ordinary_name, rename_to_new};
+use decury_cli::platform::files::{free_bytes, is_same_file, ordinary_name, rename_to_new, sync_content};
 use decury_cli::typed_path;
 use ring::digest::{Context, SHA256};
 
@@ -130,7 +130,7 @@ impl PartFile {
         if finished(self.hash.clone()) != self.offer.hash {
             return Err(io::Error::new(ErrorKind::InvalidData, "its content is not what was offered"));
         }
-        self.file.sync_all()?;
+        sync_content(&self.file)?;
         let modified_us = modified_us(&self.file.metadata()?);
         let mut complete = self.place.first();
         for number in 2.. {

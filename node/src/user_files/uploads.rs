@@ -7,6 +7,7 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use decury_cli::platform::files::sync_content;
 use decury_cli::private_file;
 use tempfile::TempDir;
 
@@ -116,7 +117,7 @@ impl PipedFile {
             file.lock_shared()?;
         }
         io::copy(&mut pipe, &mut file)?;
-        file.sync_all()?;
+        sync_content(&file)?;
         file.lock_shared()?;
         Ok(PipedFile { path, _file: file, source })
     }
