@@ -26,7 +26,7 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use crate::backup::BackupCommand;
 use crate::identity::IdentityCommand;
 use crate::model::DeviceCode;
-use crate::model::{Alerts, FaultRule, HostName, Invitation, Program, Title};
+use crate::model::{Alerts, BadGroupTitle, FaultRule, HostName, Invitation, Program, Title};
 use crate::session::TrackerChoice;
 use crate::web::PublicUrl;
 pub use decury_args::DecuryArgs;
@@ -335,8 +335,9 @@ impl FromStr for JoinArg {
         let group = group.strip_prefix('#').unwrap_or(group);
         match (group.parse::<GroupName>(), Title::as_name(group)) {
             (Ok(group), _) => Ok(JoinArg { group, order, title: None }),
-            (_, Some((group, title))) => Ok(JoinArg { group, order, title: Some(title) }),
-            (Err(bad), None) => Err(bad.explain(group)),
+            (_, Ok((group, title))) => Ok(JoinArg { group, order, title: Some(title) }),
+            (Err(bad), Err(BadGroupTitle::Word)) => Err(bad.explain(group)),
+            (Err(_), Err(bad)) => Err(bad.to_string()),
         }
     }
 }
@@ -568,6 +569,7 @@ mod tests {
             (&["--bind", "here"], "IP address"),
             (&["--host=here"], "HOST:PORT"),
             (&["--join", ""], "1 to 50 letters"),
+            (&["--join=- -"], "cannot begin with '-'"),
             (&["--join", "a:sorted"], "fifo, causal"),
             (&["--ui", "web"], "auto, line, tui or json"),
             (&["--history", "64"], "write 64M"),

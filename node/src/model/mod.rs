@@ -90,7 +90,7 @@ pub use program::Program;
 pub use review::Review;
 pub use sanitise::{is_invisible, sanitise, without_styles};
 pub(crate) use short_text::looks;
-pub use short_text::{BadShortText, DisplayName, Emoji, Title};
+pub use short_text::{BadGroupTitle, BadShortText, DisplayName, Emoji, Title};
 pub use store_task::{Backlog, StoreReply, StoreTask};
 pub use subscription::{Subscription, Ticket};
 pub use text::Text;

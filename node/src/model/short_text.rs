@@ -37,6 +37,23 @@ pub enum BadShortText {
     NoEmoji,
 }
 
+/// The reason why a text cannot be the title from which a group's handle follows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum BadGroupTitle {
+    /// It is one word in ASCII. That was meant as a handle, so the rules for handles explain it best.
+    #[error("this word is no group's name")]
+    Word,
+    /// It begins like an option or a user.
+    #[error("a group's name cannot begin with '{0}'")]
+    Sign(char),
+    /// It has only punctuation.
+    #[error("a group's name needs a letter or a digit")]
+    NoLetter,
+    /// It is no title.
+    #[error(transparent)]
+    Title(#[from] BadShortText),
+}
+
 macro_rules! short_text {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -112,15 +129,25 @@ impl FromStr for DisplayName {
 
 impl Title {
     /// Parses a group's name in any script and with spaces. Returns the handle that follows from it, and the name as a title.
-    pub fn as_name(text: &str) -> Option<(GroupName, Title)> {
+    pub fn as_name(text: &str) -> Result<(GroupName, Title), BadGroupTitle> {
         let text = text.trim_start_matches('#').trim();
-        // These are more likely an option, a user, a damaged invitation, or a handle that is too long.
         let is_word = text.is_ascii() && !text.contains(' ');
-        if text.starts_with(['-', '@']) || (is_word && (text.contains(':') || text.len() > HANDLE_MAX)) {
-            return None;
+        if !is_word {
+            return Title::with_handle(text);
         }
-        let title: Title = text.parse().ok()?;
-        Some((title.handle()?, title))
+        // These are more likely a damaged invitation, or a handle that is too long.
+        if text.contains(':') || text.len() > HANDLE_MAX {
+            return Err(BadGroupTitle::Word);
+        }
+        Title::with_handle(text).map_err(|_| BadGroupTitle::Word)
+    }
+
+    fn with_handle(text: &str) -> Result<(GroupName, Title), BadGroupTitle> {
+        if let Some(sign @ ('-' | '@')) = text.chars().next() {
+            return Err(BadGroupTitle::Sign(sign));
+        }
+        let title: Title = text.parse()?;
+        Ok((title.handle().ok_or(BadGroupTitle::NoLetter)?, title))
     }
 
     /// Returns the handle of a group that a person calls this: `familie-muller`, or `g` and a hash for other scripts.

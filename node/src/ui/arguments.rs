@@ -13,9 +13,9 @@ use super::words::{
 };
 use crate::model::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::model::{
-    Alerts, BadAlerts, BadFaultRule, BadInvitation, BadPattern, BadShortText, Change, Chat, Command,
-    DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management, MessageRef,
-    PeopleCommand, Response, Title, fold, sanitise,
+    Alerts, BadAlerts, BadFaultRule, BadGroupTitle, BadInvitation, BadPattern, BadShortText, Change, Chat,
+    Command, DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management,
+    MessageRef, PeopleCommand, Response, Title, fold, sanitise,
 };
 
 /// The text after a command's name.
@@ -334,9 +334,9 @@ impl<'a> Arguments<'a> {
         }
         match (plain, Title::as_name(bare(&words.join(" ")))) {
             (Ok(group), _) if rest.is_empty() => Ok((group, None)),
-            (_, Some((group, title))) => Ok((group, Some(title))),
-            (Err(error), None) if words.concat().chars().count() < 100 => Err(error),
-            (_, None) => Err((ErrorCode::BadName, "a group's name has at most 100 characters".to_owned())),
+            (_, Ok((group, title))) => Ok((group, Some(title))),
+            (Err(error), Err(bad)) if bad == BadGroupTitle::Word || first.starts_with("--") => Err(error),
+            (_, Err(bad)) => Err((ErrorCode::BadName, bad.to_string())),
         }
     }
 

@@ -103,6 +103,26 @@ fn a_name_that_is_no_handle_becomes_the_title() {
 }
 
 #[test]
+fn a_refused_name_of_a_group_gets_its_real_cause() {
+    let (long_title, long_word) = (format!("!j {}", "ab ".repeat(40)), format!("!j {}", "a".repeat(120)));
+    for (line, cause) in [
+        ("!j - -", "cannot begin with '-'"),
+        ("!w - -", "cannot begin with '-'"),
+        ("!j @ann and bob", "cannot begin with '@'"),
+        ("!j . .", "needs a letter or a digit"),
+        ("!j ?? !!", "needs a letter or a digit"),
+        ("!j a b\u{1}c", "control characters"),
+        ("!j Müller\u{1}s", "control characters"),
+        ("!j ???", "'?' is not allowed"),
+        (&long_title, "at most 100 characters"),
+        (&long_word, "120 characters are too many"),
+    ] {
+        let (code, text) = refused(line.as_bytes());
+        assert!(code == ErrorCode::BadName && text.contains(cause), "{line:?}: {text}");
+    }
+}
+
+#[test]
 fn commands_are_understood_in_all_their_spellings() {
     let lobby = "lobby".parse().unwrap();
     let ann_is_cut = "from=ann,cut".parse().unwrap();
