@@ -18,6 +18,11 @@ pub enum TextError {
     /// The line with this number is in an old encoding such as Latin-1, which cannot be told from others.
     #[error("line {0} is not valid UTF-8; save the file as UTF-8")]
     Encoding(usize),
+    /// The file is UTF-8 but for a zero byte in the line with this number.
+    #[error(
+        "it is not text, because line {0} has a zero byte; remove that, or save it as plain text in UTF-8"
+    )]
+    ZeroByte(usize),
     /// The file is binary, UTF-32, or damaged UTF-16.
     #[error("it is not text in UTF-8 or UTF-16; save it as plain text in UTF-8")]
     NoText,
@@ -72,14 +77,22 @@ fn characters(bytes: &[u8]) -> Result<String, TextError> {
             let before = &bytes[..Encoding::utf8_valid_up_to(bytes)];
             Err(TextError::Encoding(before.split(|&byte| byte == b'\n').count()))
         }
-        _ => Err(TextError::NoText),
+        _ => Err(why_no_text(bytes)),
+    }
+}
+
+/// Tells a stray zero in a text from binary data, and from other encodings.
+fn why_no_text(bytes: &[u8]) -> TextError {
+    match std::str::from_utf8(bytes).ok().and_then(|text| text.split_once('\0')) {
+        Some((before, _)) => TextError::ZeroByte(before.split('\n').count()),
+        None => TextError::NoText,
     }
 }
 
 /// Decodes UTF-8 or UTF-16, with U+FFFD for each byte that does not fit. Only binary data is refused.
 pub fn characters_lossy(bytes: &[u8]) -> Result<String, TextError> {
     let (text, _) = encoding_of(bytes).decode_without_bom_handling(bytes);
-    if text.contains('\0') { Err(TextError::NoText) } else { Ok(text.into_owned()) }
+    if text.contains('\0') { Err(why_no_text(bytes)) } else { Ok(text.into_owned()) }
 }
 
 fn encoding_of(bytes: &[u8]) -> &'static Encoding {
@@ -123,6 +136,7 @@ mod tests {
             (b"\xff\xfe\0\0a\0\0\0", "not text in UTF-8 or UTF-16"),
             (b"\xff\xfea\0b", "not text in UTF-8 or UTF-16"),
             (b"PK\x03\x04\0\xff", "not text in UTF-8 or UTF-16"),
+            (b"a = 1\nb = 2\0\n", "line 2 has a zero byte"),
             (&[b'a'; 101], "limit: 100 bytes"),
         ] {
             let error = text_of(bytes).unwrap_err();

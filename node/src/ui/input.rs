@@ -41,7 +41,13 @@ pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
         InputText::Whole(bytes) => match std::str::from_utf8(bytes) {
             // In UTF-16, a zero stands beside each line feed.
             Ok(line) if matches!(bytes, [0, ..] | [.., 0]) && !line_kind::is_known_command(line) => {
-                (bytes, not_text("the line is UTF-16, so it was not sent; save the whole script as UTF-8"))
+                let why = match line_kind::looks_like_utf16(line) {
+                    true => "the line is UTF-16, so it was not sent; save the whole script as UTF-8",
+                    false => {
+                        "the line has a zero byte, so it was not sent; remove that, and save scripts as UTF-8"
+                    }
+                };
+                (bytes, not_text(why))
             }
             Ok(line) => return parse_text(line, Naming { names, is_script: true }),
             Err(_) => {

@@ -142,10 +142,16 @@ fn utf16(start: &[u8]) -> Option<&'static Encoding> {
         [0xff, 0xfe] => Some(UTF_16LE),
         _ => match start.chunks_exact(2).find(|unit| unit.contains(&b'\n')) {
             Some([b'\n', 0]) => Some(UTF_16LE),
-            Some([0, b'\n']) => Some(UTF_16BE),
+            Some([0, b'\n']) if !is_ascii_with_one_zero(start) => Some(UTF_16BE),
             _ => None,
         },
     }
+}
+
+/// Whether bytes are plain text but for one stray zero. Read as UTF-16, they would be sent as Chinese.
+fn is_ascii_with_one_zero(bytes: &[u8]) -> bool {
+    let others = bytes.iter().filter(|byte| !byte.is_ascii_graphic() && !byte.is_ascii_whitespace());
+    others.eq(&[0])
 }
 
 #[cfg(test)]
@@ -204,6 +210,11 @@ mod tests {
                 assert_eq!(lines(&saved, BUFFER), lines(text.as_bytes(), BUFFER));
             }
         }
+    }
+
+    #[test]
+    fn a_stray_zero_does_not_make_a_script_utf16() {
+        assert_eq!(lines(b"hi\0\n!q\n", BUFFER), ["1 hi\0", "2 !q"]);
     }
 
     #[test]

@@ -30,6 +30,15 @@ fn utf16_that_was_appended_to_utf8_is_refused() {
     assert_eq!(parse(InputText::Whole(rest)), None);
 }
 
+#[test]
+fn only_the_zeros_of_utf16_are_blamed_on_it() {
+    for line in ["hello\0", "\0hello", "hello\0\0", "\0!p bob psst"] {
+        let (_, text) = refused(line.as_bytes());
+        assert!(text.contains("a zero byte") && !text.contains("UTF-16"), "{line:?}: {text}");
+    }
+    assert!(refused(b"\0h\0i\0").1.contains("UTF-16"));
+}
+
 fn refused(line: &[u8]) -> (ErrorCode, String) {
     match parse(InputText::Whole(line)) {
         Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text),
