@@ -1,18 +1,15 @@
 //! The content of a backup: a tar archive in gzip. Its first entry names the format and the user, and the others are files of
-//! the data directory.
+//! the data directory. This module writes it, and `extract` reads it.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write};
-use std::path::{Component, Path};
+use std::path::Path;
 
 use decury::base::id::UserName;
-use decury_cli::platform::files::sync_content;
-use decury_cli::private_file;
 use flate2::Compression;
-use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
-use tar::{Archive, Builder, Header};
+use tar::{Builder, Header};
 
 use super::BackupError;
 use crate::store::data_dir::SETTINGS;
@@ -22,12 +19,11 @@ use crate::user_files::UPLOADS;
 /// The bytes with which gzip begins.
 pub(super) const HEAD: &[u8] = b"\x1f\x8b";
 /// The first entry. It has the user's name.
-const LABEL: &str = "decury-backup-1";
-const LABEL_MAX: u64 = 256;
+pub(super) const LABEL: &str = "decury-backup-1";
 const LOG: &str = "node.db-wal";
 
 /// Whether an entry of a data directory is the user's data. The file cache is not, and `--data` may have foreign files.
-fn is_part(name: &str) -> bool {
+pub(super) fn is_part(name: &str) -> bool {
     [STORE_FILE, LOG, SETTINGS, UPLOADS, "visitors", "input-history"].contains(&name)
         || name.strip_prefix("identity-").is_some_and(|key| key.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
@@ -93,45 +89,4 @@ fn header(bytes: u64) -> Header {
     header.set_size(bytes);
     header.set_mode(0o600);
     header
-}
-
-/// Reads an archive to its checksum, and writes its files into a new directory if there is one. Returns its user.
-///
-/// The files may have `room` bytes together.
-pub(super) fn unpack(content: impl Read, room: u64, into: Option<&Path>) -> io::Result<UserName> {
-    read_entries(GzDecoder::new(content), room, into)
-}
-
-pub(super) fn read_entries(tar: impl Read, mut room: u64, into: Option<&Path>) -> io::Result<UserName> {
-    let bad = |why: &str| io::Error::new(ErrorKind::InvalidData, why);
-    // The messages of `tar` quote the damaged bytes.
-    let unreadable = |_| bad("it is cut short, or has been changed");
-    let mut archive = Archive::new(tar);
-    let mut entries = archive.entries().map_err(unreadable)?;
-    let label = entries.next().and_then(Result::ok).ok_or_else(|| bad("it does not begin like one"))?;
-    if *label.path_bytes() != *LABEL.as_bytes() {
-        return Err(bad("it is another archive, or one of a newer version"));
-    }
-    let user = io::read_to_string(label.take(LABEL_MAX)).map_err(unreadable)?;
-    let user = UserName::unmarked_from(&user).map_err(|_| bad("it names no user"))?;
-    let mut has_store = false;
-    for entry in entries {
-        let mut entry = entry.map_err(unreadable)?;
-        let name = entry.path().map_err(unreadable)?.into_owned();
-        let is_inside = name.components().all(|part| matches!(part, Component::Normal(_)))
-            && name.iter().next().and_then(|first| first.to_str()).is_some_and(is_part);
-        if !is_inside || !entry.header().entry_type().is_file() {
-            return Err(bad("it has a foreign file"));
-        }
-        room = room.checked_sub(entry.size()).ok_or(ErrorKind::FileTooLarge)?;
-        has_store |= name == Path::new(STORE_FILE) && entry.size() > 0;
-        if let Some(path) = into.map(|directory| directory.join(name)) {
-            path.parent().map(private_file::create_dir_all).transpose()?;
-            let mut file = private_file::create_new(&path)?;
-            io::copy(&mut entry, &mut file)?;
-            sync_content(&file)?;
-        }
-    }
-    io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(unreadable)?;
-    if has_store { Ok(user) } else { Err(bad("it has no store")) }
 }

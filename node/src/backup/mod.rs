@@ -1,9 +1,10 @@
 //! `decury backup` and `decury restore`: all data of a user in one file.
 //!
-//! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `source` reads it again,
-//! and `unpacked` puts it in place. `on_screen` has the same tasks for a user who gives no command.
+//! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `source` opens it again,
+//! `extract` reads it, and `unpacked` puts it in place. `on_screen` has the same tasks for a user who gives no command.
 
 mod archive;
+mod extract;
 mod interruption;
 pub(crate) mod on_screen;
 mod sealed;
@@ -18,7 +19,6 @@ use clap::{Args, Subcommand};
 use decury::base::id::UserName;
 use decury::io::{NoEntropy, random_bytes};
 use decury_cli::data_dir::{self, DataDir, DataError};
-use decury_cli::database::DatabaseError;
 use decury_cli::pipe;
 use decury_cli::platform::files::{rename_to_new, sync_content, sync_name};
 use decury_cli::platform::owner;
@@ -31,6 +31,7 @@ use crate::identity::pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
 use crate::store::STORE_FILE;
 use crate::store::data_dir::lasting_path;
 use crate::store::snapshot::SnapshotError;
+use extract::{Damage, ExtractError};
 use interruption::Interruption;
 use sealed::{Opener, Sealer};
 use source::Source;
@@ -85,7 +86,13 @@ pub(crate) enum BackupError {
     #[error("cannot read {0}: {1}")]
     Read(PathBuf, io::Error),
     #[error("{0} is damaged, or no backup of decury ({1}); nothing was changed")]
-    Damaged(PathBuf, io::Error),
+    Damaged(PathBuf, Damage),
+    #[error("{0} is from a newer version of decury; nothing was changed. Restore it with that version")]
+    Newer(PathBuf),
+    #[error(
+        "the disk of {1} has no room for the files in {0}; nothing was changed. Make room, and try again"
+    )]
+    NoRoom(PathBuf, PathBuf),
     #[error("{0} holds more than 8 GiB, which only the command decury restore takes; nothing was changed")]
     TooLarge(PathBuf),
     #[error("this is a backup of another user, {0}; nothing was changed")]
@@ -103,13 +110,22 @@ pub(crate) enum BackupError {
     #[error(transparent)]
     Data(#[from] DataError),
     #[error(transparent)]
-    Store(#[from] DatabaseError),
-    #[error(transparent)]
     Snapshot(#[from] SnapshotError),
     #[error(transparent)]
     PassPhrase(#[from] PassPhraseError),
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
+}
+
+impl BackupError {
+    /// Explains why the backup `file` cannot be extracted into a data directory.
+    fn of_extraction(error: ExtractError, file: &Path, directory: &Path) -> BackupError {
+        match error {
+            ExtractError::Damaged(damage) => BackupError::Damaged(file.to_owned(), damage),
+            ExtractError::TooLarge => BackupError::NoRoom(file.to_owned(), directory.to_owned()),
+            ExtractError::Write(error) => BackupError::Write(directory.to_owned(), error),
+        }
+    }
 }
 
 /// Writes a backup. Returns the words for the user.
@@ -192,11 +208,12 @@ pub(crate) fn restore(
 ) -> Result<(UserName, String), BackupError> {
     let source =
         Source::open(&args.file, pipe::input_name(&args.file), |file| args.phrase.for_import(file, ask))?;
-    let name = source.check(u64::MAX)?;
+    let name = source.user()?;
+    let directory = directory(data, name)?;
+    source.check(&directory, u64::MAX)?;
     if given.is_some_and(|given| given != name) {
         return Err(BackupError::OtherUser(name));
     }
-    let directory = directory(data, name)?;
     if data_dir::is_taken(&directory) {
         return Err(BackupError::Running(name));
     }
@@ -208,7 +225,8 @@ pub(crate) fn restore(
         return Err(BackupError::Occupied(name, directory));
     }
     let interruption = Interruption::catch().map_err(unwritable)?;
-    let unpacked = interruption.overrule(Unpacked::new(interruption.guard(source.content()?), &directory))?;
+    let content = interruption.guard(source.content()?);
+    let unpacked = interruption.overrule(Unpacked::new(content, &source.name, &directory))?;
 
     let mut words = format!("restored the data of {name} in {}", directory.display());
     if let Some(aside) = unpacked.install()? {
@@ -224,9 +242,9 @@ pub(crate) fn restore(
 #[doc(hidden)]
 pub fn check(bytes: &[u8]) -> Option<UserName> {
     let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &[0; 32]).ok()?);
-    let opened = archive::unpack(Opener::new(bytes, key), u64::MAX, None);
-    let opened = opened.or_else(|_| archive::read_entries(bytes, u64::MAX, None));
-    opened.or_else(|_| archive::unpack(bytes, u64::MAX, None)).ok()
+    let opened = extract::all(Opener::new(bytes, key), u64::MAX, None);
+    let opened = opened.or_else(|_| extract::all_of_tar(bytes, u64::MAX, None));
+    opened.or_else(|_| extract::all(bytes, u64::MAX, None)).ok()
 }
 
 fn directory(data: Option<&Path>, name: UserName) -> Result<PathBuf, BackupError> {

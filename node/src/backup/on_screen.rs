@@ -49,11 +49,13 @@ pub(crate) fn unpack(
         return Err(BackupError::TooLarge(shown));
     }
     let source = Source::open(file, shown, |_| Ok(spellings(phrase)))?;
-    let name = source.check(BACKUP_MAX)?;
+    let name = source.user()?;
+    let directory = directory(data, name)?;
+    source.check(&directory, BACKUP_MAX)?;
     if let Some(given) = given
         && given != name
     {
         return Err(BackupError::NotYours(name));
     }
-    Ok((name, Unpacked::new(source.content()?, &directory(data, name)?)?))
+    Ok((name, Unpacked::new(source.content()?, &source.name, &directory)?))
 }

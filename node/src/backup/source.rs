@@ -1,13 +1,15 @@
 //! A backup that can be read several times: once to check all of it, and once to restore it.
 
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal as _, Read, Seek as _};
+use std::io::{self, BufReader, IsTerminal as _, Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use decury_cli::pipe;
+use decury_cli::platform::files::free_bytes;
 use ring::aead::LessSafeKey;
 
+use super::extract::{self, ExtractError};
 use super::sealed::{self, Opener};
 use super::{BackupError, archive};
 use crate::identity::file::cipher;
@@ -15,6 +17,8 @@ use crate::identity::pass_phrase::PassPhraseError;
 
 /// The bytes before the first piece of a sealed backup.
 const SEALED_HEAD: u64 = (sealed::HEAD.len() + sealed::SALT) as u64;
+/// The bytes of gzip within which an archive has named its user.
+const LABEL_WITHIN: u64 = 256 * 1024;
 
 pub(super) struct Source {
     /// What messages call it.
@@ -51,12 +55,19 @@ impl Source {
         Err(BackupError::WrongPassPhrase(source.name))
     }
 
-    /// Reads all of the backup, whose files may have `room` bytes together. Returns its user.
-    pub(super) fn check(&self, room: u64) -> Result<UserName, BackupError> {
-        archive::unpack(self.content()?, room, None).map_err(|error| match error.kind() {
-            io::ErrorKind::FileTooLarge => BackupError::TooLarge(self.name.clone()),
-            _ => BackupError::Damaged(self.name.clone(), error),
-        })
+    /// Returns the user whose backup this claims to be.
+    pub(super) fn user(&self) -> Result<UserName, BackupError> {
+        extract::user(self.content()?).map_err(|damage| BackupError::Damaged(self.name.clone(), damage))
+    }
+
+    /// Reads all of the backup. Its files may have `limit` bytes together, and must fit into a data directory.
+    pub(super) fn check(&self, directory: &Path, limit: u64) -> Result<(), BackupError> {
+        let free = free_bytes_at(directory).unwrap_or(u64::MAX);
+        match extract::all(self.content()?, free.min(limit), None) {
+            Ok(_) => Ok(()),
+            Err(ExtractError::TooLarge) if limit < free => Err(BackupError::TooLarge(self.name.clone())),
+            Err(error) => Err(BackupError::of_extraction(error, &self.name, directory)),
+        }
     }
 
     /// Returns the archive from its beginning.
@@ -72,12 +83,24 @@ impl Source {
     }
 }
 
+/// Returns the free bytes on the disk of a directory that may not exist yet.
+fn free_bytes_at(directory: &Path) -> Option<u64> {
+    let directory = std::path::absolute(directory).ok()?;
+    let nearest = directory.ancestors().find(|place| place.is_dir())?;
+    free_bytes(&File::open(nearest).ok()?)
+}
+
 /// Copies a pipe to a file without a name, which ends with this process.
-fn spool(head: &[u8], rest: File) -> io::Result<File> {
+fn spool(head: &[u8], mut rest: File) -> io::Result<File> {
     // Something else may never end, and its beginning is enough to refuse it.
-    let is_backup = head.starts_with(sealed::HEAD) || head.starts_with(archive::HEAD);
-    let rest = rest.take(if is_backup { u64::MAX } else { 0 });
+    let mut start = head.to_vec();
+    if head.starts_with(archive::HEAD) {
+        (&rest).take(LABEL_WITHIN).read_to_end(&mut start)?;
+    }
     let mut file = tempfile::tempfile()?;
-    io::copy(&mut head.chain(rest), &mut file)?;
+    file.write_all(&start)?;
+    if head.starts_with(sealed::HEAD) || extract::user(start.as_slice()).is_ok() {
+        io::copy(&mut rest, &mut file)?;
+    }
     Ok(file)
 }

@@ -4,10 +4,12 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use decury_cli::database::DatabaseError;
 use decury_cli::platform::files::sync_name;
 use decury_cli::private_file;
 use tempfile::TempDir;
 
+use super::extract::{self, Damage};
 use super::{BackupError, archive};
 use crate::store::{FORMAT, STORE_FILE};
 
@@ -19,13 +21,22 @@ pub(crate) struct Unpacked {
 }
 
 impl Unpacked {
-    /// Unpacks an archive that has been checked, and makes sure that its store opens.
-    pub(super) fn new(content: impl Read, directory: &Path) -> Result<Unpacked, BackupError> {
+    /// Unpacks the checked archive of the backup `file`, and makes sure that its store opens.
+    pub(super) fn new(content: impl Read, file: &Path, directory: &Path) -> Result<Unpacked, BackupError> {
         let unwritable = |error| BackupError::Write(directory.to_owned(), error);
         private_file::create_dir_all(directory).map_err(unwritable)?;
         let files = TempDir::with_prefix_in(".restore-", directory).map_err(unwritable)?;
-        archive::unpack(content, u64::MAX, Some(files.path())).map_err(unwritable)?;
-        FORMAT.open(&files.path().join(STORE_FILE), |_| Ok(()))?;
+        extract::all(content, u64::MAX, Some(files.path()))
+            .map_err(|error| BackupError::of_extraction(error, file, directory))?;
+        // The store's own words would name the temporary file, and advise to move that away.
+        FORMAT.open(&files.path().join(STORE_FILE), |_| Ok(())).map_err(|error| match error {
+            DatabaseError::Damaged(_, why) => BackupError::Damaged(file.to_owned(), Damage::Store(why)),
+            DatabaseError::Newer(..) => BackupError::Newer(file.to_owned()),
+            DatabaseError::Outdated(_, why) | DatabaseError::Unusable(_, why) => {
+                unwritable(io::Error::other(why))
+            }
+            DatabaseError::Foreign(foreign) => BackupError::Data(foreign.into()),
+        })?;
         Ok(Unpacked { directory: directory.to_owned(), files })
     }
 

@@ -95,3 +95,34 @@ fn an_interrupted_backup_leaves_no_copy_of_the_key() {
     assert!(one_line(backup.ended(), 1).ends_with("interrupted; nothing was changed"));
     assert_eq!(files(), 0);
 }
+
+#[test]
+fn a_backup_with_a_damaged_or_newer_store_is_named_and_no_temporary_file() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = Ann::new(&world, &tracker);
+    ann.runs(&["--join", "lobby", "send", "--wait", "0s", "lobby", "before"], 3);
+    ann.runs(&["backup", "sound"], 0);
+    // The number of the format is at byte 60.
+    ann.runs_script(
+        "tar -xzf sound decury-backup-1 node.db
+         printf '\\177' | dd of=node.db bs=1 seek=60 conv=notrunc status=none; tar -czf newer decury-backup-1 node.db
+         tar -xzf sound node.db; truncate -s 9000 node.db; tar -czf damaged decury-backup-1 node.db",
+    );
+
+    ann.data = world.data("new computer");
+    let damaged = ann.fails(&["restore", "damaged"], 1);
+    assert!(damaged.starts_with("decury: damaged is damaged") && damaged.contains("its store"), "{damaged}");
+    let newer = ann.fails(&["restore", "newer"], 1);
+    assert!(newer.starts_with("decury: newer is from a newer version"), "{newer}");
+    assert!(!ann.data.join("node.db").exists());
+}
+
+#[test]
+fn a_pipe_with_another_archive_is_refused_before_its_end() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let mut endless = ann.script("gzip </dev/urandom 2>/dev/null | decury restore -");
+    assert!(one_line(world.run("restore", &mut endless).ended(), 1).contains("does not begin like one"));
+}
