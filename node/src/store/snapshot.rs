@@ -43,12 +43,25 @@ pub(crate) fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError>
         let copy = scratch.path().join(STORE_FILE);
         if try_copy(store, &copy).map_err(unwritable)? {
             // Closing it merges the log.
-            FORMAT.open(&copy, |_| Ok(()))?;
+            FORMAT.open(&copy, |_| Ok(())).map_err(|error| of_original(error, store))?;
             return Ok(scratch);
         }
         if Instant::now() >= deadline {
             return Err(SnapshotError::Busy(store.to_owned()));
         }
+    }
+}
+
+/// Lets an error about a copy name the store, since the copy is deleted by the time that the user reads it.
+fn of_original(error: DatabaseError, store: &Path) -> SnapshotError {
+    let store = store.to_owned();
+    match error {
+        DatabaseError::Damaged(_, why) => DatabaseError::Damaged(store, why).into(),
+        DatabaseError::Newer(_, format, latest) => DatabaseError::Newer(store, format, latest).into(),
+        DatabaseError::Outdated(_, why) | DatabaseError::Unusable(_, why) => {
+            SnapshotError::Copy(store, io::Error::other(why))
+        }
+        foreign @ DatabaseError::Foreign(_) => foreign.into(),
     }
 }
 

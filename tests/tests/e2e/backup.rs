@@ -126,3 +126,16 @@ fn a_pipe_with_another_archive_is_refused_before_its_end() {
     let mut endless = ann.script("gzip </dev/urandom 2>/dev/null | decury restore -");
     assert!(one_line(world.run("restore", &mut endless).ended(), 1).contains("does not begin like one"));
 }
+
+#[test]
+fn the_backup_of_a_damaged_store_names_that_store() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let store = ann.data.join("node.db");
+    fs::create_dir(&ann.data).unwrap();
+    fs::write(&store, [7; 5_000]).unwrap();
+    let line = ann.fails(&["backup", "saved"], 1);
+    assert!(line.contains(&format!("{} is damaged", store.display())), "{line}");
+    assert!(!world.data("saved").exists());
+}
