@@ -10,11 +10,19 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use rusqlite::config::DbConfig;
+use rusqlite::limits::Limit;
 use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction};
 use thiserror::Error;
 
 use crate::platform::owner::ForeignOwner;
 use crate::private_file::{self, remove_if_there, with_suffix};
+
+/// The largest row or statement, in bytes. It is far above any that the programs write.
+const ROW_MAX: i32 = 16 << 20;
+/// The longest definition of a table or an index, in bytes.
+const DEFINITION_MAX: i32 = 4 << 10;
+/// The steps of SQLite's virtual machine in which it must load the schema. Each definition takes seven.
+const SCHEMA_STEPS_MAX: i32 = 2_000;
 
 /// The format of a program's file.
 #[derive(Clone, Copy, Debug)]
@@ -83,7 +91,7 @@ impl FileFormat {
         connection.query_row("PRAGMA locking_mode = EXCLUSIVE", [], |_| Ok(())).map_err(explain)?;
         // Without this, macOS leaves a commit in the disk's cache.
         connection.pragma_update(None, "fullfsync", true).map_err(explain)?;
-        let format = self.check(path, &connection)?;
+        let format = self.check(path, &mut connection)?;
         let started = self.convert(&mut connection, format, start).map_err(|error| match explain(error) {
             DatabaseError::Unusable(path, why) if format < self.number() => {
                 DatabaseError::Outdated(path, why)
@@ -141,7 +149,7 @@ impl FileFormat {
     }
 
     /// Reads the whole file. Returns its format if the file is sound and not newer than this version.
-    fn check(&self, path: &Path, connection: &Connection) -> Result<i64, DatabaseError> {
+    fn check(&self, path: &Path, connection: &mut Connection) -> Result<i64, DatabaseError> {
         let explain = |error| explain(path, &error);
         let damaged = |why: &str| Err(DatabaseError::Damaged(path.to_owned(), why.to_owned()));
         let format = connection.query_row("PRAGMA user_version", [], |row| row.get(0)).map_err(explain)?;
@@ -150,6 +158,17 @@ impl FileFormat {
         }
         if format > self.number() {
             return Err(DatabaseError::Newer(path.to_owned(), format, self.number()));
+        }
+        match load_within_limits(connection) {
+            Err(error)
+                if matches!(
+                    error.sqlite_error_code(),
+                    Some(ErrorCode::TooBig | ErrorCode::OperationInterrupted)
+                ) =>
+            {
+                return damaged("its schema is too large");
+            }
+            loaded => loaded.map_err(explain)?,
         }
         let found: String =
             connection.query_row("PRAGMA quick_check(1)", [], |row| row.get(0)).map_err(explain)?;
@@ -175,6 +194,17 @@ impl FileFormat {
         transaction.commit()?;
         Ok(started)
     }
+}
+
+/// Loads the schema, and limits all later rows.
+///
+/// The file may come from a foreign backup. SQLite keeps all of a schema in memory, and values of up to a gigabyte.
+fn load_within_limits(connection: &mut Connection) -> Result<(), Error> {
+    connection.set_limit(Limit::SQLITE_LIMIT_LENGTH, DEFINITION_MAX)?;
+    connection.progress_handler(SCHEMA_STEPS_MAX, Some(|| true))?;
+    connection.prepare("SELECT name FROM sqlite_schema")?;
+    connection.progress_handler(0, None::<fn() -> bool>)?;
+    connection.set_limit(Limit::SQLITE_LIMIT_LENGTH, ROW_MAX).map(drop)
 }
 
 /// SQLite would only say that it is unable to open the file, or open it and refuse the first change.
@@ -205,9 +235,10 @@ fn log_hint(path: &Path) -> String {
 /// Explains an error. One without a code, or with the general one, comes from content that makes no sense.
 pub fn explain(path: &Path, error: &Error) -> DatabaseError {
     match error.sqlite_error_code() {
-        None | Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase | ErrorCode::Unknown) => {
-            DatabaseError::Damaged(path.to_owned(), error.to_string())
-        }
+        None
+        | Some(
+            ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase | ErrorCode::TooBig | ErrorCode::Unknown,
+        ) => DatabaseError::Damaged(path.to_owned(), error.to_string()),
         Some(ErrorCode::CannotOpen) => {
             DatabaseError::Unusable(path.to_owned(), why_no_log(path).unwrap_or_else(|| error.to_string()))
         }
@@ -230,6 +261,23 @@ mod tests {
     const FIRST: FileFormat = FileFormat { schema: "CREATE TABLE a (b)", steps: &[] };
     const SECOND: FileFormat =
         FileFormat { schema: "CREATE TABLE a (b, c)", steps: &["ALTER TABLE a ADD COLUMN c"] };
+
+    #[test]
+    fn a_file_with_a_huge_schema_or_value_is_refused() {
+        let long = format!("CREATE VIEW long AS SELECT '{}'", "x".repeat(DEFINITION_MAX as usize));
+        let many = String::from_iter((0..1_000).map(|number| format!("CREATE VIEW v{number} AS SELECT 1;")));
+        let value = format!("INSERT INTO a VALUES (zeroblob({ROW_MAX} + 1))");
+        for (sql, cause) in [(long, "schema is too large"), (many, "schema is too large"), (value, "too big")]
+        {
+            let directory = tempfile::tempdir().unwrap();
+            let path = directory.path().join("some.db");
+            drop(FIRST.open(&path, |_| Ok(())).unwrap());
+            Connection::open(&path).unwrap().execute_batch(&format!("BEGIN; {sql}; COMMIT")).unwrap();
+            let error =
+                FIRST.open(&path, |start| start.query_row("SELECT b FROM a", [], |_| Ok(()))).unwrap_err();
+            assert!(matches!(&error, DatabaseError::Damaged(_, why) if why.contains(cause)), "{error}");
+        }
+    }
 
     #[test]
     fn a_file_is_created_converted_and_otherwise_never_changed() {
