@@ -11,7 +11,7 @@ use decury_cli::{pipe, small_text};
 use thiserror::Error;
 
 use super::posting::{self, PostingError};
-use super::{front_end, start, welcome};
+use super::{browser, front_end, welcome};
 use crate::cli::{NodeArgs, NodeCommand, TaskCommand, Ui, remembered};
 use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
@@ -74,12 +74,16 @@ fn conclude(args: &NodeArgs, done: Result<Exit, TaskError>) -> ExitCode {
 
 fn complain(args: &NodeArgs, why: &str) {
     print_status(&format!("{}: {why}", args.program));
-    // No one reads the output behind an icon.
-    let is_unread = !io::stderr().is_terminal() || cfg!(windows);
-    if is_unread
-        && matches!(args.command, Some(NodeCommand::Task(TaskCommand::Open)))
-        && let Err(error) = desktop::notify("Decury cannot start", why, None)
-    {
+    show_on_desktop(args, "Decury cannot start", why);
+}
+
+/// Repeats a failure in a notification, if the command may have come from an icon. No one reads its output then.
+fn show_on_desktop(args: &NodeArgs, title: &str, body: &str) {
+    let is_unread = match args.command {
+        Some(NodeCommand::Task(TaskCommand::Open)) => !io::stderr().is_terminal() || cfg!(windows),
+        _ => false,
+    };
+    if is_unread && let Err(error) = desktop::notify(title, body, None) {
         log::info!("cannot show the failure on the desktop: {error}");
     }
 }
@@ -133,8 +137,14 @@ fn open(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskE
 
 fn show_page(args: &NodeArgs, url: &str) {
     print_status(&format!("open {url} in your browser"));
-    if !args.stay {
-        start::show(url);
+    open_browser(args, url);
+}
+
+fn open_browser(args: &NodeArgs, url: &str) {
+    if !args.stay
+        && let Err(trouble) = browser::open(url)
+    {
+        show_on_desktop(args, "Decury cannot open your browser", &trouble);
     }
 }
 
@@ -158,9 +168,7 @@ fn attach(args: &NodeArgs, name: UserName) -> Result<Option<Exit>, TaskError> {
     remembered::keep_name(args, name);
     let open = |url: &str| {
         print_status(&format!("{name} is running already; open {url} in your browser"));
-        if !args.stay {
-            start::show(url);
-        }
+        open_browser(args, url);
     };
     let exit = client.finish(open)?;
     if let Some(note) = ignored_options(args).filter(|_| args.web.is_some()) {

@@ -6,8 +6,8 @@ use decury::io::Driver;
 use decury_cli::platform::signals::Signals;
 use decury_tracker::tcp::Streams;
 
+use super::browser;
 use super::error::RunError;
-use super::start::show;
 use crate::status::print_status;
 use crate::web::lesson;
 
@@ -31,7 +31,7 @@ pub(crate) fn run(stay: bool) -> Result<(), RunError> {
     print_status(&format!("open {url} in your browser"));
     print_status("Ctrl-C ends the lesson");
     if !stay {
-        show(&url);
+        browser::open_aside(&url);
     }
     while signals.poll().is_none() {
         let now = driver.wait(streams.poll_timeout(&server))?;

@@ -12,10 +12,12 @@
 //! | `web` | HTTP, TLS and WebSockets for all browsers |
 //! | `local`, `client`, `task` | accept local clients; read one's socket; run its task |
 //! | `backup`, `welcome` | write or check a backup for a screen; work on the answer to the first page |
+//! | `browser` | starts the browser, and waits for its end |
 //! | `notifier` | shows notifications on the desktop |
 //! | `tracker` | the built-in tracker, as with `--host` |
 //! | `resolver`, `signals`, `reader` | look up host names; wait for signals; notice that the output's reader has left |
 
+mod browser;
 mod client;
 mod config;
 mod data_location;

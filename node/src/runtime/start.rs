@@ -9,7 +9,7 @@ use decury::base::id::UserName;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
 use decury_cli::platform::signals::Signals;
-use decury_cli::platform::{is_stderr_journal, open_in_browser, terminal};
+use decury_cli::platform::{is_stderr_journal, terminal};
 use decury_tracker::tcp::Streams;
 
 use super::config::session_config;
@@ -22,7 +22,7 @@ use super::network::MachineNetwork;
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
 use super::upkeep::{Caretaker, Restart};
-use super::{guest, new_device};
+use super::{browser, guest, new_device};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::local::{LocalServer, Socket};
@@ -175,11 +175,6 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     host.run(MainLoop { driver, network, session, store, files })
 }
 
-pub(super) fn show(url: &str) {
-    // The user has the address too.
-    _ = open_in_browser(url).inspect_err(|error| log::info!("cannot open the page: {error}"));
-}
-
 /// Starts to serve the page if the user or a visitor wants it. Prints the address of the user's own.
 fn serve_pages(
     args: &NodeArgs,
@@ -226,7 +221,7 @@ fn serve_pages(
     }
     page.greeting.iter().for_each(|line| print_status(line));
     if args.program == Program::Decury && !args.stay {
-        show(&page.url);
+        browser::open_aside(&page.url);
     }
     Ok(pages)
 }

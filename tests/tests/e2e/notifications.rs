@@ -1,6 +1,7 @@
 //! Notifications on the desktop, for which scripts stand in, and `!notify`.
 
 use std::fs;
+use std::process::Command;
 
 use serde_json::Value;
 
@@ -19,14 +20,18 @@ fn install(ann: &Ann<'_>, program: &str, script: &str) {
     ));
 }
 
-/// Starts her node with only the installed programs, in a desktop session.
-fn start(world: &TestWorld, ann: &Ann<'_>, bus: &str) {
-    let mut start = ann.command(&["start"]);
-    start
+/// Returns one of her commands with only the installed programs, in a desktop session.
+fn on_desktop(world: &TestWorld, ann: &Ann<'_>, task: &str, bus: &str) -> Command {
+    let mut command = ann.command(&[task]);
+    command
         .env("PATH", world.data("bin"))
         .env("XDG_RUNTIME_DIR", world.data(""))
         .env("DBUS_SESSION_BUS_ADDRESS", bus);
-    assert_eq!(world.run("start", &mut start).ended().code, Some(0));
+    command
+}
+
+fn start(world: &TestWorld, ann: &Ann<'_>, bus: &str) {
+    assert_eq!(world.run("start", &mut on_desktop(world, ann, "start", bus)).ended().code, Some(0));
 }
 
 fn shown(world: &TestWorld) -> String {
@@ -91,6 +96,36 @@ fn a_failed_notification_is_reported_and_the_next_one_is_tried_anew() {
     mention_in(&mut bob, "three");
     wait_until("a notification", || failure(&ann).is_empty());
     assert_eq!(shown(&world), "bob in #three: @ann Q&A\n");
+}
+
+#[test]
+fn the_icon_says_why_no_browser_opens() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    install(&ann, "notify-send", NOTIFY_SEND);
+    let click = |browser: &str| {
+        fs::write(world.data("bin/notify-send.log"), "").unwrap();
+        let mut open = on_desktop(&world, &ann, "open", "live");
+        let ended = world.run("open", open.env("DISPLAY", ":9").env("BROWSER", browser)).ended();
+        assert_eq!(ended.code, Some(0), "Decury itself is running");
+        (shown(&world), ended.said.errors.join("\n"))
+    };
+    let fails = |browser: &str, cause: &str| {
+        let (shown, printed) = click(browser);
+        assert!(shown.starts_with("Decury cannot open your browser") && shown.contains(cause), "{shown}");
+        assert!(!shown.contains("http"), "other users could read the page's secret: {shown}");
+        assert!(printed.contains(cause) && printed.contains("open http"), "{printed}");
+    };
+    fails("", "xdg-open is not installed");
+    install(&ann, "xdg-open", "exit 3");
+    fails("", "xdg-open has failed (exit status: 3)");
+    fails("netscape", "netscape is not installed");
+
+    install(&ann, "mosaic", r#"echo "$1" >"$0.log""#);
+    assert_eq!(click("netscape:mosaic --url=%s").0, "");
+    let opened = || fs::read_to_string(world.data("bin/mosaic.log")).unwrap_or_default();
+    wait_until("the address", || opened().starts_with("--url=http://127.0.0.1:"));
 }
 
 #[test]

@@ -1,0 +1,34 @@
+//! Opens a page in the user's browser, and says so if that fails.
+
+use decury_cli::platform::browser::{self, BrowserError};
+
+use crate::status::print_status;
+
+/// Opens an address that has been printed already. Returns what a user who has not seen that must be told.
+pub(super) fn open(url: &str) -> Result<(), String> {
+    let why = match browser::open(url) {
+        Ok(()) => return Ok(()),
+        // No one expects a browser there.
+        Err(error @ BrowserError::NoDesktop) => {
+            log::info!("cannot open a browser: {error}");
+            return Ok(());
+        }
+        Err(error) => error,
+    };
+    let remedy = match browser::chosen() {
+        Some(_) => "correct the variable BROWSER",
+        None => "choose a default browser in your system's settings",
+    };
+    print_status(&format!("cannot open a browser, because {why}; open the address yourself, or {remedy}"));
+    Err(format!(
+        "Decury is running, but {why}. Please {remedy}, or run decury open in a terminal to see the address."
+    ))
+}
+
+/// Does the same on a thread, for a process that must serve the page meanwhile.
+pub(super) fn open_aside(url: &str) {
+    let url = url.to_owned();
+    if let Err(error) = std::thread::Builder::new().name("browser".to_owned()).spawn(move || _ = open(&url)) {
+        print_status(&format!("cannot open a browser ({error}); open the address yourself"));
+    }
+}
