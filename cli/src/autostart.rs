@@ -1,5 +1,6 @@
 //! Starts a command when the user logs in, through a file in the folder that each system has for that.
 
+use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 
@@ -26,7 +27,9 @@ impl Autostart {
     }
 
     /// Writes the file for a program and its arguments.
-    pub fn turn_on(&self, command: &[String]) -> io::Result<()> {
+    pub fn turn_on(&self, command: &[OsString]) -> io::Result<()> {
+        let words: Option<Vec<String>> = command.iter().map(|word| Some(word.to_str()?.to_owned())).collect();
+        let command = &words.ok_or_else(|| io::Error::other("a path is not UTF-8"))?;
         if command.iter().any(|word| word.contains(char::is_control)) {
             return Err(io::Error::other("a path or an option has a control character"));
         }

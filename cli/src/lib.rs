@@ -11,6 +11,7 @@ pub mod autostart;
 pub mod data_dir;
 pub mod database;
 pub mod file;
+pub mod given;
 mod hint;
 pub mod pipe;
 pub mod platform;
@@ -33,6 +34,7 @@ use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, Id, Parser};
 
+use given::GivenOption;
 use setting::{OptionSource, Setting, Value};
 
 /// The option that names the configuration file. A program that supports one defines it as an `Option<PathBuf>`.
@@ -43,16 +45,25 @@ const CONFIG: &str = "config";
 /// `name` is the name of the default file, in the directory `decury` where XDG keeps configuration. After `--help`
 /// and `--version` the process ends with code 0. If an input is invalid, it ends with code 2 and a line on stderr.
 pub fn parse<P: Parser>(arguments: Vec<OsString>, name: &str) -> P {
-    parse_from(arguments, default_file(name)).unwrap_or_else(|error| end(&error))
+    parse_with_given(arguments, name).0
+}
+
+/// Like [`parse`], and also returns the options with which to start the program again.
+pub fn parse_with_given<P: Parser>(arguments: Vec<OsString>, name: &str) -> (P, Vec<GivenOption>) {
+    resolve(arguments, default_file(name)).unwrap_or_else(|error| end(&error))
 }
 
 /// Like [`parse`], but returns errors.
 ///
 /// The file at `default` may be missing. A file that the arguments name must exist.
-pub fn parse_from<P: Parser>(
+pub fn parse_from<P: Parser>(arguments: Vec<OsString>, default: Option<PathBuf>) -> Result<P, clap::Error> {
+    resolve(arguments, default).map(|(parsed, _)| parsed)
+}
+
+fn resolve<P: Parser>(
     mut arguments: Vec<OsString>,
     default: Option<PathBuf>,
-) -> Result<P, clap::Error> {
+) -> Result<(P, Vec<GivenOption>), clap::Error> {
     let defined = P::command();
     let mut settings = switch::take_spelled(&defined, &mut arguments);
     let spelled = settings.len();
@@ -88,8 +99,13 @@ pub fn parse_from<P: Parser>(
     let of_subcommand = subcommand_variables(&defined, &lenient, &typed, &arguments)?;
     all.extend(setting::inserted(&arguments, of_subcommand).into_iter().skip(1));
     // A subcommand need not repeat the arguments that complete the program's configuration.
-    let last = if typed.subcommand().is_some() { lenient } else { with_each_option(defined, own_sources) };
-    P::from_arg_matches(&last.try_get_matches_from(all)?)
+    let last =
+        if typed.subcommand().is_some() { lenient } else { with_each_option(P::command(), own_sources) };
+    let matches = last.try_get_matches_from(all)?;
+    let given = winners
+        .iter()
+        .filter_map(|setting| GivenOption::of(setting, setting::find(&defined, &setting.key)?, &matches));
+    Ok((P::from_arg_matches(&matches)?, given.collect()))
 }
 
 /// Changes all options, also those of subcommands.

@@ -78,9 +78,7 @@ impl Setting {
     }
 
     fn with(&self, value: &OsStr) -> OsString {
-        let mut argument = OsString::from(format!("--{}=", self.key));
-        argument.push(value);
-        argument
+        argument(&self.key, value)
     }
 
     /// Returns the option's name as its source spells it.
@@ -111,6 +109,13 @@ impl Setting {
         }
         find(command, key).ok_or_else(|| self.refuse(&unknown(command, key)))
     }
+}
+
+/// Returns `--KEY=VALUE`.
+pub fn argument(key: &str, value: impl AsRef<OsStr>) -> OsString {
+    let mut argument = OsString::from(format!("--{key}="));
+    argument.push(value);
+    argument
 }
 
 /// Adds options to a command line. They then belong to its last subcommand.

@@ -7,6 +7,7 @@ pub mod desktop;
 pub mod files;
 pub mod local_socket;
 pub mod owner;
+pub mod program;
 pub mod signals;
 pub mod terminal;
 

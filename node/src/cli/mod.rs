@@ -20,6 +20,7 @@ use clap::Parser;
 use decury::base::id::GroupName;
 use decury::order::Order;
 use decury_cli::data_dir;
+use decury_cli::given::GivenOption;
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
@@ -98,9 +99,9 @@ pub struct NodeArgs {
     #[arg(skip)]
     pub is_host_remembered: bool,
 
-    /// The arguments before the subcommand, for a node that this process starts.
+    /// The options of the command line and the environment, for a node that this process starts.
     #[arg(skip)]
-    pub options: Vec<OsString>,
+    pub given: Vec<GivenOption>,
 
     /// How long this node runs, if another process has started it.
     #[arg(long, hide = true)]
@@ -355,12 +356,15 @@ impl NodeArgs {
         if let Some(meant) = options.get(1).and_then(|word| task_args::meant_subcommand(word)) {
             decury_cli::end(&decury_cli::refused(format!("there is no such command; did you mean {meant}?")));
         }
-        let mut arguments = values::with_whole_invitation(options.clone());
+        let mut arguments = values::with_whole_invitation(options);
         let device = values::take_device_code(&mut arguments);
         arguments.extend(subcommand);
-        let mut args: NodeArgs = match program {
-            Program::Node => decury_cli::parse(arguments, CONFIG_FILE),
-            Program::Decury => decury_cli::parse::<DecuryArgs>(arguments, CONFIG_FILE).into(),
+        let (mut args, given): (NodeArgs, _) = match program {
+            Program::Node => decury_cli::parse_with_given(arguments, CONFIG_FILE),
+            Program::Decury => {
+                let (args, given) = decury_cli::parse_with_given::<DecuryArgs>(arguments, CONFIG_FILE);
+                (args.into(), given)
+            }
         };
         if args.data.as_deref().is_some_and(data_dir::is_memory) {
             args.data = Some(":memory:".into());
@@ -369,7 +373,7 @@ impl NodeArgs {
             args.command.get_or_insert(NodeCommand::Task(start));
         }
         args.stay |= args.background.is_some();
-        NodeArgs { device, options: options.into_iter().skip(1).collect(), ..args }
+        NodeArgs { device, given, ..args }
     }
 
     /// Returns the room for the messages of one conversation.

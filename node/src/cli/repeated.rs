@@ -1,65 +1,128 @@
-//! The options with which a running node starts again: after a restore, and at the next login.
+//! The options with which this program starts again: in the background, after a restore, and at the next login.
+//!
+//! They come from the parsed options, whatever their source and spelling. No secret is among them, since arguments show
+//! in the list of processes, and in the file that starts Decury at login.
 
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use decury::base::id::UserName;
+use decury_cli::given::{GivenOption, argument};
 use decury_cli::pipe;
+use decury_cli::platform::program::{self, ProgramError};
+use thiserror::Error;
 
-use super::NodeArgs;
+use super::{CONFIG_FILE, NodeArgs, PAGE_AT};
 
-/// The options with a value that are not repeated as they were typed: they count once, or name a relative path.
-const REPLACED: [&str; 7] =
-    ["--background", "--join", "--name", "--data", "--config", "--web-cert", "--web-key"];
+/// The options that each start sets by itself.
+const REPLACED: [&str; 3] = ["background", "name", "data"];
+/// The options that have done their work after one start.
+const ONCE: [&str; 2] = ["join", "web-renew"];
 
-/// Returns the options for another start of this user with this data directory, which serves the page.
-pub(crate) fn options(args: &NodeArgs, name: UserName, directory: &Path) -> Vec<OsString> {
-    let mut options = Vec::new();
-    let mut typed = args.options.iter();
-    while let Some(word) = typed.next() {
-        let text = word.to_string_lossy();
-        let option = text.split('=').next().unwrap_or_default();
-        if REPLACED.contains(&option) {
-            if option == text {
-                typed.next();
-            }
-        } else if option != "--web-renew" && !text.contains("decury:") {
-            options.push(word.clone());
-        }
-    }
-    options.extend(["--name", name.as_str()].map(OsString::from));
-    let paths = [
-        ("--data", Some(directory)),
-        ("--config", args.config.as_deref()),
-        ("--web-cert", args.web_cert.as_deref()),
-        ("--web-key", args.web_key.as_deref()),
-    ];
-    for (option, path) in paths {
-        if let Some(path) = path {
-            options.extend([option.into(), pipe::absolute(path).into_os_string()]);
-        }
-    }
-    let has_web = options.iter().any(|word| word.to_string_lossy().split('=').next() == Some("--web"));
-    if !has_web {
-        options.push(args.web.map_or("--web=127.0.0.1:0".into(), |at| format!("--web={at}").into()));
-    }
-    options
+/// The arguments of a node that a command starts in the background.
+#[derive(Debug)]
+pub(crate) struct BackgroundArguments {
+    pub(crate) open: Vec<OsString>,
+    /// The invitation and the tracker's token.
+    pub(crate) secret: Vec<OsString>,
 }
 
-#[cfg(all(test, unix))]
-mod tests {
-    use clap::Parser as _;
+/// A later start of a running node, which serves the page.
+#[derive(Debug)]
+pub(crate) struct LaterStart {
+    options: Vec<OsString>,
+    /// The options that are left out of these.
+    omitted: Vec<GivenOption>,
+    /// An option that names a pipe.
+    piped: Option<&'static str>,
+}
 
-    use super::*;
+/// The reason why a running node cannot start again.
+#[derive(Debug, Error)]
+pub(crate) enum NotRepeatable {
+    #[error(transparent)]
+    Program(#[from] ProgramError),
+    #[error("--{0} names a pipe, which a later start cannot read; quit Decury, and start it with a file")]
+    Pipe(&'static str),
+}
 
-    #[test]
-    fn only_what_lasts_is_repeated() {
-        let typed = "--background lasting --no-discover --join=camp --name Ann --web-renew decury:abc --bind 127.0.0.1";
-        let args = NodeArgs {
-            options: typed.split(' ').map(OsString::from).collect(),
-            ..NodeArgs::parse_from(["node"])
-        };
-        let repeated = options(&args, "ann".parse().unwrap(), Path::new("/data")).join(" ".as_ref());
-        assert_eq!(repeated, "--no-discover --bind 127.0.0.1 --name ann --data /data --web=127.0.0.1:0");
+impl BackgroundArguments {
+    pub(crate) fn new(args: &NodeArgs, directory: Option<&Path>) -> BackgroundArguments {
+        let (mut open, mut secret) = (Vec::new(), Vec::new());
+        for option in args.given.iter().filter(|option| !REPLACED.contains(&option.key.as_str())) {
+            let arguments = if option.is_secret { &mut secret } else { &mut open };
+            arguments.extend(option.arguments());
+        }
+        if let Some(name) = &args.name {
+            open.push(argument("name", name.display.as_ref().map_or(name.login.as_str(), |it| it.as_str())));
+        }
+        open.extend(directory.map(|directory| argument("data", pipe::absolute(directory))));
+        secret.extend(args.invitation.iter().map(|invitation| invitation.to_string().into()));
+        BackgroundArguments { open, secret }
     }
+}
+
+impl LaterStart {
+    pub(crate) fn new(args: &NodeArgs, name: UserName, directory: &Path) -> LaterStart {
+        let (mut options, mut omitted) = (Vec::new(), Vec::new());
+        for option in &args.given {
+            let key = option.key.as_str();
+            if option.is_secret || key == "web" || REPLACED.contains(&key) || ONCE.contains(&key) {
+                omitted.push(option.clone());
+            } else {
+                options.extend(option.arguments());
+            }
+        }
+        if args.config.is_none() {
+            options.extend(file_unknown_at_login().map(|file| argument("config", file)));
+        }
+        let page = args.web.map_or(PAGE_AT.to_owned(), |address| address.to_string());
+        options.extend([argument("name", name.as_str()), argument("data", directory), argument("web", page)]);
+
+        let files = [("config", &args.config), ("web-cert", &args.web_cert), ("web-key", &args.web_key)];
+        let piped = files.into_iter().find(|(_, path)| path.as_deref().is_some_and(is_readable_once));
+        LaterStart { options, omitted, piped: piped.map(|(key, _)| key) }
+    }
+
+    /// Returns the program and its arguments for the next login. The data directory remembers the tracker's token.
+    pub(crate) fn at_login(&self) -> Result<Vec<OsString>, NotRepeatable> {
+        Ok([&[self.program()?.into(), "start".into()], &self.options[..]].concat())
+    }
+
+    /// Returns the command that takes the place of this process.
+    pub(crate) fn in_place(&self, is_in_background: bool) -> Result<Command, NotRepeatable> {
+        let mut command = Command::new(self.program()?);
+        if is_in_background {
+            command.args(["--background", "lasting"]);
+        }
+        command.args(&self.options);
+        for option in &self.omitted {
+            let Some(variable) = &option.variable else { continue };
+            if !option.is_secret {
+                command.env_remove(variable);
+            } else if option.is_typed {
+                // A restored data directory may remember another token, or none.
+                command.envs(option.values.first().map(|value| (variable, value)));
+            }
+        }
+        Ok(command)
+    }
+
+    fn program(&self) -> Result<&'static Path, NotRepeatable> {
+        match self.piped {
+            Some(key) => Err(NotRepeatable::Pipe(key)),
+            None => Ok(program::path()?),
+        }
+    }
+}
+
+fn is_readable_once(path: &Path) -> bool {
+    pipe::is_of_this_process(path) || (pipe::is_pipe(path) && !pipe::is_device(path))
+}
+
+/// Returns the default configuration file if a shell's variable has moved it. launchd knows no such variables.
+fn file_unknown_at_login() -> Option<PathBuf> {
+    let is_moved = cfg!(target_os = "macos") && std::env::var_os("XDG_CONFIG_HOME").is_some();
+    decury_cli::default_file(CONFIG_FILE).filter(|file| is_moved && file.is_file())
 }

@@ -1,6 +1,6 @@
 //! Starts a node in the background. Both ends are here: the client that asks for it, and the node's first steps.
 //!
-//! The node's stdin brings what the client has read from pipes that the options name. Its stdout takes what it says
+//! The node's stdin brings what the client has read from pipes that the options name, and the secret arguments. Its stdout takes what it says
 //! until it is ready, because a full disk has no room for that in the log.
 
 use std::ffi::OsString;
@@ -12,6 +12,7 @@ use std::process::{Command, Stdio};
 use decury_cli::data_dir::DataError;
 use decury_cli::platform::daemon;
 use decury_cli::{pipe, private_file};
+use serde::{Deserialize, Serialize};
 
 use super::client::{Client, ClientError, call};
 use super::frames::Call;
@@ -22,8 +23,23 @@ const STARTING: &str = "%starting";
 /// The file with the stderr of the latest node in the background.
 const LOG: &str = "%log";
 
+/// What starts a node.
+pub(crate) struct Launch {
+    pub(crate) command: Command,
+    /// Further arguments, which must not show in the list of processes for as long as the node runs.
+    pub(crate) secret_arguments: Vec<OsString>,
+}
+
+/// What the node reads from its stdin.
+#[derive(Default, Serialize, Deserialize)]
+struct Handover {
+    /// The path and the content of each pipe.
+    pipes: Vec<(OsString, Vec<u8>)>,
+    secret_arguments: Vec<OsString>,
+}
+
 /// Gives a task to the node that runs in a data directory, and starts one with this command if there is none.
-pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Command) -> Result<Client, ClientError> {
+pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Launch) -> Result<Client, ClientError> {
     if let Some(client) = call(directory, task)? {
         return Ok(client);
     }
@@ -44,7 +60,7 @@ pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Command) -> Res
 pub(crate) fn start_once(
     directory: &Path,
     is_running: impl Fn() -> bool,
-    node: Command,
+    node: Launch,
 ) -> Result<(), ClientError> {
     let _turn = take_turn(directory)?;
     if is_running() {
@@ -76,7 +92,8 @@ fn take_turn(directory: &Path) -> Result<Option<File>, DataError> {
 }
 
 /// Starts the node, and waits until it is ready or has ended. Returns what it has said, and whether it is ready.
-fn start(directory: &Path, mut node: Command) -> io::Result<(String, bool)> {
+fn start(directory: &Path, launch: Launch) -> io::Result<(String, bool)> {
+    let Launch { command: mut node, secret_arguments } = launch;
     let log = directory.join(LOG);
     _ = fs::remove_file(&log);
     let log = private_file::open(&log, File::options().create(true).append(true));
@@ -84,10 +101,10 @@ fn start(directory: &Path, mut node: Command) -> io::Result<(String, bool)> {
     node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.map_or_else(|_| Stdio::null(), Stdio::from));
     let mut child = node.spawn()?;
     if let Some(input) = child.stdin.take() {
-        let contents =
+        let pipes =
             Vec::from_iter(pipe::contents().into_iter().map(|(path, bytes)| (path.into_os_string(), bytes)));
         // A node that has ended already says why.
-        _ = serde_json::to_writer(io::BufWriter::new(input), &contents);
+        _ = serde_json::to_writer(io::BufWriter::new(input), &Handover { pipes, secret_arguments });
     }
     let mut said = String::new();
     for line in child.stdout.take().map(BufReader::new).into_iter().flat_map(|output| output.lines()) {
@@ -101,10 +118,13 @@ fn start(directory: &Path, mut node: Command) -> io::Result<(String, bool)> {
     Ok((said, false))
 }
 
-/// Takes the first steps of a node that a client has started. Call this before anything else.
-pub(crate) fn arrive() {
+/// Takes the first steps of a node that a client has started. Call this before anything else. Returns further arguments.
+pub(crate) fn arrive() -> Vec<OsString> {
     daemon::leave_caller();
-    let contents: Vec<(OsString, Vec<u8>)> = serde_json::from_reader(io::stdin().lock()).unwrap_or_default();
-    pipe::remember(contents.into_iter().map(|(path, bytes)| (path.into(), bytes)));
+    // The input is empty after a restart.
+    let Handover { pipes, secret_arguments } =
+        serde_json::from_reader(io::stdin().lock()).unwrap_or_default();
+    pipe::remember(pipes.into_iter().map(|(path, bytes)| (path.into(), bytes)));
     status::copy_to_starter();
+    secret_arguments
 }

@@ -6,16 +6,19 @@ use std::process::{Command, ExitCode};
 
 use decury::base::id::UserName;
 use decury_cli::data_dir::{DataError, is_memory};
+use decury_cli::platform::program::{self, ProgramError};
 use decury_cli::platform::{desktop, terminal};
 use decury_cli::{pipe, small_text};
 use thiserror::Error;
 
 use super::posting::{self, PostingError};
 use super::{browser, front_end, welcome};
+use crate::cli::repeated::BackgroundArguments;
 use crate::cli::{NodeArgs, NodeCommand, TaskCommand, Ui, remembered};
 use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
-use crate::local::{Call, Task, launch};
+use crate::local::launch::{self, Launch};
+use crate::local::{Call, Task};
 use crate::model::Program;
 use crate::status::print_status;
 use crate::store::STORE_FILE;
@@ -40,6 +43,8 @@ enum TaskError {
     Unknown(UserName),
     #[error(transparent)]
     Posting(#[from] PostingError),
+    #[error(transparent)]
+    Program(#[from] ProgramError),
     #[error("system error: {0}")]
     System(#[from] io::Error),
 }
@@ -317,19 +322,10 @@ fn directory(args: &NodeArgs, name: UserName) -> Result<PathBuf, TaskError> {
 }
 
 /// Returns the command that starts this program as a node in the background.
-fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> io::Result<Command> {
-    let mut node = Command::new(std::env::current_exe()?);
-    node.args(["--background", background]).args(&args.options);
-    // These may have stood behind the subcommand.
-    if let Some(directory) = directory {
-        node.env("DECURY_DATA", std::path::absolute(directory)?);
-    }
-    if let Some(name) = &args.name {
-        node.env("DECURY_NAME", name.display.as_ref().map_or(name.login.as_str(), |it| it.as_str()));
-    }
-    if let Some(config) = &args.config {
-        node.env("DECURY_CONFIG", config);
-    }
+fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> Result<Launch, TaskError> {
+    let BackgroundArguments { open, secret } = BackgroundArguments::new(args, directory);
+    let mut node = Command::new(program::path()?);
+    node.args(["--background", background]).args(open);
     node.env_remove(pass_phrase::VARIABLE);
     // The node cannot read this process's pipes, so it gets their content. It explains any other failure itself.
     for path in [&args.web_cert, &args.web_key].into_iter().flatten() {
@@ -337,14 +333,13 @@ fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> io::Resu
             _ = small_text::read_bytes(path, CERTIFICATE_FILE_MAX);
         }
     }
-    Ok(node)
+    Ok(Launch { command: node, secret_arguments: secret })
 }
 
 /// Returns a note about the typed options that a running node cannot take.
 fn ignored_options(args: &NodeArgs) -> Option<String> {
-    let names = args.options.iter().filter_map(|option| option.to_str()?.split('=').next());
-    let ignored: Vec<_> =
-        names.filter(|name| name.starts_with("--") && !LATE_OPTIONS.contains(name)).collect();
+    let typed = args.given.iter().filter(|option| option.is_typed).map(|option| format!("--{}", option.key));
+    let ignored: Vec<_> = typed.filter(|name| !LATE_OPTIONS.contains(&name.as_str())).collect();
     let note = format!(
         "the node was running already, so {} has no effect; use decury stop first",
         ignored.join(" ")

@@ -43,6 +43,9 @@ pub(crate) enum RunError {
     /// A backup cannot be put in place.
     #[error(transparent)]
     Backup(#[from] crate::backup::BackupError),
+    /// A backup is in place, but the program cannot start with it.
+    #[error("the backup is restored, but {0}")]
+    Restart(#[from] crate::cli::repeated::NotRepeatable),
     /// The store's thread has ended, so no more records can be saved.
     #[error("internal error: the storage thread has ended, so messages cannot be saved")]
     StoreEnded,

@@ -24,6 +24,7 @@ const USAGE: u8 = 2;
 
 /// Runs a program with this process's arguments.
 pub fn main(program: Program) -> ExitCode {
+    platform::program::note_path();
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
     if program == Program::Decury && arguments.get(1).is_some_and(|first| first == "tracker") {
         arguments.remove(0);
@@ -34,7 +35,7 @@ pub fn main(program: Program) -> ExitCode {
     }
     // A client puts this option first.
     if arguments.get(1).is_some_and(|first| first == "--background") {
-        launch::arrive();
+        arguments.extend(launch::arrive());
     }
     let mut args = NodeArgs::read(program, arguments);
     // An error must not overwrite the full screen, and must reach the command that starts a node. A log that the user has

@@ -1,6 +1,5 @@
 //! Does what screens ask of the program itself: backups, the restart with a backup, and the start at login.
 
-use std::ffi::OsString;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -13,11 +12,13 @@ use decury::io::Waker;
 use decury_cli::autostart::Autostart;
 use decury_cli::data_dir::DataDir;
 use decury_cli::platform::daemon;
+use thiserror::Error;
 
 use super::error::RunError;
 use crate::backup::{BackupError, Unpacked, on_screen};
-use crate::cli::{NodeArgs, remembered, repeated};
-use crate::model::{ErrorCode, Program, SessionEvent, Upkeep, UpkeepNotice};
+use crate::cli::repeated::{LaterStart, NotRepeatable};
+use crate::cli::{NodeArgs, remembered};
+use crate::model::{ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
 use crate::status::print_status;
 use crate::user_files::UPLOADS;
 
@@ -26,8 +27,8 @@ pub(super) struct Caretaker {
     name: UserName,
     /// The data directory, unless nothing is stored.
     directory: Option<PathBuf>,
-    /// The options for another start, if this program remembers its page.
-    options: Option<Vec<OsString>>,
+    /// Another start, if this program remembers its page.
+    later: Option<LaterStart>,
     is_in_background: bool,
     waker: Waker,
     job: Option<Job>,
@@ -50,7 +51,16 @@ enum Done {
 pub(super) struct Restart {
     unpacked: Unpacked,
     page: Option<(SocketAddr, [u8; 32])>,
-    options: Vec<OsString>,
+    later: LaterStart,
+    is_in_background: bool,
+}
+
+#[derive(Debug, Error)]
+enum LoginError {
+    #[error(transparent)]
+    Start(#[from] NotRepeatable),
+    #[error(transparent)]
+    File(#[from] io::Error),
 }
 
 type Refusal = (ErrorCode, String);
@@ -58,14 +68,14 @@ type Refusal = (ErrorCode, String);
 impl Caretaker {
     pub(super) fn new(args: &NodeArgs, name: UserName, directory: Option<&Path>, waker: Waker) -> Caretaker {
         let directory = directory.map(decury_cli::pipe::absolute);
-        let options = match &directory {
+        let later = match &directory {
             Some(directory) if args.program == Program::Decury => {
-                Some(repeated::options(args, name, directory))
+                Some(LaterStart::new(args, name, directory))
             }
             _ => None,
         };
         let is_in_background = args.background.is_some();
-        Caretaker { name, directory, options, is_in_background, waker, job: None, restored: None }
+        Caretaker { name, directory, later, is_in_background, waker, job: None, restored: None }
     }
 
     /// Begins a task. Returns its answer, unless [`Caretaker::poll`] will.
@@ -76,17 +86,30 @@ impl Caretaker {
             Upkeep::Backup(file, phrase) => self.spawn(re, move |directory| {
                 on_screen::write(&file, name, directory, &phrase).map(|()| Done::BackedUp(file))
             }),
-            Upkeep::Restore(..) if self.options.is_none() => Err(only_decury()),
-            Upkeep::Restore(file, phrase) => self.spawn(re, move |directory| {
-                let (_, unpacked) = on_screen::unpack(&file, &phrase, Some(name), Some(directory))?;
-                // A page's copy would stay among the data that is moved aside.
-                if file.starts_with(directory.join(UPLOADS)) {
-                    _ = std::fs::remove_file(&file);
-                }
-                Ok(Done::Unpacked(unpacked))
-            }),
+            Upkeep::Restore(file, phrase) => self.restore(re, file, phrase),
         };
         outcome.transpose().map(|outcome| answer(re, outcome))
+    }
+
+    fn restore(
+        &mut self,
+        re: Option<u64>,
+        file: PathBuf,
+        phrase: PassPhrase,
+    ) -> Result<Option<UpkeepNotice>, Refusal> {
+        let later = self.later.as_ref().ok_or_else(only_decury)?;
+        if let Err(why) = later.in_place(self.is_in_background) {
+            return Err((ErrorCode::NotAllowed, format!("nothing was restored, because {why}")));
+        }
+        let name = self.name;
+        self.spawn(re, move |directory| {
+            let (_, unpacked) = on_screen::unpack(&file, &phrase, Some(name), Some(directory))?;
+            // A page's copy would stay among the data that is moved aside.
+            if file.starts_with(directory.join(UPLOADS)) {
+                _ = std::fs::remove_file(&file);
+            }
+            Ok(Done::Unpacked(unpacked))
+        })
     }
 
     fn spawn(
@@ -129,11 +152,11 @@ impl Caretaker {
     }
 
     fn start_at_login(&self, choice: Option<bool>) -> Result<UpkeepNotice, Refusal> {
-        let options = self.options.as_ref().ok_or_else(only_decury)?;
-        let apply = || -> io::Result<bool> {
+        let later = self.later.as_ref().ok_or_else(only_decury)?;
+        let apply = || -> Result<bool, LoginError> {
             let autostart = Autostart::new(&format!("decury-{}", self.name))?;
             match choice {
-                Some(true) => autostart.turn_on(&start_command(options)?)?,
+                Some(true) => autostart.turn_on(&later.at_login()?)?,
                 Some(false) => autostart.turn_off()?,
                 None => {}
             }
@@ -149,19 +172,20 @@ impl Caretaker {
         if let Some(job) = self.job {
             _ = job.thread.join();
         }
-        let mut options = self.options?;
-        if self.is_in_background {
-            options.splice(..0, ["--background", "lasting"].map(OsString::from));
-        }
-        Some(Restart { unpacked: self.restored?, page, options })
+        Some(Restart {
+            unpacked: self.restored?,
+            page,
+            later: self.later?,
+            is_in_background: self.is_in_background,
+        })
     }
 }
 
 impl Restart {
     /// Puts the backup in place, and runs this program anew. Returns only if that fails.
     pub(super) fn run(self) -> RunError {
-        let Restart { unpacked, page, options } = self;
-        let install = || -> Result<PathBuf, RunError> {
+        let Restart { unpacked, page, later, is_in_background } = self;
+        let install = || -> Result<Command, RunError> {
             let directory = unpacked.directory().to_owned();
             let _lock = DataDir::open(&directory)?;
             if let Some(aside) = unpacked.install()? {
@@ -171,20 +195,13 @@ impl Restart {
             if let Some((address, secret)) = page {
                 remembered::keep_page(&directory, address.port(), &secret)?;
             }
-            Ok(std::env::current_exe()?)
+            Ok(later.in_place(is_in_background)?)
         };
         match install() {
-            Ok(program) => daemon::become_command(Command::new(program).args(options)).into(),
+            Ok(mut command) => daemon::become_command(&mut command).into(),
             Err(error) => error,
         }
     }
-}
-
-fn start_command(options: &[OsString]) -> io::Result<Vec<String>> {
-    let mut words = vec![std::env::current_exe()?.into_os_string(), "start".into()];
-    words.extend_from_slice(options);
-    let as_text = |word: OsString| word.into_string().map_err(|_| io::Error::other("a path is not UTF-8"));
-    words.into_iter().map(as_text).collect()
 }
 
 fn only_decury() -> Refusal {

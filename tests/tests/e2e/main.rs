@@ -26,6 +26,7 @@ mod identities;
 mod idle;
 mod invitations;
 mod keep;
+mod login;
 mod mailboxes;
 mod messages;
 mod notifications;

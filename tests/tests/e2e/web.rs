@@ -45,6 +45,13 @@ impl SocketPage {
         self.socket.send(Message::text(line)).unwrap();
     }
 
+    /// Uploads a file that fits into one message.
+    pub(crate) fn uploads(&mut self, name: &str, content: &[u8]) {
+        let head = format!("{}\n", serde_json::json!({ "upload": { "name": name, "at": 0 } }));
+        self.socket.send(Message::binary([head.as_bytes(), content].concat())).unwrap();
+        while !self.socket.read().unwrap().is_binary() {}
+    }
+
     /// Waits for an event for which `is_it` returns true. Panics if the node closes the socket before.
     pub(crate) fn event(&mut self, is_it: impl Fn(&Value) -> bool) -> Value {
         let deadline = Instant::now() + PATIENCE;
