@@ -2,10 +2,13 @@
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use crate::platform::autostart as system;
-use crate::private_file;
+use crate::platform::{autostart as system, program};
+use crate::{private_file, small_text};
+
+/// The largest file that is read, in bytes.
+const FILE_MAX: u64 = 64 * 1024;
 
 /// The file that starts one command.
 #[derive(Clone, Debug)]
@@ -21,12 +24,29 @@ impl Autostart {
         Ok(Autostart { name: name.to_owned(), path })
     }
 
-    /// Whether the file exists.
-    pub fn is_on(&self) -> bool {
-        self.path.is_file()
+    /// Returns the command that the next login runs. There is none if the file is turned off, or its program is gone.
+    pub fn command(&self) -> Option<Vec<String>> {
+        let content = match small_text::read(&self.path, FILE_MAX) {
+            Ok(content) => content,
+            Err(error) => {
+                log::debug!("cannot read {}: {error}", self.path.display());
+                return None;
+            }
+        };
+        let command = system::command(&content)?;
+        program::look_up(Path::new(command.first()?))?;
+        (!self.is_disabled()).then_some(command)
     }
 
-    /// Writes the file for a program and its arguments.
+    /// Whether the system's own switch for the file is off. A system that cannot be asked usually has none.
+    fn is_disabled(&self) -> bool {
+        system::is_disabled(&self.name).unwrap_or_else(|error| {
+            log::warn!("cannot ask the system about the start at login: {error}");
+            false
+        })
+    }
+
+    /// Writes the file for a program and its arguments, and turns the system's own switch for it on.
     pub fn turn_on(&self, command: &[OsString]) -> io::Result<()> {
         let words: Option<Vec<String>> = command.iter().map(|word| Some(word.to_str()?.to_owned())).collect();
         let command = &words.ok_or_else(|| io::Error::other("a path is not UTF-8"))?;
@@ -36,7 +56,8 @@ impl Autostart {
         self.path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
         private_file::replace(&self.path, |file, _| {
             file.write_all(system::content(&self.name, command).as_bytes())
-        })
+        })?;
+        if self.is_disabled() { system::enable(&self.name) } else { Ok(()) }
     }
 
     /// Deletes the file.

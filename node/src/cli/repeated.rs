@@ -117,6 +117,18 @@ impl LaterStart {
     }
 }
 
+/// Whether a command line names another data directory than this one.
+pub(crate) fn names_other_data(command: &[String], directory: &Path) -> bool {
+    let mut words = command.iter().map(String::as_str);
+    while let Some(word) = words.next() {
+        let named = if word == "--data" { words.next() } else { word.strip_prefix("--data=") };
+        if let Some(named) = named.map(Path::new) {
+            return named.canonicalize().ok() != directory.canonicalize().ok();
+        }
+    }
+    false
+}
+
 fn is_readable_once(path: &Path) -> bool {
     pipe::is_of_this_process(path) || (pipe::is_pipe(path) && !pipe::is_device(path))
 }

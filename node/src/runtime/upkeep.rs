@@ -16,7 +16,7 @@ use thiserror::Error;
 
 use super::error::RunError;
 use crate::backup::{BackupError, Unpacked, on_screen};
-use crate::cli::repeated::{LaterStart, NotRepeatable};
+use crate::cli::repeated::{LaterStart, NotRepeatable, names_other_data};
 use crate::cli::{NodeArgs, remembered};
 use crate::model::{ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
 use crate::status::print_status;
@@ -152,7 +152,7 @@ impl Caretaker {
     }
 
     fn start_at_login(&self, choice: Option<bool>) -> Result<UpkeepNotice, Refusal> {
-        let later = self.later.as_ref().ok_or_else(only_decury)?;
+        let (later, directory) = self.later.as_ref().zip(self.directory.as_ref()).ok_or_else(only_decury)?;
         let apply = || -> Result<bool, LoginError> {
             let autostart = Autostart::new(&format!("decury-{}", self.name))?;
             match choice {
@@ -160,7 +160,7 @@ impl Caretaker {
                 Some(false) => autostart.turn_off()?,
                 None => {}
             }
-            Ok(autostart.is_on())
+            Ok(autostart.command().is_some_and(|command| !names_other_data(&command, directory)))
         };
         let is_on = apply()
             .map_err(|error| (ErrorCode::NotAllowed, format!("cannot change the start at login: {error}")))?;

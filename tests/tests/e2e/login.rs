@@ -181,3 +181,25 @@ fn a_start_that_cannot_be_repeated_is_refused_with_its_cause() {
     assert!(refusal(&address).contains("the program is no longer at"));
     assert!(!computer.entry().exists());
 }
+
+#[test]
+fn the_switch_is_on_only_if_the_login_would_start_this_node() {
+    let world = TestWorld::new();
+    let computer = Computer::new(&world, "100% mine");
+    let address = computer.address(&mut computer.open(&[]));
+    assert_eq!(switch(&address, None)["kind"], "starts_by_hand");
+    assert_eq!(switch(&address, Some(true))["kind"], "starts_at_login");
+    let entry = fs::read_to_string(computer.entry()).unwrap();
+    assert!(entry.contains("Exec=\"nice\""), "{entry}");
+    for changed in [
+        format!("{entry}Hidden=true\n"),
+        format!("{entry}X-GNOME-Autostart-enabled = false\n"),
+        entry.replace("/decury\"", "/decury (deleted)\""),
+        entry.replace("decury/ann", "decury/other"),
+        String::new(),
+    ] {
+        fs::write(computer.entry(), &changed).unwrap();
+        assert_eq!(switch(&address, None)["kind"], "starts_by_hand", "{changed}");
+        assert_eq!(switch(&address, Some(true))["kind"], "starts_at_login");
+    }
+}

@@ -1,0 +1,20 @@
+//! The file with which each system starts a command at login, and the system's own switch for that file.
+//!
+//! Tests compile all three, so that each format is checked on any system.
+
+#[cfg(any(test, all(unix, not(target_os = "macos"))))]
+#[cfg_attr(any(windows, target_os = "macos"), expect(dead_code, reason = "only its format is tested here"))]
+mod freedesktop;
+#[cfg(any(test, target_os = "macos"))]
+#[cfg_attr(not(target_os = "macos"), expect(dead_code, reason = "only its format is tested here"))]
+mod launchd;
+#[cfg(any(test, windows))]
+#[cfg_attr(not(windows), expect(dead_code, reason = "only its format is tested here"))]
+mod startup_folder;
+
+#[cfg(all(unix, not(target_os = "macos")))]
+pub(crate) use freedesktop::*;
+#[cfg(target_os = "macos")]
+pub(crate) use launchd::*;
+#[cfg(windows)]
+pub(crate) use startup_folder::*;
