@@ -31,6 +31,20 @@ pub fn is_stderr_journal() -> bool {
     false
 }
 
+/// Whether stderr is a pipe, and so probably read by the program that has started this one.
+#[cfg(unix)]
+pub fn is_stderr_pipe() -> bool {
+    use rustix::fs::{FileType, fstat};
+
+    fstat(std::io::stderr()).is_ok_and(|found| FileType::from_raw_mode(found.st_mode) == FileType::Fifo)
+}
+
+/// Windows tells that only through unsafe code.
+#[cfg(windows)]
+pub fn is_stderr_pipe() -> bool {
+    false
+}
+
 /// Raises the limit of open files and sockets to `needed`, as far as the system allows. Returns the limit if it is lower.
 #[cfg(unix)]
 pub fn allow_descriptors(needed: u64) -> Option<u64> {

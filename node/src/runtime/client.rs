@@ -7,7 +7,7 @@ use std::process::{Command, ExitCode};
 use decury::base::id::UserName;
 use decury_cli::data_dir::{DataError, is_memory};
 use decury_cli::platform::program::{self, ProgramError};
-use decury_cli::platform::{desktop, terminal};
+use decury_cli::platform::{desktop, is_stderr_pipe, terminal};
 use decury_cli::{pipe, small_text};
 use thiserror::Error;
 
@@ -82,10 +82,11 @@ fn complain(args: &NodeArgs, why: &str) {
     show_on_desktop(args, "Decury cannot start", why);
 }
 
-/// Repeats a failure in a notification, if the command may have come from an icon. No one reads its output then.
+/// Repeats a failure in a notification, if the command may have come from an icon or the login. No one reads its output then.
 fn show_on_desktop(args: &NodeArgs, title: &str, body: &str) {
     let is_unread = match args.command {
         Some(NodeCommand::Task(TaskCommand::Open)) => !io::stderr().is_terminal() || cfg!(windows),
+        Some(NodeCommand::Task(TaskCommand::Start)) => !io::stderr().is_terminal() && !is_stderr_pipe(),
         _ => false,
     };
     if is_unread && let Err(error) = desktop::notify(title, body, None) {

@@ -1,7 +1,7 @@
 //! Notifications on the desktop, for which scripts stand in, and `!notify`.
 
 use std::fs;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
@@ -126,6 +126,21 @@ fn the_icon_says_why_no_browser_opens() {
     assert_eq!(click("netscape:mosaic --url=%s").0, "");
     let opened = || fs::read_to_string(world.data("bin/mosaic.log")).unwrap_or_default();
     wait_until("the address", || opened().starts_with("--url=http://127.0.0.1:"));
+}
+
+#[test]
+fn a_start_that_fails_at_login_says_why() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    install(&ann, "notify-send", NOTIFY_SEND);
+    fs::create_dir(&ann.data).unwrap();
+    fs::write(ann.data.join("node.db"), "no store").unwrap();
+    let mut start = on_desktop(&world, &ann, "start", "live");
+    assert_eq!(world.run("script", &mut start).ended().code, Some(1));
+    assert_eq!(shown(&world), "", "a script reads the error itself");
+    assert_eq!(start.stderr(Stdio::null()).status().unwrap().code(), Some(1));
+    assert!(shown(&world).starts_with("Decury cannot start: the data file"), "{}", shown(&world));
 }
 
 #[test]
