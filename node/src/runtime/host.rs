@@ -25,9 +25,7 @@ use super::own_tracker::OwnTracker;
 use super::upkeep::{Caretaker, Restart};
 use crate::cli::remembered::Remembered;
 use crate::local::{LocalServer, Wish};
-use crate::model::{
-    Change, Command, InputLine, KeyNotice, Notice, Notification, Program, SessionEvent, UpkeepNotice,
-};
+use crate::model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
 use crate::session::{Ending, Session};
 use crate::status::{self, print_status};
 use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
@@ -160,9 +158,9 @@ impl User for Host {
         self.notifier.is_some()
     }
 
-    fn notify_desktop(&self, notification: Notification) {
+    fn notify_desktop(&self, title: &str, body: &str) {
         if let Some(notifier) = &self.notifier {
-            notifier.show(notification);
+            notifier.show(title, body);
         }
     }
 

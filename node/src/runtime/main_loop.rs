@@ -11,7 +11,7 @@ use super::error::RunError;
 use super::network::MachineNetwork;
 use crate::local::LocalServer;
 use crate::model::line_number::LOCAL_CLIENTS;
-use crate::model::{Command, Notification, SessionEvent};
+use crate::model::{Command, SessionEvent};
 use crate::session::Session;
 use crate::store::Store;
 use crate::timeline::ScreenId;
@@ -54,7 +54,7 @@ pub(super) trait User {
         false
     }
 
-    fn notify_desktop(&self, _notification: Notification) {}
+    fn notify_desktop(&self, _title: &str, _body: &str) {}
 
     fn quits_in_page(&mut self) {}
 
@@ -207,8 +207,14 @@ impl MainLoop {
         while let Some(notification) = self.session.poll_notification() {
             let is_shown_here = user.pages().is_some_and(|pages| pages.notify(&notification));
             if !is_shown_here {
-                user.notify_desktop(notification);
+                user.notify_desktop(&notification.title, &notification.body);
             }
+        }
+        // A page finds the question in its scene, and has its own words for it.
+        if let Some(question) = self.session.poll_question()
+            && !user.pages().is_some_and(Connector::notifies_here)
+        {
+            user.notify_desktop(&question, "Open Decury to answer.");
         }
         while let Some((screen, update)) = self.session.poll_update() {
             if screen == TERMINAL

@@ -203,6 +203,14 @@ impl Timeline {
         open.any(|screen| screen.is_watching || screen.visible.is_some())
     }
 
+    /// Whether the user is looking at any conversation.
+    pub(crate) fn is_any_watched(&self) -> bool {
+        self.screens
+            .values()
+            .filter_map(|screen| screen.position)
+            .any(|position| self.is_watched(position.chat))
+    }
+
     /// Whether the user has seen a message that the store still counts as unread.
     pub(crate) fn is_seen(&self, chat: Chat, id: MessageId) -> bool {
         self.seen.contains(chat, id)

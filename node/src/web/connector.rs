@@ -143,12 +143,17 @@ impl Connector {
         self.flags.notifies.load(Ordering::Acquire)
     }
 
+    /// Whether a page shows notifications on this computer, in the place of the desktop.
+    pub(crate) fn notifies_here(&self) -> bool {
+        self.flags.notifies_here.load(Ordering::Acquire)
+    }
+
     /// Passes a notification on to the pages. Returns whether one of them shows it on this computer.
     pub(crate) fn notify(&self, notification: &Notification) -> bool {
         if self.notifies() {
             self.tell(News::Notification(Box::new(notification.clone())));
         }
-        self.flags.notifies_here.load(Ordering::Acquire)
+        self.notifies_here()
     }
 
     /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.

@@ -9,6 +9,7 @@ use crate::background::Ann;
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 use crate::process::wait_until;
+use crate::web::SocketPage;
 
 /// Takes a notification only on a bus that is called `live`, and notes it.
 const NOTIFY_SEND: &str =
@@ -96,6 +97,30 @@ fn a_failed_notification_is_reported_and_the_next_one_is_tried_anew() {
     mention_in(&mut bob, "three");
     wait_until("a notification", || failure(&ann).is_empty());
     assert_eq!(shown(&world), "bob in #three: @ann Q&A\n");
+}
+
+#[test]
+fn a_question_that_waits_for_the_user_shows_on_the_desktop() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    install(&ann, "notify-send", NOTIFY_SEND);
+    let mut start = on_desktop(&world, &ann, "start", "live");
+    start.args(["--join", "camp", "--web=127.0.0.1:0", "--web-url", "http://camp.example/"]);
+    let said = world.run("start", &mut start).ended().said.errors;
+    let proxied = said.iter().find(|line| line.contains("the proxy must")).unwrap();
+    let origin = format!("http://{}", proxied.rsplit(' ').next().unwrap());
+    let own = world.run("open", &mut ann.command(&["open", "--stay"])).says(" in your browser");
+    let mut page = SocketPage::at(&origin, own.split(['#', ' ']).nth(2).unwrap());
+    page.event(|event| event["event"] == "joined");
+    page.types("!visitors on #camp");
+    let entrance = page.event(|event| event["re"] == 1);
+    drop(page);
+
+    let mut phone = SocketPage::at(&origin, entrance["url"].as_str().unwrap().split_once('#').unwrap().1);
+    phone.types(r#"{"knock":"Pia"}"#);
+    wait_until("a notification", || shown(&world).ends_with('\n'));
+    assert_eq!(shown(&world), "Pia wants to join #camp: Open Decury to answer.\n");
 }
 
 #[test]

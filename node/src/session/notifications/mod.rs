@@ -1,12 +1,14 @@
 //! Decides which messages notify the user: those that the user wants to hear of, and has read on no computer.
 //!
 //! A message waits for others that may come with it, and for the news that it is read elsewhere. Then the store says which
-//! are still unread, and one notification covers them all.
+//! are still unread, and one notification covers them all. `questions` does the same for notices.
+
+mod questions;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use decury::base::id::MessageId;
+use decury::base::id::{GroupName, MessageId};
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
@@ -15,6 +17,7 @@ use crate::model::journal_record::HistoryEntry;
 use crate::model::mentions::{Me, is_wanted};
 use crate::model::{Arrival, Chat, DeviceNotice, Notice, Notification, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
+use questions::Questions;
 
 /// The time in which the user's other computers report that a message is read.
 const READ_ELSEWHERE_WITHIN: Duration = Duration::from_secs(1);
@@ -31,6 +34,7 @@ const BODY_CHARS: usize = 160;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notifications {
+    questions: Questions,
     waiting: BTreeMap<Chat, Batch>,
     shown_at: Recent<Chat, Instant>,
     ready: VecDeque<Notification>,
@@ -49,6 +53,11 @@ struct Batch {
     has_late: bool,
 }
 
+/// Returns what the user calls a group.
+fn place(core: &Core, group: GroupName) -> String {
+    core.timeline.title(group).map_or_else(|| format!("#{group}"), ToString::to_string)
+}
+
 fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
     let name = core.names().of(latest.from);
     let mut body = latest.text.without_markup();
@@ -56,14 +65,13 @@ fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEnt
         body.replace_range(end.., "…");
     }
     let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
-    let place = |group| core.timeline.title(group).map_or_else(|| format!("#{group}"), ToString::to_string);
     let title = match (chat, messages.len()) {
         (Chat::User(_), 1) => name,
         (Chat::User(_), count) => format!("{count}{more} messages from {name}"),
-        (Chat::Group(group), 1) => format!("{name} in {}", place(group)),
+        (Chat::Group(group), 1) => format!("{name} in {}", place(core, group)),
         (Chat::Group(group), count) => {
             body = format!("{name}: {body}");
-            format!("{count}{more} messages in {}", place(group))
+            format!("{count}{more} messages in {}", place(core, group))
         }
     };
     Notification { chat, messages, title, body }
@@ -72,6 +80,7 @@ fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEnt
 impl Notifications {
     pub(crate) fn new(core: &Core) -> Notifications {
         Notifications {
+            questions: Questions::default(),
             waiting: BTreeMap::new(),
             shown_at: Recent::new(CHATS_MAX),
             ready: VecDeque::new(),
@@ -83,6 +92,10 @@ impl Notifications {
 
     pub(crate) fn poll(&mut self) -> Option<Notification> {
         self.ready.pop_front()
+    }
+
+    pub(crate) fn poll_question(&mut self) -> Option<String> {
+        self.questions.poll()
     }
 
     /// Notes that the front end gets this event.
@@ -114,6 +127,7 @@ impl Notifications {
                 };
                 self.add(core.now, arrival.chat, arrival.message.id, wait);
             }
+            SessionEvent::Notice { re: None, notice } => self.questions.report(core, notice),
             _ => {}
         }
     }

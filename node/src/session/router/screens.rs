@@ -43,6 +43,11 @@ impl Session {
         self.notifications.poll()
     }
 
+    /// Returns the summary of a new question that waits for the user, for the desktop.
+    pub fn poll_question(&mut self) -> Option<String> {
+        self.notifications.poll_question()
+    }
+
     /// The screens keep their last scene while the session leaves its groups.
     pub(super) fn screens_timeout(&self) -> Option<Wakeup> {
         let holds = |(group, _)| !self.core.endpoint.held(group).is_empty();

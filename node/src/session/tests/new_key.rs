@@ -8,7 +8,7 @@ use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, 
 use super::stories::{has_notice, run, typed};
 use super::world::SessionWorld;
 use super::*;
-use crate::model::{Change, PeopleCommand, Response};
+use crate::model::{Alerts, Change, PeopleCommand, Response};
 use crate::session::context::BadStatement;
 
 /// Returns the name with the mark of a node's present key.
@@ -96,6 +96,21 @@ fn members_shut_the_old_key_out_while_the_admin_is_away() {
     assert_eq!([laptop, bob].map(|node| typed(&mut world, node, "#camp").len()), [0, 0]);
     run(&mut world, ann, "!trust bob");
     assert_eq!([laptop, bob].map(|node| typed(&mut world, node, "#camp").len()), [0, 1]);
+}
+
+#[test]
+fn a_new_key_notifies_those_who_must_act_unless_they_have_turned_that_off() {
+    let mut world = super::routes::camp();
+    let laptop = second(&mut world, BOB);
+    for node in [ANN, BOB, CID, laptop] {
+        super::routes::listen(&mut world, node);
+    }
+    world.nodes[CID].session.core.config.alerts.set(None, Alerts::Off);
+    run(&mut world, BOB, "!newkey");
+    let questions = [ANN, laptop, BOB, CID].map(|node| world.nodes[node].session.poll_question());
+    let expected = [Some("bob has a new key"), Some("Your key was replaced on another computer"), None, None];
+    assert_eq!(questions.each_ref().map(Option::as_deref), expected);
+    assert_eq!(noticed(&world, CID, "key_retired"), ["bob"]);
 }
 
 #[test]

@@ -29,6 +29,9 @@ export function closeAll() {
   close(() => true);
 }
 
+/** @param {Notice} notice While this browser shows notifications, the node leaves these to it. */
+const awaitsUser = ({ kind, choices }) => Boolean(choices) || kind === 'own_key_retired';
+
 /** Shows the scene's new notices, and removes those that are over. */
 export function showStanding() {
   const all = scene.notices.map(standingNotice);
@@ -41,7 +44,7 @@ export function showStanding() {
   }
   for (const one of all.filter(({ state }) => !known.has(state))) {
     notice(one);
-    if (one.kind === 'knock') notify({ title: one.title ?? '', body: one.text, key: `knock ${one.user}` }).then(explain);
+    if (awaitsUser(one) && scene.alerts !== 'off') notify({ title: one.title ?? 'Decury', body: one.text, key: `${one.kind} ${one.user}` }).then(explain);
   }
   known = new Set([...all.map(({ state }) => state), ...scene.conversations.map(stageOf)]);
   close(({ state }) => state !== undefined && !known.has(state));
