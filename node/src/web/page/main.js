@@ -33,6 +33,8 @@ const { classList } = document.body;
 let visited = '';
 /** The connections that have ended or failed in a row. */
 let failures = 0;
+/** What the page has last said about them. */
+let advised = '';
 
 /** @type {Record<string, (event: any) => void>} */
 const INSIDE = {
@@ -107,6 +109,7 @@ function changedElsewhere(name) {
 
 function connected() {
   failures = 0;
+  advised = '';
   close(({ kind }) => kind === 'link');
 }
 
@@ -115,18 +118,35 @@ function closed(end, reason) {
   changed();
   // A short break shows only in the header.
   if (!end && (++failures < 2 || isAwaitingNode)) return;
-  if (!end) return notice({ kind: 'link', text: connectionAdvice(reason) });
+  if (!end) return showAdvice(connectionAdvice(reason));
+  advised = '';
   closeAll();
   if (end === 'denied') showDenied(Boolean(me.user));
   else if (end === 'elsewhere') showElsewhere(() => connect());
   else showRefused();
 }
 
+/** @typedef {Pick<import('./notices.js').Notice, 'text' | 'choices'>} Advice */
+
+/** @param {Advice} advice A notice that each attempt replaced would lose a click on its button. */
+function showAdvice(advice) {
+  if (advice.text !== advised) notice({ kind: 'link', ...advice });
+  advised = advice.text;
+}
+
+/** @returns {Advice} */
 function connectionAdvice(reason = '') {
-  if (isBlocked()) return 'Decury answers, but its WebSocket does not get through. A proxy must pass WebSockets on, and --web-url must name this address.';
-  if (reason) return `Connecting to Decury … It answers: ${reason}.`;
-  if (me.user && me.isLocal) return 'Connecting to Decury … Is it running?';
-  return `Connecting to Decury … Is its computer on, and in your network?${isScanned ? ' If its address has changed, scan a new code.' : ''}`;
+  if (isBlocked()) return { text: 'Decury answers, but its WebSocket does not get through. A proxy must pass WebSockets on, and --web-url must name this address.' };
+  if (reason) return { text: `Connecting to Decury … It answers: ${reason}.` };
+  const question = me.user && me.isLocal ? 'Is it running?' : 'Is its computer on, and in your network?';
+  const moved = isScanned ? ' If its address has changed, scan a new code.' : '';
+  if (location.protocol !== 'https:') return { text: `Connecting to Decury … ${question}${moved}` };
+  // Chrome forgets its consent to a certificate after a week. A script cannot tell that from a computer that is off,
+  // and only a reload makes the browser ask again.
+  return {
+    text: `Connecting to Decury … ${question} If so, your browser may no longer accept its certificate. Reload to see.${moved}`,
+    choices: [['Reload', () => location.reload()]],
+  };
 }
 
 addEventListener('draw', () => {
