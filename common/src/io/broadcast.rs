@@ -5,12 +5,23 @@ use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 
 use if_addrs::{IfAddr, Interface};
 
+use super::denial;
+
 /// The machine's networks that have a broadcast address.
 #[derive(Debug, Default)]
 pub(super) struct Subnets {
     used: Vec<Subnet>,
     /// Those that the node stays out of. A socket gets their broadcasts anyway.
     unused: Vec<Subnet>,
+}
+
+/// The reason why a datagram has left by no network.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum NoBroadcast {
+    /// The system keeps this program out of the local network.
+    Denied,
+    /// There is no such network, or sending has failed for another reason.
+    Failed,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -38,16 +49,21 @@ impl Subnets {
         subnets
     }
 
-    /// Sends a datagram to everyone in the used networks. Returns whether it has left by any.
-    pub(super) fn broadcast(&self, bytes: &[u8], port: u16) -> bool {
-        let mut has_left = false;
+    /// Sends a datagram to everyone in the used networks. It is enough that it leaves by one of them.
+    pub(super) fn broadcast(&self, bytes: &[u8], port: u16) -> Result<(), NoBroadcast> {
+        let mut result = Err(NoBroadcast::Failed);
         for subnet in &self.used {
             match subnet.broadcast(bytes, port) {
-                Ok(()) => has_left = true,
-                Err(error) => log::debug!("no broadcast from {}: {error}", subnet.own),
+                Ok(()) => result = Ok(()),
+                Err(error) => {
+                    log::debug!("no broadcast from {}: {error}", subnet.own);
+                    if result.is_err() && denial::is_likely(&error, Ipv4Addr::BROADCAST.into()) {
+                        result = Err(NoBroadcast::Denied);
+                    }
+                }
             }
         }
-        has_left
+        result
     }
 
     /// Whether a sender is in a network that the node stays out of.

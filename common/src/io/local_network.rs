@@ -9,7 +9,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use mio::{Interest, Registry, Token};
 use socket2::{SockRef, Socket};
 
-use super::broadcast::Subnets;
+use super::broadcast::{NoBroadcast, Subnets};
+use super::denial;
 use super::multicast_group::{
     GroupSocket, INTERFACES_MAX, Loopback, MulticastGroup, find_interfaces, no_interface,
 };
@@ -76,16 +77,26 @@ impl LocalNetwork {
 
     /// Sends an announcement on all interfaces.
     ///
-    /// Returns an error if it left by none of them, but the previous one did leave.
+    /// Returns an error if it left by none of them, but the previous one did leave. Its kind is `PermissionDenied` if the
+    /// system keeps this program out of the local network.
     pub fn send(&mut self, bytes: &[u8]) -> Option<io::Error> {
-        let sent = self.families.iter_mut().map(|family| {
+        let mut sent = Err(no_interface());
+        let mut is_denied = false;
+        for family in &mut self.families {
             if let Err(error) = family.follow_interfaces(&self.registry, self.token) {
                 log::debug!("no announcements arrive at {}: {error}", family.bound);
             }
-            family.send(bytes)
-        });
-        let sent = sent.reduce(Result::or);
-        let sent = sent.unwrap_or_else(|| Err(no_interface()));
+            sent = sent.or(family.multicast(bytes));
+            match family.subnets.broadcast(bytes, PORT) {
+                Ok(()) => sent = Ok(()),
+                Err(NoBroadcast::Denied) => is_denied = true,
+                Err(NoBroadcast::Failed) => {}
+            }
+        }
+        // Multicast still works on loopback then, which reaches no other computer.
+        if is_denied {
+            sent = Err(denial::error());
+        }
         let was_stuck = std::mem::replace(&mut self.is_stuck, sent.is_err());
         sent.err().filter(|_| !was_stuck)
     }
@@ -128,12 +139,11 @@ impl FamilySockets {
         self.group.follow(&found, |socket| Listener::register(socket, registry, token))
     }
 
-    fn send(&self, bytes: &[u8]) -> io::Result<()> {
-        let multicast = self.group.on_each(|listener, interface| {
+    fn multicast(&self, bytes: &[u8]) -> io::Result<()> {
+        self.group.on_each(|listener, interface| {
             let to = self.group.aim(listener, interface)?;
             listener.socket.send_to(bytes, to).map(drop)
-        });
-        if self.subnets.broadcast(bytes, PORT) { Ok(()) } else { multicast }
+        })
     }
 }
 

@@ -37,6 +37,7 @@ mod bind;
 mod broadcast;
 mod casts;
 mod clock;
+mod denial;
 mod dialable;
 mod driver;
 mod entropy;

@@ -16,6 +16,7 @@ use socket2::{SockRef, Socket, Type};
 
 use super::bind::bind;
 use super::clock::SystemClock;
+use super::denial;
 use super::limits::{
     SOCKET_BUFFER_BYTES, UDP_BUFFER_BYTES, UDP_BUFFERS, UDP_BUFFERS_PER_TURN, UDP_PAYLOAD_MAX,
     UDP_TRANSMITS_PER_TURN,
@@ -64,6 +65,8 @@ pub struct Udp {
     readable: bool,
     blocked: Option<Blocked>,
     sources: AskedAddresses,
+    /// Whether the log has the advice for a denied local network.
+    has_reported_denial: bool,
     stats: UdpStats,
 }
 
@@ -110,6 +113,7 @@ impl Udp {
             readable: true,
             blocked: None,
             sources: AskedAddresses::default(),
+            has_reported_denial: false,
             stats: UdpStats::default(),
         })
     }
@@ -273,11 +277,19 @@ impl Udp {
                 // This machine may have lost the address.
                 Err(_) if source.take().is_some() => self.forget_source(transmit.to),
                 Err(error) => {
-                    log::debug!("udp {}: a datagram to {} is lost: {error}", self.local, transmit.to);
+                    self.report_loss(transmit.to, &error);
                     self.stats.datagrams_lost += datagrams;
                     sent = end;
                 }
             }
+        }
+    }
+
+    fn report_loss(&mut self, to: SocketAddr, error: &io::Error) {
+        log::debug!("udp {}: a datagram to {to} is lost: {error}", self.local);
+        if !self.has_reported_denial && denial::is_likely(error, to.ip()) {
+            self.has_reported_denial = true;
+            log::warn!("cannot send to {to}: {error}. If that computer is on, {}", denial::ADVICE);
         }
     }
 

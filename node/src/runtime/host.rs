@@ -175,6 +175,9 @@ impl User for Host {
             self.local.close();
         }
         node.network.transmit(now, &mut node.session);
+        if let Some(why) = node.network.poll_denial() {
+            self.notify_desktop("Decury cannot find the people in your network", &why);
+        }
         self.streams.transmit(&mut node.driver, &mut node.session);
     }
 

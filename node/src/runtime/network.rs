@@ -1,5 +1,6 @@
 //! The node's network access: UDP socket, own addresses, local discovery and name lookups.
 
+use std::io::ErrorKind;
 use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
@@ -37,6 +38,8 @@ pub(crate) struct MachineNetwork {
     /// Whether the sockets for IP multicast are open.
     pub(super) has_multicast: bool,
     resolver: Resolver,
+    /// Why the system keeps this node out of the local network, until the desktop has been told.
+    denial: Option<String>,
 }
 
 impl MachineNetwork {
@@ -79,6 +82,7 @@ impl MachineNetwork {
             addresses,
             look_at: driver.now() + LOOK_EVERY,
             resolver: Resolver::new(driver.waker()),
+            denial: None,
         })
     }
 
@@ -120,8 +124,16 @@ impl MachineNetwork {
                 && !(self.awaits_local && is_unplugged())
             {
                 print_status(&format!("--discover cannot search the local network at the moment: {error}"));
+                if error.kind() == ErrorKind::PermissionDenied {
+                    self.denial = Some(error.to_string());
+                }
             }
         }
+    }
+
+    /// Returns why the system has begun to keep this node out of the local network. Only the user can change that.
+    pub(super) fn poll_denial(&mut self) -> Option<String> {
+        self.denial.take()
     }
 
     /// Compares the machine's addresses with the announced ones.

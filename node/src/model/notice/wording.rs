@@ -223,6 +223,10 @@ fn earlier(chat: Chat, count: u32) -> String {
 fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
     let advice = match from.is_some_and(|from| from.ip().is_loopback()) && !address.ip().is_loopback() {
         true => "This computer is in no network, or --bind names a loopback address",
+        false if cfg!(target_os = "macos") => {
+            "Check that a node runs there, that its limits allow yours, that no firewall blocks UDP, and that macOS \
+             allows this program the local network (System Settings, Privacy & Security)"
+        }
         false => "Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP",
     };
     format!("no answer from {address} over UDP{}; still trying. {advice}", origin(from))
