@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 use super::extract::{self, Damage};
 use super::{BackupError, archive};
-use crate::store::{FORMAT, STORE_FILE};
+use crate::store::{STORE_FILE, snapshot};
 
 /// Dropping this deletes the files, and leaves the user's data as it is.
 #[derive(Debug)]
@@ -29,7 +29,7 @@ impl Unpacked {
         extract::all(content, u64::MAX, Some(files.path()))
             .map_err(|error| BackupError::of_extraction(error, file, directory))?;
         // The store's own words would name the temporary file, and advise to move that away.
-        FORMAT.open(&files.path().join(STORE_FILE), |_| Ok(())).map_err(|error| match error {
+        snapshot::check(&files.path().join(STORE_FILE)).map_err(|error| match error {
             DatabaseError::Damaged(_, why) => BackupError::Damaged(file.to_owned(), Damage::Store(why)),
             DatabaseError::Newer(..) => BackupError::Newer(file.to_owned()),
             DatabaseError::Outdated(_, why) | DatabaseError::Unusable(_, why) => {

@@ -43,13 +43,18 @@ pub(crate) fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError>
         let copy = scratch.path().join(STORE_FILE);
         if try_copy(store, &copy).map_err(unwritable)? {
             // Closing it merges the log.
-            FORMAT.open(&copy, |_| Ok(())).map_err(|error| of_original(error, store))?;
+            check(&copy).map_err(|error| of_original(error, store))?;
             return Ok(scratch);
         }
         if Instant::now() >= deadline {
             return Err(SnapshotError::Busy(store.to_owned()));
         }
     }
+}
+
+/// Opens a copy of a store, and closes it again. Another program's database may have the same number of its format.
+pub(crate) fn check(copy: &Path) -> Result<(), DatabaseError> {
+    FORMAT.open(copy, |store| store.prepare("SELECT text FROM messages").map(drop)).map(drop)
 }
 
 /// Lets an error about a copy name the store, since the copy is deleted by the time that the user reads it.

@@ -139,3 +139,16 @@ fn the_backup_of_a_damaged_store_names_that_store() {
     assert!(line.contains(&format!("{} is damaged", store.display())), "{line}");
     assert!(!world.data("saved").exists());
 }
+
+#[test]
+fn the_database_of_another_program_replaces_no_store() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    ann.runs(&["--join", "lobby", "send", "--wait", "0s", "lobby", "before"], 3);
+    ann.runs_script("decury backup - | tar -xz decury-backup-1 node.db");
+    rusqlite::Connection::open(world.data("node.db")).unwrap().execute_batch("DROP TABLE messages").unwrap();
+    ann.runs_script("tar -czf foreign decury-backup-1 node.db");
+    assert!(ann.fails(&["restore", "--replace", "foreign"], 1).contains("its store is damaged"));
+    assert_eq!(ann.texts("lobby", 9), ["before"]);
+}
