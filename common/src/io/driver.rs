@@ -199,19 +199,9 @@ impl Driver {
     }
 
     /// Whether the next wait would return at once.
-    pub(crate) fn has_work(&self) -> bool {
+    fn has_work(&self) -> bool {
         let has_casts = self.casts.as_ref().is_some_and(CastSockets::is_readable);
         self.awake || self.udp.as_ref().is_some_and(|udp| udp.is_readable() || has_casts)
-    }
-
-    /// Makes sure that the poll has an event by this time, or at once if work is left. A standby needs that.
-    pub(crate) fn ring_by(&mut self, due: Instant) -> io::Result<()> {
-        let now = self.clock.now();
-        if self.has_work() || due <= now {
-            self.waker.wake();
-            return Ok(());
-        }
-        self.timer.set(now, due)
     }
 
     /// Sets the timer, and returns the poll's timeout.

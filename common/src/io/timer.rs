@@ -40,30 +40,23 @@ impl Timer {
     /// The timer is edge-triggered, so it need not be read. A timer left from an earlier wait ends a later one at
     /// most once.
     pub(super) fn arm(&mut self, now: Instant, due: Instant) -> io::Result<Option<Duration>> {
+        use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_settime};
+
         let timeout = due.since(now);
         if timeout.is_zero() || timeout > FINE {
             return Ok(Some(timeout));
         }
-        self.set(now, due)?;
-        Ok(None)
-    }
-
-    /// Makes the poll readable at `due`, which must be after `now`.
-    pub(super) fn set(&mut self, now: Instant, due: Instant) -> io::Result<()> {
-        use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_settime};
-
-        let timeout = due.since(now);
         // Many turns leave the deadline as it is, and setting a timer takes microseconds in a virtual machine.
         if due == self.due {
-            return Ok(());
+            return Ok(None);
         }
         let once = Itimerspec {
             it_interval: Timespec { tv_sec: 0, tv_nsec: 0 },
-            it_value: Timespec { tv_sec: timeout.as_secs() as _, tv_nsec: timeout.subsec_nanos().into() },
+            it_value: Timespec { tv_sec: 0, tv_nsec: timeout.subsec_nanos().into() },
         };
         timerfd_settime(&self.fd, TimerfdTimerFlags::empty(), &once)?;
         self.due = due;
-        Ok(())
+        Ok(None)
     }
 }
 
@@ -75,9 +68,5 @@ impl Timer {
 
     pub(super) fn arm(&mut self, now: Instant, due: Instant) -> io::Result<Option<Duration>> {
         Ok(Some(due.since(now)))
-    }
-
-    pub(super) fn set(&mut self, _: Instant, _: Instant) -> io::Result<()> {
-        Err(io::ErrorKind::Unsupported.into())
     }
 }

@@ -1,4 +1,4 @@
-//! The loop behind a [`Node`](super::Node), and its thread.
+//! The thread behind a [`Node`](super::Node).
 
 use std::any::Any;
 use std::io;
@@ -12,13 +12,12 @@ use mio::Token;
 
 use super::GroupError;
 use super::queues::Queues;
-use super::seat::Turns;
 use super::shared::{SharedNode, State};
 use crate::base::limits::PEERS_MAX;
 use crate::base::time::Instant;
 use crate::endpoint::ForeignDatagram;
 use crate::io::limits::UDP_TRANSMITS_PER_TURN;
-use crate::io::{Driver, LocalNetwork, Standby, dialable};
+use crate::io::{Driver, LocalNetwork, dialable};
 use crate::machine::Wakeup;
 
 /// The poll token of the socket for local discovery.
@@ -30,7 +29,7 @@ const ROUNDS: usize = 4;
 /// The shortest time between two warnings about nodes of another version.
 const WARN_EVERY: Duration = Duration::from_secs(60);
 
-/// The sockets of the loop, and what it keeps between turns.
+/// The sockets of the thread.
 pub(super) struct Background {
     driver: Driver,
     bound: SocketAddr,
@@ -39,11 +38,6 @@ pub(super) struct Background {
     warn_at: Instant,
     /// Whether the system chose the port. Otherwise the node may come back there, and its peers must look for it.
     is_ephemeral: bool,
-    wakeup: Wakeup,
-    /// Whether a reader runs the present turn, and whether one has left tasks for the node's thread to wake.
-    is_borrowed: bool,
-    has_tasks: bool,
-    outcome: Option<Result<(), String>>,
 }
 
 impl Background {
@@ -55,10 +49,6 @@ impl Background {
             bound,
             local: None,
             is_ephemeral,
-            wakeup: Wakeup { at: Instant::ZERO, reason: "node: start" },
-            is_borrowed: false,
-            has_tasks: false,
-            outcome: None,
         }
     }
 
@@ -69,14 +59,12 @@ impl Background {
     }
 
     /// Starts the thread. However it ends, the node's handles learn of it.
-    pub(super) fn spawn(
-        mut self,
-        shared: Arc<SharedNode>,
-        standby: Option<Standby>,
-    ) -> io::Result<JoinHandle<()>> {
-        self.driver.stay_awake();
+    pub(super) fn spawn(mut self, shared: Arc<SharedNode>) -> io::Result<JoinHandle<()>> {
         thread::Builder::new().name("decury".to_owned()).spawn(move || {
-            let ended = shared.seat.attend(&shared, Box::new(self), standby);
+            let ended = match catch_unwind(AssertUnwindSafe(|| self.run(&shared))) {
+                Ok(ended) => ended.map_err(|error| error.to_string()),
+                Err(panic) => Err(format!("its thread has panicked: {}", panic_text(&*panic))),
+            };
             if let Err(reason) = &ended {
                 log::error!("the node has stopped: {reason}");
             }
@@ -84,36 +72,26 @@ impl Background {
         })
     }
 
-    /// Takes one turn. Returns whether the node is closed.
-    fn try_turn(&mut self, shared: &SharedNode, until: Option<Instant>) -> io::Result<bool> {
-        self.is_borrowed = until.is_some();
-        let until = until.map(|at| Wakeup { at, reason: "node: a reader's time limit" });
-        self.driver.wait(Wakeup::earliest(Some(self.wakeup), until))?;
-        shared.set_coming(true);
-        let mut state = shared.lock();
-        if shared.is_poisoned() {
-            return Err(io::Error::other("a call has panicked"));
-        }
-        self.receive(&mut state);
-        shared.set_coming(false);
-        state = self.exchange(shared, state);
-        if state.queues.is_closed() {
-            self.announce_end(&mut state.queues);
-            return Ok(true);
-        }
-        let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
-        let others = Wakeup::earliest(state.queues.poll_timeout(), state.peers.poll_timeout());
-        self.wakeup = Wakeup::earliest(others, Some(check)).unwrap_or(check);
-        self.unlock(state);
-        Ok(false)
-    }
-
-    /// A task's waker is the application's code. It may be slow, or need a lock that the reader holds.
-    fn unlock(&mut self, state: MutexGuard<'_, State>) {
-        if self.is_borrowed {
-            self.has_tasks = SharedNode::unlock_without_tasks(state);
-        } else {
-            self.has_tasks = false;
+    fn run(&mut self, shared: &SharedNode) -> io::Result<()> {
+        let mut wakeup = None;
+        self.driver.stay_awake();
+        loop {
+            self.driver.wait(wakeup)?;
+            shared.set_coming(true);
+            let mut state = shared.lock();
+            if shared.is_poisoned() {
+                return Err(io::Error::other("a call has panicked"));
+            }
+            self.receive(&mut state);
+            shared.set_coming(false);
+            state = self.exchange(shared, state);
+            if state.queues.is_closed() {
+                self.announce_end(&mut state.queues);
+                return Ok(());
+            }
+            let check = Wakeup { at: self.check_at, reason: "network: check this computer's addresses" };
+            let own = Wakeup::earliest(state.peers.poll_timeout(), Some(check));
+            wakeup = Wakeup::earliest(state.queues.poll_timeout(), own);
             SharedNode::unlock(state);
         }
     }
@@ -161,7 +139,7 @@ impl Background {
             if !node.collect(now) {
                 return state;
             }
-            self.unlock(state);
+            SharedNode::unlock(state);
             state = shared.lock();
         }
         self.driver.stay_awake();
@@ -176,32 +154,6 @@ impl Background {
                 self.driver.transmit(&mut node.endpoint);
             }
         }
-    }
-}
-
-impl Turns<SharedNode> for Background {
-    fn driver(&mut self) -> &mut Driver {
-        &mut self.driver
-    }
-
-    fn turn(&mut self, shared: &SharedNode, until: Option<Instant>) {
-        self.outcome = match catch_unwind(AssertUnwindSafe(|| self.try_turn(shared, until))) {
-            Ok(Ok(is_closed)) => is_closed.then_some(Ok(())),
-            Ok(Err(error)) => Some(Err(error.to_string())),
-            Err(panic) => Some(Err(format!("its thread has panicked: {}", panic_text(&*panic)))),
-        };
-    }
-
-    fn due(&self) -> Instant {
-        self.wakeup.at
-    }
-
-    fn needs_own_thread(&self) -> bool {
-        self.has_tasks || self.outcome.is_some()
-    }
-
-    fn outcome(&mut self) -> &mut Option<Result<(), String>> {
-        &mut self.outcome
     }
 }
 

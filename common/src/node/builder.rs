@@ -15,7 +15,7 @@ use crate::base::id::UserName;
 use crate::base::limits::PeerLimits;
 use crate::endpoint::{Config, Endpoint};
 use crate::identity::UserSecret;
-use crate::io::{Driver, LookUp, Resolver, Standby, ask_system, dialable, random_bytes};
+use crate::io::{Driver, LookUp, Resolver, ask_system, dialable, random_bytes};
 
 /// The settings of a [`Node`]. Every setting has a useful default.
 #[derive(Clone, Debug)]
@@ -149,13 +149,12 @@ impl NodeBuilder {
         }
         let queues = Queues::new(endpoint, patience);
         let inbox = queues.inbox.clone();
-        let (standby, switch) = Standby::of(&driver)?.unzip();
-        let shared = Arc::new(SharedNode::new(queues, peers, &driver, switch));
+        let shared = Arc::new(SharedNode::new(queues, peers, &driver));
         let mut background = Background::new(driver, bound, asked.port() == 0);
         if self.discover {
             background.discover();
         }
-        let thread = Mutex::new(Some(background.spawn(shared.clone(), standby)?));
+        let thread = Mutex::new(Some(background.spawn(shared.clone())?));
         Ok(Node(Arc::new(Running { shared, inbox, joined: RwLock::default(), name, bound, thread })))
     }
 

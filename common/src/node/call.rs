@@ -1,18 +1,14 @@
 //! Calls that wait: futures that need no runtime, and that a thread can also wait for.
 
-use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::{Pin, pin};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 use std::{fmt, future};
 
 use thiserror::Error;
-
-use crate::io;
 
 /// A call that may have to wait. Finish it with `.await` under any runtime, or block with [`wait`](Call::wait) or
 /// [`within`](Call::within).
@@ -61,102 +57,22 @@ pub(super) fn call<T, P: FnMut(&mut Context<'_>) -> Poll<T>>(poll: P) -> Call<fu
     Call(future::poll_fn(poll))
 }
 
-/// A thread that waits for a call, parked or in a node's poll.
-pub(super) struct Caller {
-    thread: Thread,
-    is_woken: AtomicBool,
-    /// Ends the wait of the poll, while the thread runs a node's loop.
-    poll: Mutex<Option<io::Waker>>,
-}
+struct Unpark(Thread);
 
-/// Work that a thread can do instead of being parked, and that probably ends its wait.
-pub(super) trait Errand {
-    /// Works until the caller is woken or the time has passed. Returns false at once if that is not possible now.
-    fn run(&self, caller: &Caller, time: Duration) -> bool;
-}
-
-impl Caller {
-    fn current() -> Arc<Caller> {
-        Arc::new(Caller {
-            thread: thread::current(),
-            is_woken: AtomicBool::new(false),
-            poll: Mutex::new(None),
-        })
-    }
-
-    pub(super) fn thread(&self) -> &Thread {
-        &self.thread
-    }
-
-    /// Returns whether it was woken since the last call.
-    pub(super) fn take_woken(&self) -> bool {
-        self.is_woken.swap(false, Ordering::SeqCst)
-    }
-
-    /// Says where the thread waits from now on. It must then look whether it was woken before.
-    pub(super) fn wait_in(&self, poll: Option<io::Waker>) {
-        *self.poll.lock().unwrap_or_else(PoisonError::into_inner) = poll;
-    }
-}
-
-impl Wake for Caller {
+impl Wake for Unpark {
     fn wake(self: Arc<Self>) {
-        self.is_woken.store(true, Ordering::SeqCst);
-        let poll = self.poll.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        match poll {
-            Some(_) if thread::current().id() == self.thread.id() => {}
-            Some(poll) => poll.wake(),
-            None => self.thread.unpark(),
-        }
+        self.0.unpark();
     }
 }
 
 /// Returns a waker that ends this thread's `park`.
-#[cfg(test)]
 pub(super) fn unparker() -> Waker {
-    Caller::current().into()
-}
-
-/// What a thread keeps for its blocking calls.
-struct Blocking {
-    caller: Arc<Caller>,
-    /// A thread always uses the same waker, by which the queues recognise it.
-    waker: Waker,
-    /// What the last poll of the present call has offered.
-    errand: Cell<Option<Arc<dyn Errand>>>,
-}
-
-impl Blocking {
-    fn new() -> Blocking {
-        let caller = Caller::current();
-        Blocking { waker: caller.clone().into(), caller, errand: Cell::new(None) }
-    }
-
-    /// Waits until the thread is woken, or the time has passed. It may return earlier.
-    fn wait(&self, time: Duration) {
-        if self.errand.take().is_some_and(|errand| errand.run(&self.caller, time)) {
-            return;
-        }
-        if time == Duration::MAX { thread::park() } else { thread::park_timeout(time) }
-    }
+    Arc::new(Unpark(thread::current())).into()
 }
 
 thread_local! {
-    static BLOCKING: Blocking = Blocking::new();
-}
-
-/// Offers work to a call that is about to block. A task of an async runtime gets none, so its poll never blocks.
-pub(super) fn offer(cx: &Context<'_>, errand: &Arc<impl Errand + 'static>) {
-    _ = BLOCKING.try_with(|blocking| {
-        if cx.waker().will_wake(&blocking.waker) {
-            blocking.errand.set(Some(errand.clone()));
-        }
-    });
-}
-
-/// Whether a waker belongs to a blocking call of any thread, and so runs none of the application's code.
-pub(super) fn is_blocking(waker: &Waker) -> bool {
-    BLOCKING.try_with(|blocking| blocking.waker.vtable() == waker.vtable()).unwrap_or(false)
+    /// A thread always uses the same waker, by which the queues recognise it.
+    static WAKER: Waker = unparker();
 }
 
 /// Wakes all. If a waker panics, the others are still woken, or their calls would wait for ever.
@@ -171,23 +87,18 @@ pub(super) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {
 #[inline]
 pub(super) fn block_on<F: Future>(future: F, time: Duration) -> Option<F::Output> {
     let (mut future, mut since) = (pin!(future), None);
-    let mut run = |blocking: &Blocking| loop {
-        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(&blocking.waker)) {
+    let mut run = |waker: &Waker| loop {
+        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(waker)) {
             return Some(output);
         }
-        let left = match time {
-            Duration::MAX => Some(time),
-            Duration::ZERO => None,
-            _ => time.checked_sub(since.get_or_insert_with(Instant::now).elapsed()),
-        };
-        let Some(left) = left else {
-            blocking.errand.take();
-            return None;
-        };
-        blocking.wait(left);
+        match time {
+            Duration::MAX => thread::park(),
+            Duration::ZERO => return None,
+            _ => thread::park_timeout(time.checked_sub(since.get_or_insert_with(Instant::now).elapsed())?),
+        }
     };
-    // The thread's own is gone while the thread ends.
-    BLOCKING.try_with(&mut run).unwrap_or_else(|_| run(&Blocking::new()))
+    // The thread's own waker is gone while the thread ends.
+    WAKER.try_with(&mut run).unwrap_or_else(|_| run(&unparker()))
 }
 
 #[cfg(test)]

@@ -16,7 +16,6 @@ mod limits;
 mod peers;
 mod queues;
 mod replica;
-mod seat;
 mod shared;
 
 use std::future::poll_fn;

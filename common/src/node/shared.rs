@@ -1,17 +1,15 @@
 //! The state that a node's thread shares with its handles, and how they wake each other.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
-use std::time::Duration;
 
-use super::call::{Caller, Errand, is_blocking, offer, wake_all};
+use super::call::wake_all;
 use super::peers::NamedPeers;
 use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared};
-use super::seat::Seat;
 use super::{Error, GivenUp, GroupError};
 use crate::base::time::Instant;
-use crate::io::{Driver, StandbySwitch, SystemClock, Waker};
+use crate::io::{Driver, SystemClock, Waker};
 
 /// The state that the thread and the handles share. Sending and reading never take its lock.
 #[derive(Debug)]
@@ -21,7 +19,6 @@ pub(super) struct SharedNode {
     waker: Waker,
     /// Whether the thread will look at the queues without a further wake-up.
     is_coming: AtomicBool,
-    pub(super) seat: Seat<SharedNode>,
 }
 
 #[derive(Debug)]
@@ -33,18 +30,12 @@ pub(super) struct State {
 }
 
 impl SharedNode {
-    pub(super) fn new(
-        queues: Queues,
-        peers: NamedPeers,
-        driver: &Driver,
-        switch: Option<StandbySwitch>,
-    ) -> SharedNode {
+    pub(super) fn new(queues: Queues, peers: NamedPeers, driver: &Driver) -> SharedNode {
         SharedNode {
             state: Mutex::new(State { queues, peers, ended: None }),
             clock: driver.clock(),
             waker: driver.waker(),
             is_coming: AtomicBool::new(false),
-            seat: Seat::new(switch),
         }
     }
 
@@ -57,15 +48,6 @@ impl SharedNode {
         let woken = std::mem::take(&mut state.queues.woken);
         drop(state);
         wake_all(woken);
-    }
-
-    /// Does the same for blocking calls only. Returns whether tasks remain to be woken.
-    pub(super) fn unlock_without_tasks(mut state: MutexGuard<'_, State>) -> bool {
-        let woken = Vec::from_iter(state.queues.woken.extract_if(.., |waker| is_blocking(waker)));
-        let has_tasks = !state.queues.woken.is_empty();
-        drop(state);
-        wake_all(woken);
-        has_tasks
     }
 
     /// Whether a thread has panicked in the middle of a change.
@@ -83,7 +65,8 @@ impl SharedNode {
         let now = self.clock.now();
         let result = change(&mut state, now);
         state.queues.collect(now);
-        SharedNode::unlock(state);
+        // A waker is the application's code, so the node's thread wakes the calls that can continue.
+        drop(state);
         self.wake_if(true);
         result
     }
@@ -104,7 +87,7 @@ impl SharedNode {
     /// Polls an inbox.
     #[inline]
     pub(super) fn poll_event<T: Readable>(
-        self: &Arc<Self>,
+        &self,
         inbox: &Shared<Inbox>,
         cx: &Context<'_>,
     ) -> Poll<Result<T, GroupError>> {
@@ -113,9 +96,6 @@ impl SharedNode {
         let needs_turn = inbox.take_needs_turn();
         drop(inbox);
         self.wake_if(needs_turn);
-        if event.is_pending() {
-            offer(cx, self);
-        }
         event
     }
 
@@ -157,11 +137,5 @@ impl SharedNode {
             Some(error @ GroupError::Failed(_)) => Err(error.clone().into()),
             _ => Ok(state.queues.given_up()),
         }
-    }
-}
-
-impl Errand for SharedNode {
-    fn run(&self, caller: &Caller, time: Duration) -> bool {
-        self.seat.lead(self, caller, time)
     }
 }
