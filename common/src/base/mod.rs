@@ -7,6 +7,7 @@ pub mod duration;
 pub mod id;
 pub mod limits;
 pub mod list;
+pub mod logging;
 pub mod member;
 pub mod name;
 pub mod order;

@@ -9,6 +9,7 @@ use super::origin::PeerOrigin;
 use super::peer_sessions::PeerSessions;
 use crate::base::id::Incarnation;
 use crate::base::limits::{NEEDED_NODES_MAX, PeerLimits};
+use crate::base::logging;
 use crate::base::time::Instant;
 
 /// Shortest interval between two warnings about a full share.
@@ -79,7 +80,7 @@ impl SessionShares {
         if now >= self.warn_at {
             self.warn_at = now + WARN_EVERY;
             let of = if kind == ShareKind::User { "user" } else { "network" };
-            log::warn!("refusing further nodes of one {of}; to admit more, raise the limit {of}-nodes");
+            logging::warn!("refusing further nodes of one {of}; to admit more, raise the limit {of}-nodes");
         }
     }
 }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use crate::base::id::{GroupId, GroupName, MessageId};
 use crate::base::limits::GROUPS_MAX;
+use crate::base::logging;
 use crate::base::recent::Recent;
 use crate::group::{Group, Remembered};
 use crate::multicast::Counters;
@@ -27,7 +28,7 @@ impl FormerGroups {
         if self.states.iter().count() < GROUPS_MAX {
             self.states.insert(group, state);
         } else {
-            log::info!(
+            logging::info!(
                 "not remembering #{group}, beyond {GROUPS_MAX} groups: a join will bring its last messages again"
             );
         }

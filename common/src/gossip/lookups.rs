@@ -9,6 +9,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::base::address::canonical;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
 
@@ -81,7 +82,7 @@ impl HostLookups {
         let found: Vec<SocketAddr> = match found {
             Ok(found) => found.into_iter().map(canonical).collect(),
             Err(why) => {
-                log::info!("cannot find {name}: {why}");
+                logging::info!("cannot find {name}: {why}");
                 return (!had_failed).then_some(LookupNews::NotFound(why));
             }
         };

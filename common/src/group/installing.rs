@@ -5,6 +5,7 @@ use super::deliveries::Beginning;
 use super::history::catch_up::Sources;
 use super::{ActiveView, Cause, Delivery, Departure, Event, Group};
 use crate::base::id::{UserName, ViewId};
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::membership::{self, Installed};
 use crate::mesh::Mesh;
@@ -13,7 +14,12 @@ impl Group {
     /// Ends one view and begins the next. Messages that the cut still allows come before the new view.
     pub(super) fn install(&mut self, now: Instant, mesh: &Mesh, installed: Installed) {
         let view = &installed.view;
-        log::debug!("#{}: installing view {} of {}", self.name, view.id, membership::listed(&view.members));
+        logging::debug!(
+            "#{}: installing view {} of {}",
+            self.name,
+            view.id,
+            membership::listed(&view.members)
+        );
         let (mut former, mut ended) = (None, Vec::new());
         if let Some(mut live) = self.live.take() {
             if let Some(cut) = &installed.cut {

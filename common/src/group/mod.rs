@@ -33,6 +33,7 @@ use std::time::Duration;
 use crate::base::address::Addresses;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::DELIVERIES_MAX;
+use crate::base::logging;
 use crate::base::member::NodeContact;
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
@@ -388,7 +389,7 @@ impl Group {
             if !live.multicast.is_frozen()
                 && self.watchdog.is_stuck(now, live.progress(), mesh.suspect_after())
             {
-                log::info!("{}: no progress for too long; replacing the view", self.name);
+                logging::info!("{}: no progress for too long; replacing the view", self.name);
                 self.membership.renew();
             }
         }

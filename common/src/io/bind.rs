@@ -5,6 +5,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use socket2::{Domain, Socket, Type};
 
+use crate::base::logging;
+
 /// Binds a non-blocking socket after `prepare` has set its options.
 ///
 /// `[::]` means every address of this machine. If the system has no IPv6, or no dual-stack sockets, it means every
@@ -14,7 +16,7 @@ pub fn bind(addr: SocketAddr, kind: Type, prepare: impl Fn(&Socket) -> io::Resul
     let bound = bind_one(addr, kind, is_everything, &prepare);
     match bound {
         Err(error) if is_everything && error.kind() != io::ErrorKind::AddrInUse => {
-            log::info!("no IPv6 on this computer: {error}");
+            logging::info!("no IPv6 on this computer: {error}");
             bind_one((Ipv4Addr::UNSPECIFIED, addr.port()).into(), kind, false, &prepare)
         }
         bound => bound,

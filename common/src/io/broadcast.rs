@@ -6,6 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use if_addrs::{IfAddr, Interface};
 
 use super::denial;
+use crate::base::logging;
 
 /// The machine's networks that have a broadcast address.
 #[derive(Debug, Default)]
@@ -56,7 +57,7 @@ impl Subnets {
             match subnet.broadcast(bytes, port) {
                 Ok(()) => result = Ok(()),
                 Err(error) => {
-                    log::debug!("no broadcast from {}: {error}", subnet.own);
+                    logging::debug!("no broadcast from {}: {error}", subnet.own);
                     if result.is_err() && denial::is_likely(&error, Ipv4Addr::BROADCAST.into()) {
                         result = Err(NoBroadcast::Denied);
                     }

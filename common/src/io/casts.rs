@@ -15,6 +15,7 @@ use super::multicast_group::{Interface, Loopback, MulticastGroup, find_interface
 use super::token;
 use super::udp::Udp;
 use crate::base::address::canonical;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::machine::{Machine, Transmit};
 
@@ -82,7 +83,7 @@ impl CastSockets {
         if self.look_at <= now {
             self.look_at = now + LOOK_EVERY;
             if let Err(error) = self.follow_interfaces() {
-                log::debug!("no IP multicast arrives: {error}");
+                logging::debug!("no IP multicast arrives: {error}");
             }
         }
     }

@@ -5,6 +5,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use if_addrs::{IfAddr, Interface};
 use socket2::{Domain, Socket, Type};
 
+use crate::base::logging;
+
 /// Internet addresses reserved for documentation. Nothing is ever sent there.
 const FAR: [SocketAddr; 2] = [
     SocketAddr::new(IpAddr::V4(Ipv4Addr::new(198, 51, 100, 1)), 9),
@@ -129,7 +131,7 @@ pub fn is_own(ip: IpAddr) -> bool {
 
 fn interfaces() -> Vec<Interface> {
     if_addrs::get_if_addrs().unwrap_or_else(|error| {
-        log::warn!("cannot list this machine's addresses: {error}");
+        logging::warn!("cannot list this machine's addresses: {error}");
         Vec::new()
     })
 }

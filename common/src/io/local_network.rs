@@ -14,6 +14,7 @@ use super::denial;
 use super::multicast_group::{
     GroupSocket, INTERFACES_MAX, Loopback, MulticastGroup, find_interfaces, no_interface,
 };
+use crate::base::logging;
 use crate::wire::gossip::ANNOUNCEMENT_PORT as PORT;
 
 /// The IPv4 group, of the administratively scoped block (RFC 2365).
@@ -84,7 +85,7 @@ impl LocalNetwork {
         let mut is_denied = false;
         for family in &mut self.families {
             if let Err(error) = family.follow_interfaces(&self.registry, self.token) {
-                log::debug!("no announcements arrive at {}: {error}", family.bound);
+                logging::debug!("no announcements arrive at {}: {error}", family.bound);
             }
             sent = sent.or(family.multicast(bytes));
             match family.subnets.broadcast(bytes, PORT) {

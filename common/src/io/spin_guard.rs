@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::limits::OVERDUE_SLEEP;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
 
@@ -25,7 +26,7 @@ impl Overdue {
             return Duration::ZERO;
         }
         if self.turns.is_power_of_two() {
-            log::debug!("`{}` at {} is overdue for {} turns", wakeup.reason, wakeup.at, self.turns);
+            logging::debug!("`{}` at {} is overdue for {} turns", wakeup.reason, wakeup.at, self.turns);
         }
         OVERDUE_SLEEP
     }

@@ -25,6 +25,7 @@ use super::multicast_group::GroupSocket;
 use super::overflow::OverflowWatch;
 use super::sources::AskedAddresses;
 use crate::base::address::{canonical, is_dialable, is_multicast_address};
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::machine::{Machine, Transmit};
 
@@ -178,7 +179,7 @@ impl Udp {
                 Err(error) => {
                     // This is usually the late report of a datagram that could not be delivered, and reading it
                     // clears it. A socket that always fails must not keep the loop awake.
-                    log::debug!("udp {}: receive failed: {error}", self.local);
+                    logging::debug!("udp {}: receive failed: {error}", self.local);
                     self.stats.receive_errors += 1;
                     failed += 1;
                     budget = budget.saturating_sub(UDP_BUFFERS);
@@ -208,7 +209,7 @@ impl Udp {
     ) -> bool {
         self.sources.expire(now);
         if let Some(warning) = self.overflow.check(now, self.stats.datagrams_received, &self.socket) {
-            log::warn!("{warning}");
+            logging::warn!("{warning}");
         }
         for _ in 0..UDP_TRANSMITS_PER_TURN {
             if !self.is_writable() {
@@ -230,7 +231,7 @@ impl Udp {
     pub fn send(&mut self, mut transmit: Transmit) {
         transmit.to = canonical(transmit.to);
         if !self.is_writable() || !self.can_reach(transmit.to) {
-            log::debug!("udp {}: nothing sent to {}", self.local, transmit.to);
+            logging::debug!("udp {}: nothing sent to {}", self.local, transmit.to);
             self.stats.datagrams_lost += transmit.datagrams().count() as u64;
             return;
         }
@@ -286,10 +287,10 @@ impl Udp {
     }
 
     fn report_loss(&mut self, to: SocketAddr, error: &io::Error) {
-        log::debug!("udp {}: a datagram to {to} is lost: {error}", self.local);
+        logging::debug!("udp {}: a datagram to {to} is lost: {error}", self.local);
         if !self.has_reported_denial && denial::is_likely(error, to.ip()) {
             self.has_reported_denial = true;
-            log::warn!("cannot send to {to}: {error}. If that computer is on, {}", denial::ADVICE);
+            logging::warn!("cannot send to {to}: {error}. If that computer is on, {}", denial::ADVICE);
         }
     }
 
@@ -347,7 +348,7 @@ impl Udp {
     fn watch(&mut self, interest: Interest) {
         if let Err(error) = self.registry.reregister(&mut self.socket, self.token, interest) {
             // Without the watch, a kept transmit would stay forever. Dropping it is ordinary packet loss.
-            log::debug!("udp {}: cannot watch the socket: {error}", self.local);
+            logging::debug!("udp {}: cannot watch the socket: {error}", self.local);
             self.blocked = None;
         }
     }
@@ -404,7 +405,7 @@ fn allow_fragments(socket: &mio::net::UdpSocket) {
     {
         use rustix::net::sockopt::{Ipv4PathMtuDiscovery, set_ip_mtu_discover};
         if let Err(error) = set_ip_mtu_discover(socket, Ipv4PathMtuDiscovery::DONT) {
-            log::debug!("datagrams larger than a link's MTU will be lost: {error}");
+            logging::debug!("datagrams larger than a link's MTU will be lost: {error}");
         }
     }
     #[cfg(not(any(target_os = "linux", target_os = "android")))]

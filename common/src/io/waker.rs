@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::base::logging;
+
 /// Ends a [`Driver::wait`](super::Driver::wait), from any thread. Clones wake the same loop.
 #[derive(Clone, Debug)]
 pub struct Waker(Arc<mio::Waker>);
@@ -14,7 +16,7 @@ impl Waker {
     /// Ends the current wait at once, or else the next one. Several calls may count as one.
     pub fn wake(&self) {
         if let Err(error) = self.0.wake() {
-            log::error!("cannot wake the loop: {error}");
+            logging::error!("cannot wake the loop: {error}");
         }
     }
 }

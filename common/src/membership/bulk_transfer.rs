@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use crate::base::id::Incarnation;
 use crate::base::limits::{BULK_FRAGMENT, BULK_FRAGMENTS_MAX, BULK_INCOMING_MAX, BULK_MAX};
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
 use crate::wire::membership::{BulkAck, BulkFragment, BulkKind, BulkMessage, FragmentSet};
@@ -75,7 +76,7 @@ impl BulkTransfer {
     pub(super) fn send(&mut self, to: Incarnation, message: &BulkMessage) {
         let bytes = message.encode();
         if bytes.len() > BULK_MAX {
-            log::error!(
+            logging::error!(
                 "a membership message of {} bytes for {to} exceeds its limit and is not sent",
                 bytes.len()
             );

@@ -12,6 +12,7 @@ use super::{Context, Membership, MembershipOutcome, REQUEST_REPEAT, SETTLE, View
 use crate::base::address::Addresses;
 use crate::base::id::{Incarnation, MemberId, ViewId};
 use crate::base::limits::MEMBERS_MAX;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::identity::Member;
 use crate::wire::Frame;
@@ -187,7 +188,7 @@ impl Membership {
         }
         let refused = self.compose(cx, view).refused;
         for (member, reason) in refused {
-            log::debug!("view {} refuses {}: {reason:?}", view.id, member.incarnation);
+            logging::debug!("view {} refuses {}: {reason:?}", view.id, member.incarnation);
             self.roster.remove_applicant(member.incarnation);
             self.post(member.incarnation, Frame::Refuse(JoinRefused { member, reason }));
         }
@@ -302,7 +303,11 @@ impl Membership {
         for member in prepare.participants.iter().filter(|member| member.id != self.me.id) {
             self.bulk.send(member.id.incarnation, &BulkMessage::Prepare(prepare.clone()));
         }
-        log::debug!("attempt {attempt} to replace view {}: {}", view.id, self.explain(cx, &view, &prepare));
+        logging::debug!(
+            "attempt {attempt} to replace view {}: {}",
+            view.id,
+            self.explain(cx, &view, &prepare)
+        );
         self.attempt = Some(Attempt::new(cx.now, prepare.clone(), foreign));
         self.promise(cx, prepare);
         self.check_by(cx.now + self.suspect_after * 3 / 4, "membership: an attempt without progress");
@@ -393,7 +398,11 @@ impl Membership {
         if !self.attempt.as_ref().is_some_and(asked) {
             return;
         }
-        log::debug!("attempt {} is refused by {from}, which has promised {}", nack.attempt, nack.promised);
+        logging::debug!(
+            "attempt {} is refused by {from}, which has promised {}",
+            nack.attempt,
+            nack.promised
+        );
         self.learn(nack.promised);
         self.give_up();
         self.refusals = (self.refusals + 1).min(6);
@@ -434,7 +443,7 @@ impl Membership {
             return;
         }
         let why = if is_gone { "a participant is gone" } else { "there is no progress" };
-        log::debug!(
+        logging::debug!(
             "attempt {} ends, as {why}; it waited for {}",
             attempt.prepare.attempt,
             listed(attempt.lacking())

@@ -7,6 +7,7 @@ use super::attempt::{Readied, ViewChange, is_sane, is_whole, part, participant};
 use super::{Context, Installed, Membership, MembershipOutcome, READY_REPEAT, View, listed};
 use crate::base::id::{Incarnation, MemberId, UserName, ViewId};
 use crate::base::limits::MEMBERS_MAX;
+use crate::base::logging;
 use crate::base::member::NamedNode;
 use crate::base::time::Instant;
 use crate::identity::Member;
@@ -58,7 +59,7 @@ impl Membership {
             return;
         }
         if !self.are_genuine(&prepare) {
-            log::warn!("{}: {from} has named a member falsely in {attempt}", self.me.name);
+            logging::warn!("{}: {from} has named a member falsely in {attempt}", self.me.name);
             return;
         }
         self.learn(attempt);
@@ -108,7 +109,10 @@ impl Membership {
         if self.attempt.as_ref().is_some_and(|mine| mine.prepare.attempt < attempt) {
             self.give_up();
         }
-        log::debug!("promising attempt {attempt} of {}; the view is frozen", listed(&prepare.participants));
+        logging::debug!(
+            "promising attempt {attempt} of {}; the view is frozen",
+            listed(&prepare.participants)
+        );
         let (prior, known) = self.report(cx);
         self.promised = Some(attempt);
         let ready = self.change.take().and_then(|change| change.ready);
@@ -163,7 +167,7 @@ impl Membership {
                     && let Some(part) = part(&cut, view)
                 {
                     prior.fetch(cx.now, part);
-                    log::debug!(
+                    logging::debug!(
                         "cut of attempt {attempt}: view {view} ends at fragments {:?}; {} to fetch",
                         &part.upto[..],
                         prior.lacks(part)

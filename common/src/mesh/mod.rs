@@ -48,6 +48,7 @@ pub use rtt::Rtt;
 use crate::base::address::{outside_address, outside_node};
 use crate::base::id::Incarnation;
 use crate::base::limits::PEERS_MAX;
+use crate::base::logging;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
@@ -258,11 +259,11 @@ impl Mesh {
         if peer.link.is_up()
             && let Some(interval) = peer.rest.keepalive.handle_return(now)
         {
-            log::debug!("keepalives to {node} every {interval:?}, as a router seems to forget the link");
+            logging::debug!("keepalives to {node} every {interval:?}, as a router seems to forget the link");
         }
         peer.note_proof(now, self.me < node);
         if !met && peer.met {
-            log::debug!("met {node}: {arrival:?}");
+            logging::debug!("met {node}: {arrival:?}");
             self.events.push(MeshEvent::Met(node));
         }
         let is_sure = peer.doubted && peer.is_mutual(now, self.timing.doubt_after());
@@ -285,7 +286,7 @@ impl Mesh {
         if is_back {
             peer.suspected = false;
             self.events.push(MeshEvent::Back(node));
-            log::debug!("no longer suspecting {node}: {arrival:?}");
+            logging::debug!("no longer suspecting {node}: {arrival:?}");
         }
         if is_sure || is_back {
             self.reroute(now);
@@ -482,7 +483,7 @@ impl Mesh {
         if let Some(peer) = self.peers.get_mut(&node)
             && peer.outside.is_none()
         {
-            log::debug!("route to {node}: the outside relay may serve while no other way works");
+            logging::debug!("route to {node}: the outside relay may serve while no other way works");
             peer.allow_outside(outside_address(node));
             peer.probe_soon(now);
         }
@@ -654,11 +655,13 @@ impl Mesh {
             match relay {
                 _ if relay == peer.relay => {}
                 Some(relay) if is_lost => {
-                    log::debug!("route to {node}: via {relay}, as it no longer hears this node")
+                    logging::debug!("route to {node}: via {relay}, as it no longer hears this node")
                 }
-                Some(relay) => log::debug!("route to {node}: via {relay}, as the direct link is not steady"),
-                None if is_direct => log::debug!("route to {node}: direct again"),
-                None => log::debug!("route to {node}: no peer can relay any more"),
+                Some(relay) => {
+                    logging::debug!("route to {node}: via {relay}, as the direct link is not steady")
+                }
+                None if is_direct => logging::debug!("route to {node}: direct again"),
+                None => logging::debug!("route to {node}: no peer can relay any more"),
             }
             peer.relay = relay;
         }

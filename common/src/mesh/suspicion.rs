@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::peer::Peer;
 use super::{Mesh, MeshEvent};
 use crate::base::id::Incarnation;
+use crate::base::logging;
 use crate::base::time::Instant;
 
 impl Mesh {
@@ -33,7 +34,7 @@ impl Mesh {
                 has_changed = true;
             }
             if let Some(at) = peer.suspect_at(self.timing.suspect_after()).filter(|&at| at <= now) {
-                log::debug!(
+                logging::debug!(
                     "suspecting {node}: no proof of contact for {:?}; {}",
                     self.timing.suspect_after(),
                     match peer.heard_at {

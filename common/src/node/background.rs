@@ -14,6 +14,7 @@ use super::GroupError;
 use super::queues::Queues;
 use super::shared::{SharedNode, State};
 use crate::base::limits::PEERS_MAX;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::endpoint::ForeignDatagram;
 use crate::io::limits::UDP_TRANSMITS_PER_TURN;
@@ -55,7 +56,8 @@ impl Background {
     /// Opens the sockets for announcements, if the network allows it.
     pub(super) fn discover(&mut self) {
         let opened = LocalNetwork::open(self.bound.ip(), self.driver.registry(), LOCAL_NETWORK);
-        self.local = opened.map_err(|error| log::warn!("no discovery in the local network: {error}")).ok();
+        self.local =
+            opened.map_err(|error| logging::warn!("no discovery in the local network: {error}")).ok();
     }
 
     /// Starts the thread. However it ends, the node's handles learn of it.
@@ -66,8 +68,10 @@ impl Background {
                 Err(panic) => Err(format!("its thread has panicked: {}", panic_text(&*panic))),
             };
             if let Err(reason) = &ended {
-                log::error!("the node has stopped: {reason}");
+                logging::error!("the node has stopped: {reason}");
             }
+            // The program may end as soon as its calls return.
+            logging::logger().flush();
             shared.end(ended.map_or_else(GroupError::Failed, |()| GroupError::Closed));
         })
     }
@@ -114,14 +118,14 @@ impl Background {
             && self.warn_at <= now
         {
             self.warn_at = now + WARN_EVERY;
-            log::warn!("{from} {version}");
+            logging::warn!("{from} {version}");
         }
         peers.advance(now, &mut node.endpoint);
         while let Some(local) = &mut self.local
             && let Some(bytes) = node.endpoint.poll_announcement(now)
         {
             if let Some(error) = local.send(&bytes) {
-                log::debug!("no announcement in the local network: {error}");
+                logging::debug!("no announcement in the local network: {error}");
             }
         }
     }

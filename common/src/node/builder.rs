@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use super::background::Background;
 use super::limits::{INBOX_FRAGMENTS, patience};
+use super::log_thread;
 use super::peers::NamedPeers;
 use super::queues::Queues;
 use super::shared::SharedNode;
 use super::{Error, Node, Running};
 use crate::base::id::UserName;
 use crate::base::limits::PeerLimits;
+use crate::base::logging;
 use crate::endpoint::{Config, Endpoint};
 use crate::identity::UserSecret;
 use crate::io::{Driver, LookUp, Resolver, ask_system, dialable, random_bytes};
@@ -134,7 +136,7 @@ impl NodeBuilder {
         if self.multicast {
             match driver.open_multicast() {
                 Ok(()) => endpoint.use_multicast(),
-                Err(error) => log::warn!("no IP multicast, so members are served one by one: {error}"),
+                Err(error) => logging::warn!("no IP multicast, so members are served one by one: {error}"),
             }
         }
         if self.rests {
@@ -147,6 +149,7 @@ impl NodeBuilder {
         if self.discover {
             endpoint.start_announcing(now);
         }
+        log_thread::install();
         let queues = Queues::new(endpoint, patience);
         let inbox = queues.inbox.clone();
         let shared = Arc::new(SharedNode::new(queues, peers, &driver));

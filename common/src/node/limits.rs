@@ -14,6 +14,8 @@ pub(super) const INBOX_BYTES: usize = 64 * 1024 * 1024;
 pub(super) const EVENT_BYTES: usize = 512;
 /// Events in the channel of `into_channel`, which allocates its room at once.
 pub(super) const CHANNEL_EVENTS: usize = 1 << 20;
+/// Records that wait for a slow logger. Further ones are counted and dropped.
+pub(super) const LOG_RECORDS: usize = 4_096;
 /// Requests under way at a replica, and bytes of their commands, from which it takes no more.
 pub(super) const OPEN_REQUESTS: usize = 65_536;
 pub(super) const OPEN_BYTES: usize = 16 * 1024 * 1024;

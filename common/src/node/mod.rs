@@ -13,6 +13,7 @@ mod group_error;
 mod group_event;
 mod group_options;
 mod limits;
+mod log_thread;
 mod peers;
 mod queues;
 mod replica;

@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use super::Error;
 use crate::base::address::canonical;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::endpoint::Endpoint;
 use crate::gossip::{HostLookups, HostName, LookupNews};
@@ -34,7 +35,7 @@ impl NamedPeers {
                 self.look_for(now, endpoint, text, &[on_this_machine(address)]);
             }
             HostName::Name(name) if self.lookups.add(now, &name) => endpoint.expect_peers(),
-            HostName::Name(name) => log::warn!("ignoring the peer {name}: there are too many"),
+            HostName::Name(name) => logging::warn!("ignoring the peer {name}: there are too many"),
         }
         Ok(())
     }
@@ -43,7 +44,9 @@ impl NamedPeers {
     pub(super) fn advance(&mut self, now: Instant, endpoint: &mut Endpoint) {
         while let Some((name, found)) = self.resolver.poll() {
             match self.lookups.handle_result(now, &name, found.map_err(|error| error.to_string())) {
-                Some(LookupNews::NotFound(why)) => log::warn!("cannot find {name}, but keep trying: {why}"),
+                Some(LookupNews::NotFound(why)) => {
+                    logging::warn!("cannot find {name}, but keep trying: {why}")
+                }
                 Some(LookupNews::Moved { gone }) => {
                     for address in gone.into_iter().filter(|gone| !self.fixed.contains(gone)) {
                         endpoint.release_peer(now, address);
@@ -68,11 +71,11 @@ impl NamedPeers {
         let has_both = self.bound.ip() == Ipv6Addr::UNSPECIFIED;
         let fitting = || addresses.iter().filter(|to| has_both || to.is_ipv4() == self.bound.is_ipv4());
         if fitting().next().is_none() {
-            log::warn!("cannot reach {peer} from {}, which has another IP family", self.bound);
+            logging::warn!("cannot reach {peer} from {}, which has another IP family", self.bound);
         }
         for &address in fitting() {
             if !endpoint.add_peer(now, address) {
-                log::warn!("ignoring the peer {address}: there are too many");
+                logging::warn!("ignoring the peer {address}: there are too many");
             }
         }
     }

@@ -16,6 +16,7 @@ use super::packed::{Caller, CommandId, Packed, unpack};
 use super::requests::Outcome;
 use super::snapshot::{Appendix, Head, Saved, Snapshot};
 use super::state_machine::{CommandStamp, StateMachine};
+use crate::base::logging;
 use crate::base::recent::Recent;
 
 /// Characters of the reason why a state cannot be saved.
@@ -142,7 +143,8 @@ impl<S: StateMachine> Applier<S> {
             }
             Job::Hash(author) => {
                 let hash = try_saving(|| self.hash());
-                let hash = hash.inspect_err(|reason| log::warn!("a replica cannot hash its state: {reason}"));
+                let hash =
+                    hash.inspect_err(|reason| logging::warn!("a replica cannot hash its state: {reason}"));
                 Ok(Done::Hashed(author, hash.ok()))
             }
             Job::Load(snapshot) => self.load(&snapshot, &mut &snapshot.bytes[..]),

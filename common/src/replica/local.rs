@@ -12,6 +12,7 @@ use super::requests::Requests;
 use super::snapshot::{Head, Saved, Snapshot};
 use super::storage::{Header, Storage, Stored};
 use crate::base::id::UserName;
+use crate::base::logging;
 
 /// A job that changes the state, and is not done.
 #[derive(Clone, Debug)]
@@ -306,7 +307,7 @@ impl Local {
     pub(super) fn handle_saved(&mut self, saved: &Saved) {
         self.saving.take_if(|head| *head == saved.head);
         if let Err(reason) = &saved.result {
-            ::log::warn!("a replica cannot save its state: {reason}");
+            logging::warn!("a replica cannot save its state: {reason}");
         }
         let is_current = self.lineage() == Some(saved.head.lineage);
         let Some(storage) = &mut self.storage else { return };

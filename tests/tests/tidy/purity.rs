@@ -35,6 +35,22 @@ fn engines_touch_no_clock_thread_socket_file_or_unordered_map() {
     );
 }
 
+#[test]
+fn the_library_never_calls_the_applications_logger_itself() {
+    let mut complaints = Vec::new();
+    for file in tree::rust_files() {
+        if !file.path.starts_with("common/src/") || file.path == "common/src/base/logging.rs" {
+            continue;
+        }
+        for name in ["log::error", "log::warn", "log::info", "log::debug", "log::trace", "log::log"] {
+            if has_word(&file.code(), name) {
+                complaints.push(format!("{}: {name}", file.path));
+            }
+        }
+    }
+    verdict(complaints, "a logger that blocks would stop a node. Use the macros of `base::logging`.");
+}
+
 fn impurities(file: &SourceFile) -> Vec<String> {
     let code = file.code();
     let mut found = Vec::new();

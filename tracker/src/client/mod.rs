@@ -44,6 +44,7 @@ use crate::protocol::tracker_key::TrackerKey;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::address::Addresses;
 use decury::base::id::GroupName;
+use decury::base::logging::logger;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
@@ -307,7 +308,7 @@ impl TrackerClient {
         self.tracker = (self.tracker + 1) % self.config.trackers.len();
         self.pending.unsend();
         if signed_in {
-            log::warn!("lost the tracker at {tracker}: {why}");
+            log::warn!(logger: logger(), "lost the tracker at {tracker}: {why}");
             self.events.push_back(TrackerClientEvent::Lost { tracker, why });
         } else if !self.signed_in_before && !self.reported_unreachable && self.rounds().0 > 0 {
             self.reported_unreachable = true;
@@ -452,7 +453,7 @@ impl TrackerClient {
         }
         self.refusals = 0;
         let observed = welcome.observed;
-        log::info!("signed in at the tracker {tracker}, which sees us at {observed}");
+        log::info!(logger: logger(), "signed in at the tracker {tracker}, which sees us at {observed}");
         self.events.push_back(match self.signed_in_before {
             false => TrackerClientEvent::SignedIn { tracker, observed },
             true => TrackerClientEvent::Back { tracker, observed },

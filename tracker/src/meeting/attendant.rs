@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use decury::Node;
 use decury::base::id::{GroupId, GroupName};
+use decury::base::logging::logger;
 use decury::base::member::{NamedNode, NodeContact};
 use decury::base::time::Instant;
 use decury::endpoint::{Endpoint, Listing};
@@ -200,7 +201,7 @@ impl Attendant {
                     }
                     // The node meets these members as peers, and so reports the conflict.
                     Ok(Reply::Joined(joined)) => {
-                        log::warn!(
+                        log::warn!(logger: logger(),
                             "at the tracker, #{name} has the order {}, so it is another group",
                             joined.order
                         );

@@ -7,6 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::{io, net};
 
 use decury::Node;
+use decury::base::logging::logger;
 use decury::gossip::HostName;
 use decury::io::{Driver, Waker};
 use thiserror::Error;
@@ -122,7 +123,7 @@ impl Board {
             if let Err(trouble @ MeetingError::Trouble(_)) = &new
                 && *status != new
             {
-                log::warn!("{trouble}");
+                log::warn!(logger: logger(), "{trouble}");
             }
             *status = new;
         }

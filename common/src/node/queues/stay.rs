@@ -18,6 +18,7 @@ use super::progress::Progress;
 use super::tenant::Tenant;
 use super::waiters::Shared;
 use crate::base::id::{GroupId, GroupName, MemberId, MessageId, UserName, ViewId};
+use crate::base::logging;
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::endpoint::{Delivery, Endpoint, Event, Opening, ViewMember};
@@ -408,7 +409,7 @@ impl Stay {
         given_up.unconfirmed = direct + if is_clean { 0 } else { given_up.unconfirmed };
         let given_up = Some(given_up).filter(|given_up| !given_up.is_empty());
         match &given_up {
-            Some(given_up) => log::warn!("{given_up}"),
+            Some(given_up) => logging::warn!("{given_up}"),
             None => outbox.settled = outbox.accepted,
         }
         (outbox.end, outbox.view) = (Some((error.clone(), given_up.clone())), None);

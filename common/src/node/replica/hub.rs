@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::desk::{Desk, End};
 use super::error::{DirectoryError, DirectoryProblem};
 use crate::base::id::{GroupName, Incarnation, UserName};
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::endpoint::{Delivery, Endpoint};
 use crate::io::SystemClock;
@@ -93,7 +94,7 @@ impl<T> Hub<T> {
         self.desk.lock().close(end.clone(), woken);
         drop(protocol);
         let level = if matches!(end, End::Closed(_)) { log::Level::Info } else { log::Level::Error };
-        log::log!(level, "#{}: {}", self.group, end.into_error());
+        logging::record!(level, "#{}: {}", self.group, end.into_error());
         self.has_job.notify_one();
         self.has_write.notify_one();
         self.wake_node();

@@ -14,6 +14,7 @@ use super::following::Follower;
 use super::quorum::Mandate;
 use super::{Engine, Role};
 use crate::base::id::UserName;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::replica::entry::{Lineage, Run};
 use crate::replica::limits::{HEARTBEAT, LATE};
@@ -127,7 +128,7 @@ impl Engine {
         self.local.term = term;
         if !goes_on {
             if let Some(leader) = self.leader() {
-                log::info!("the replica at {} no longer has {leader} as its leader", self.local.me);
+                logging::info!("the replica at {} no longer has {leader} as its leader", self.local.me);
             }
             self.role = Role::Seeker;
         }
@@ -140,7 +141,7 @@ impl Engine {
         let leader =
             leaders.filter_map(|(name, it)| Some((name, it.copy?.lineage))).find(|it| self.accepts(it.1));
         if let Some((name, lineage)) = leader {
-            log::info!("the replica at {} follows {name} in term {term}", self.local.me);
+            logging::info!("the replica at {} follows {name} in term {term}", self.local.me);
             self.role = Role::Follower(Follower::new(name, lineage));
             self.ballot.note_new_leader(self.now, term, self.peers.run(name));
         }

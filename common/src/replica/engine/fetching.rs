@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::divergence::Continuity;
 use super::{Engine, Role};
 use crate::base::id::UserName;
+use crate::base::logging;
 use crate::base::time::Instant;
 use crate::replica::entry::Lineage;
 use crate::replica::errors::{Broken, NoQuorum};
@@ -143,7 +144,7 @@ impl Engine {
             download.need = need;
             download.source = self.best_source(&download);
             if let Some(source) = download.source {
-                log::info!("the replica at {} fetches the state from {source}", self.local.me);
+                logging::info!("the replica at {} fetches the state from {source}", self.local.me);
             }
             download.is_outdated = download.source.is_none() && self.sources(need).next().is_some();
             download.progress_at = now;
@@ -197,7 +198,7 @@ impl Engine {
             && let Some(Download { need, bytes, appendix, .. }) = self.download.take()
             && head.lineage == need.lineage
         {
-            log::info!(
+            logging::info!(
                 "the replica at {} has fetched {} bytes of state from {from}",
                 self.local.me,
                 bytes.len()
@@ -212,7 +213,7 @@ impl Engine {
         let is_same = mine == Some(head.lineage);
         let is_contradicted = self.is_contradicted_by(&snapshot);
         if is_contradicted && self.has_committed_requests() {
-            return log::warn!(
+            return logging::warn!(
                 "the replica at {} keeps its state, since the fetched one has other commands",
                 self.local.me
             );
@@ -239,7 +240,7 @@ impl Engine {
 
     pub(super) fn handle_cannot_save(&mut self, from: UserName, reason: String) {
         let Some(mut download) = self.download.take_if(|it| it.source == Some(from)) else { return };
-        log::warn!("the replica at {from} cannot send its state: {reason}");
+        logging::warn!("the replica at {from} cannot send its state: {reason}");
         download.silences.insert(from, None);
         if self.best_source(&download).is_none() {
             self.local.broken = Some(Broken::Save(from, reason));

@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::quorum::Mandate;
 use super::{Engine, Role};
 use crate::base::id::UserName;
+use crate::base::logging;
 use crate::base::recent::Recent;
 use crate::base::time::Instant;
 use crate::replica::entry::{Author, Content, Entry, Ledger, Lineage, Run};
@@ -73,7 +74,7 @@ impl Leader {
 
 impl Engine {
     pub(super) fn take_lead(&mut self, mandate: Mandate, supporters: Vec<UserName>) {
-        log::info!("the replica at {} leads term {}", self.local.me, self.local.term);
+        logging::info!("the replica at {} leads term {}", self.local.me, self.local.term);
         let newest_era = self.fellows().filter_map(|(_, status)| Some(status.copy?.lineage.era)).max();
         let version = self.local.version;
         let log = self.local.log.get_or_insert_with(|| {

@@ -35,6 +35,7 @@ use super::requests::{Outcome, Request};
 use super::storage::{Stored, Write};
 use super::voters::Voters;
 use crate::base::id::{UserName, ViewId};
+use crate::base::logging;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
@@ -329,7 +330,7 @@ impl Engine {
             } else {
                 "have had separate first starts"
             };
-            log::warn!("the replicas at {} and {from} {why}, so they stay apart", self.local.me);
+            logging::warn!("the replicas at {} and {from} {why}, so they stay apart", self.local.me);
         }
         self.knows_of_use |= status.copy.is_some_and(|copy| copy.is_used);
         self.has_news = true;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use crate::base::id::UserName;
+use crate::base::logging;
 use crate::replica::local::Local;
 use crate::replica::message::{Fetch, Message, Part};
 use crate::replica::snapshot::{Head, Saved, Snapshot};
@@ -82,7 +83,7 @@ impl Uploads {
             if matches!(upload, Upload::Waiting(fetch) if suits(&saved.head, fetch)) {
                 *upload = match &saved.result {
                     Ok(snapshot) => {
-                        log::info!("a replica sends {} bytes of state to {name}", snapshot.bytes.len());
+                        logging::info!("a replica sends {} bytes of state to {name}", snapshot.bytes.len());
                         let parts = shared.get_or_insert_with(|| Arc::new(Parts::of(id, snapshot)));
                         Upload::Sending { parts: parts.clone(), next: 0 }
                     }
