@@ -72,10 +72,13 @@ impl Call {
         let (mut work, time, since) =
             (self.take()?, timeout.map_or(Ok(Duration::MAX), duration)?, Instant::now());
         loop {
-            if let Poll::Ready(result) =
-                WAKER.with(|waker| work.as_mut().poll(&mut Context::from_waker(waker)))
-            {
-                return result;
+            // The library takes this thread for a task, and so says "pending" once in a while although it has a result.
+            for _ in 0..2 {
+                if let Poll::Ready(result) =
+                    WAKER.with(|waker| work.as_mut().poll(&mut Context::from_waker(waker)))
+                {
+                    return result;
+                }
             }
             let left = time.checked_sub(since.elapsed());
             let left = left

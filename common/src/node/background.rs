@@ -88,6 +88,7 @@ impl Background {
             }
             self.receive(&mut state);
             shared.set_coming(false);
+            shared.resume_yielded(&mut state);
             state = self.exchange(shared, state);
             if state.queues.is_closed() {
                 self.announce_end(&mut state.queues);

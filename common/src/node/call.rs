@@ -15,6 +15,9 @@ use thiserror::Error;
 ///
 /// Dropping a call loses nothing, so it can stand in a `select!`: an event stays in the queue, and a message is not sent.
 /// Only `shutdown`, and the commands and changes of a [`Replica`](crate::Replica), begin at once and go on without their call.
+///
+/// A task that awaits events in a loop yields after 32 of them, if that has taken some milliseconds. So one poll may be
+/// pending although an event waits. To ask without waiting, use `within(Duration::ZERO)`.
 #[must_use = "finish a call with `.await`, `.wait()` or `.within(time)`"]
 pub struct Call<F>(pub(super) F);
 
@@ -73,6 +76,12 @@ pub(super) fn unparker() -> Waker {
 thread_local! {
     /// A thread always uses the same waker, by which the queues recognise it.
     static WAKER: Waker = unparker();
+}
+
+/// Whether a future is polled by [`block_on`], and not by a task that shares its thread with others.
+#[inline]
+pub(super) fn is_blocking(cx: &Context<'_>) -> bool {
+    WAKER.try_with(|waker| waker.will_wake(cx.waker())).unwrap_or(true)
 }
 
 /// Wakes all. If a waker panics, the others are still woken, or their calls would wait for ever.

@@ -4,6 +4,7 @@
 //! [`Group`]s can be cloned and used from many threads and tasks.
 
 mod background;
+mod budget;
 mod builder;
 mod call;
 mod error;

@@ -1,15 +1,21 @@
 //! The state that a node's thread shares with its handles, and how they wake each other.
 
+use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
-use super::call::wake_all;
+use super::budget::{Budget, QueueId};
+use super::call::{is_blocking, wake_all};
 use super::peers::NamedPeers;
-use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared};
+use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared, Waiters};
 use super::{Error, GivenUp, GroupError};
 use crate::base::time::Instant;
 use crate::io::{Driver, SystemClock, Waker};
+
+thread_local! {
+    static BUDGET: RefCell<Budget> = RefCell::new(Budget::new());
+}
 
 /// The state that the thread and the handles share. Sending and reading never take its lock.
 #[derive(Debug)]
@@ -19,6 +25,8 @@ pub(super) struct SharedNode {
     waker: Waker,
     /// Whether the thread will look at the queues without a further wake-up.
     is_coming: AtomicBool,
+    /// The tasks that have yielded, until the thread's next turn. `None` once it has ended.
+    yielded: Shared<Option<Waiters>>,
 }
 
 #[derive(Debug)]
@@ -36,6 +44,7 @@ impl SharedNode {
             clock: driver.clock(),
             waker: driver.waker(),
             is_coming: AtomicBool::new(false),
+            yielded: Shared::new(Some(Waiters::default())),
         }
     }
 
@@ -91,12 +100,55 @@ impl SharedNode {
         inbox: &Shared<Inbox>,
         cx: &Context<'_>,
     ) -> Poll<Result<T, GroupError>> {
-        let mut inbox = inbox.lock();
-        let event = inbox.poll(cx);
-        let needs_turn = inbox.take_needs_turn();
-        drop(inbox);
-        self.wake_if(needs_turn);
-        event
+        self.poll_fairly(inbox.id(), cx, || {
+            let mut inbox = inbox.lock();
+            let event = inbox.poll(cx);
+            let needs_turn = inbox.take_needs_turn();
+            drop(inbox);
+            self.wake_if(needs_turn);
+            event
+        })
+    }
+
+    /// Polls a queue that other members fill. They could keep a task busy for ever, so it yields now and then.
+    #[inline]
+    pub(super) fn poll_fairly<T>(
+        &self,
+        queue: QueueId,
+        cx: &Context<'_>,
+        poll: impl FnOnce() -> Poll<T>,
+    ) -> Poll<T> {
+        if is_blocking(cx) {
+            return poll();
+        }
+        if with_budget(|budget| budget.must_yield(queue)) && self.wake_later(cx) {
+            return Poll::Pending;
+        }
+        let result = poll();
+        match result {
+            Poll::Ready(_) => with_budget(|budget| budget.note_event(queue)),
+            Poll::Pending => with_budget(|budget| budget.note_wait(queue)),
+        }
+        result
+    }
+
+    /// Has the node's thread wake a task. Returns false if that thread has ended.
+    ///
+    /// A task that woke itself would leave its executor no idle moment. Tokio then looks at its timers only after 61 polls.
+    fn wake_later(&self, cx: &Context<'_>) -> bool {
+        let mut yielded = self.yielded.lock();
+        let Some(tasks) = yielded.as_mut() else { return false };
+        tasks.add(cx.waker());
+        drop(yielded);
+        self.wake_if(true);
+        true
+    }
+
+    /// Adds the tasks that have yielded to the calls that will be woken.
+    pub(super) fn resume_yielded(&self, state: &mut State) {
+        if let Some(tasks) = self.yielded.lock().as_mut() {
+            tasks.wake(&mut state.queues.woken);
+        }
     }
 
     /// Polls a call that works on an outbox. `is_sole` says whether no other handle could read the events.
@@ -127,6 +179,9 @@ impl SharedNode {
         let mut state = self.lock();
         state.queues.end(&error);
         state.ended = Some(error);
+        if let Some(mut tasks) = self.yielded.lock().take() {
+            tasks.wake(&mut state.queues.woken);
+        }
         SharedNode::unlock(state);
     }
 
@@ -138,4 +193,9 @@ impl SharedNode {
             _ => Ok(state.queues.given_up()),
         }
     }
+}
+
+/// Works on this thread's budget. A thread that is ending has none, and yields no more.
+fn with_budget<T: Default>(work: impl FnOnce(&mut Budget) -> T) -> T {
+    BUDGET.try_with(|budget| work(&mut budget.borrow_mut())).unwrap_or_default()
 }

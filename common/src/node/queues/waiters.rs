@@ -3,6 +3,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 
+use crate::node::budget::QueueId;
+
 /// A queue that the node's thread shares with the application. No one waits under its lock.
 #[derive(Debug, Default)]
 pub(in crate::node) struct Shared<T>(Arc<Mutex<T>>);
@@ -10,6 +12,10 @@ pub(in crate::node) struct Shared<T>(Arc<Mutex<T>>);
 impl<T> Shared<T> {
     pub(in crate::node) fn new(queue: T) -> Shared<T> {
         Shared(Arc::new(Mutex::new(queue)))
+    }
+
+    pub(in crate::node) fn id(&self) -> QueueId {
+        QueueId(Arc::as_ptr(&self.0).addr())
     }
 
     #[inline]

@@ -19,6 +19,7 @@ use std::{fmt, iter, thread};
 
 use super::call::{Call, call};
 use super::group_options::parse_member;
+use super::shared::SharedNode;
 use super::{Error, Group, Node};
 use crate::base::id::UserName;
 use crate::base::limits::MEMBERS_MAX;
@@ -110,6 +111,7 @@ pub struct Replica<S: StateMachine>(Arc<Handle<S>>);
 struct Handle<S: StateMachine> {
     hub: Arc<Hub<S::Output>>,
     state: Arc<Lender<Applier<S>>>,
+    node: Arc<SharedNode>,
     group: Group,
     patience: Duration,
 }
@@ -168,7 +170,8 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         let hub = Arc::new(Hub::new(&node.0.shared, group, options.directory, engine));
         let state = Arc::new(Lender::new());
         let group = node.open_for(group, options.group, Some(hub.clone()))?;
-        let handle = Handle { hub: hub.clone(), state: state.clone(), group, patience };
+        let handle =
+            Handle { hub: hub.clone(), state: state.clone(), node: node.0.shared.clone(), group, patience };
         #[cfg(feature = "durable")]
         if let Some(directory) = directory {
             directory.serve(hub.clone()).map_err(Error::System)?;
@@ -275,12 +278,15 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ///
     /// The reason why the replica has stopped.
     pub fn changed(&self, since: u64) -> Call<impl Future<Output = Result<u64, ReplicaError>> + Unpin> {
-        let watch = Watch::new(&self.0.hub.desk);
+        let Handle { hub, node, .. } = &*self.0;
+        let watch = Watch::new(&hub.desk);
         call(move |cx| {
             check_outside()?;
-            watch.renew(cx.waker())?;
-            let applied = self.0.hub.protocol.lock().engine.changed_since(since);
-            applied.map_or(Poll::Pending, |applied| Poll::Ready(Ok(applied)))
+            node.poll_fairly(hub.desk.id(), cx, || {
+                watch.renew(cx.waker())?;
+                let applied = hub.protocol.lock().engine.changed_since(since);
+                applied.map_or(Poll::Pending, |applied| Poll::Ready(Ok(applied)))
+            })
         })
     }
 
