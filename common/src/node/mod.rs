@@ -77,6 +77,26 @@ use shared::SharedNode;
 /// }
 /// ```
 ///
+/// # Threads
+///
+/// | thread | what it does | your code on it |
+/// |---|---|---|
+/// | `decury`, one for each node | runs the socket, the timers, and the protocols of all groups and replicas | the wakers of tasks |
+/// | `decury log`, one in a process while there are records | passes on the library's log, from the first node's start on | the logger |
+/// | `decury replica`, one for each replica | keeps the state | the [`StateMachine`](crate::StateMachine), and wakers |
+/// | `decury disk`, one for each replica's directory | writes and syncs | wakers |
+/// | the caller's | puts messages into a queue, takes events from one, and waits | the functions given to [`Replica::read`] and [`Replica::peek`], and the wakers of that replica's calls |
+///
+/// Further threads look up host names, and serve [`Node::into_channel`].
+///
+/// A caller's thread never runs the node. A reader may be paused, hold any lock, or never come back: the node still answers
+/// its peers, and only the senders in the reader's group wait, once its queue is full. The logger may block too, or call the
+/// node. If 4,096 records wait for it, further ones are dropped and counted.
+///
+/// There are three limits to this. A waker must not block. Unread messages of [`Group::send_to`] hold up further ones
+/// between the same two nodes, those of replicas included. And a call that is not waiting holds a lock for some
+/// microseconds, so a debugger that stops only this thread just then stops the node, as it would inside the allocator.
+///
 /// # Limits
 ///
 /// | | |

@@ -1,4 +1,4 @@
-//! A reader that waits runs its node's loop, and nothing else may notice.
+//! Several threads and tasks that wait at one node.
 
 use std::pin::pin;
 use std::sync::{Arc, mpsc};

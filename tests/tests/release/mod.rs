@@ -11,4 +11,5 @@ mod library_0_4;
 mod map;
 mod mixed;
 mod stored;
+mod threads;
 mod versions;
