@@ -76,8 +76,8 @@ pub mod details {
     pub use crate::base::order::BadOrder;
     pub use crate::endpoint::{
         Correspondent, Former, FoundGroup, HeldMessage, JoinGroup, Known, KnownGroup, Latency, MemberStatus,
-        MissingNumber, Protection, Reached, ReceivedDatagram, Spread, StoredMessage, UnreadableDatagram,
-        WaitsFor,
+        MissingNumber, OrderState, Priority, Protection, QueuedMessage, Reached, ReceivedDatagram, Spread,
+        StoredMessage, UnreadableDatagram, WaitsFor,
     };
     pub use crate::group::BadClock;
     pub use crate::identity::{
