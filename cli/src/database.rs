@@ -9,9 +9,10 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use file_id::{FileId, get_file_id};
 use rusqlite::config::DbConfig;
 use rusqlite::limits::Limit;
-use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction};
+use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction, ffi};
 use thiserror::Error;
 
 use crate::platform::owner::ForeignOwner;
@@ -205,6 +206,39 @@ fn load_within_limits(connection: &mut Connection) -> Result<(), Error> {
     connection.prepare("SELECT name FROM sqlite_schema")?;
     connection.progress_handler(0, None::<fn() -> bool>)?;
     connection.set_limit(Limit::SQLITE_LIMIT_LENGTH, ROW_MAX).map(drop)
+}
+
+/// The place of an open file, where the next start will look for it.
+///
+/// In write-ahead mode, SQLite goes on committing to a file that is deleted.
+#[derive(Debug)]
+pub struct FilePlace {
+    path: PathBuf,
+    id: FileId,
+}
+
+impl FilePlace {
+    /// Notes which file is at this path now.
+    pub fn of(path: &Path) -> Result<FilePlace, DatabaseError> {
+        let unusable = |error: io::Error| DatabaseError::Unusable(path.to_owned(), error.to_string());
+        let id = get_file_id(path).map_err(unusable)?;
+        Ok(FilePlace { path: std::path::absolute(path).map_err(unusable)?, id })
+    }
+
+    /// Fails with SQLite's own error for that case if the file is no longer there.
+    pub fn check(&self) -> Result<(), Error> {
+        let (code, why) = match get_file_id(&self.path) {
+            Ok(id) if id == self.id => return Ok(()),
+            Err(error) if error.kind() != ErrorKind::NotFound => (ffi::SQLITE_IOERR_FSTAT, error.to_string()),
+            _ => (ffi::SQLITE_READONLY_DBMOVED, "it was deleted, moved or replaced while in use".to_owned()),
+        };
+        Err(Error::SqliteFailure(ffi::Error::new(code), Some(why)))
+    }
+}
+
+/// Whether an error says that the file is no longer at its [`FilePlace`].
+pub fn is_gone(error: &Error) -> bool {
+    error.sqlite_error().is_some_and(|error| error.extended_code == ffi::SQLITE_READONLY_DBMOVED)
 }
 
 /// SQLite would only say that it is unable to open the file, or open it and refuse the first change.

@@ -431,6 +431,9 @@ pub enum StoreTrouble {
     /// The stored data is damaged.
     #[error("the file is damaged")]
     Damaged,
+    /// The file is no longer where the next start would look for it.
+    #[error("the data directory was deleted, moved or replaced while in use")]
+    Gone,
     /// The system denies access.
     #[error("the disk is not accessible")]
     Unusable,

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserSecret;
-use decury_cli::database::{DatabaseError, explain};
+use decury_cli::database::{DatabaseError, FilePlace, explain};
 use rusqlite::{Connection, Error, MAIN_DB, params};
 
 use super::batch::{Batch, StoredChats};
@@ -35,6 +35,8 @@ const STATEMENTS: usize = 128;
 #[derive(Debug)]
 pub struct Database {
     pub(super) connection: Connection,
+    /// `None` in memory.
+    place: Option<FilePlace>,
     pub(super) me: UserName,
     /// The size limit in bytes of one conversation's messages.
     history: u64,
@@ -54,7 +56,9 @@ impl Database {
     ) -> Result<(Database, Restored), DatabaseError> {
         let (connection, restored) = FORMAT.open(path, |db| start(db, me, history, fresh))?;
         let database = Database::new(connection, me, limit::in_force(history, restored.excess));
-        Ok((database.map_err(|error| explain(path, &error))?, restored))
+        let mut database = database.map_err(|error| explain(path, &error))?;
+        database.place = Some(FilePlace::of(path)?);
+        Ok((database, restored))
     }
 
     /// Creates a database in memory, in which a conversation may take `history` bytes, but at most 8 MiB.
@@ -72,7 +76,7 @@ impl Database {
         // Only a commit needs room on the disk, so a preview works without any.
         connection.execute_batch("PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY")?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
-        Ok(Database { connection, me, history, cache: StoredChats::default(), records: 0 })
+        Ok(Database { connection, place: None, me, history, cache: StoredChats::default(), records: 0 })
     }
 
     /// Raises the limit of this run above all that is stored.
@@ -176,6 +180,9 @@ impl Database {
         let tasks = tasks.inspect(|(_, task)| {
             forgets_file |= matches!(task, StoreTask::Append(JournalRecord::FileForgotten { .. }));
         });
+        if let Some(place) = &self.place {
+            place.check()?;
+        }
         let transaction = self.connection.transaction()?;
         let done = Batch::new(&transaction, self.me, self.history, &mut self.cache)
             .and_then(|batch| batch.run(tasks))

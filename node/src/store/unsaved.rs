@@ -1,6 +1,7 @@
 //! Answers requests while records cannot be saved. Screens show only such answers, so they must include those records.
 
 use decury::identity::UserSecret;
+use decury_cli::database::is_gone;
 use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
@@ -81,6 +82,7 @@ fn combine(saved: StoreReply, unsaved: Option<StoreReply>, why: StoreTrouble) ->
 /// Translates a database error into the trouble that the user is informed of.
 pub(super) fn trouble(error: &Error) -> StoreTrouble {
     match error.sqlite_error_code() {
+        _ if is_gone(error) => StoreTrouble::Gone,
         Some(ErrorCode::DiskFull) => StoreTrouble::Full,
         Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => StoreTrouble::Damaged,
         _ => StoreTrouble::Unusable,
@@ -94,6 +96,19 @@ mod tests {
     use crate::model::Chat;
     use crate::model::row_query::RowQuery;
     use crate::model::rows::{MessageRange, Position};
+
+    #[cfg(unix)]
+    #[test]
+    fn nothing_counts_as_saved_while_the_file_is_gone() {
+        let scratch = StoreDir::new();
+        let mut database = scratch.open(PLENTY);
+        let tasks = [(1, StoreTask::Append(delivered("a", id(1, 0, 1), "hello")))];
+        let aside = scratch.file().with_extension("aside");
+        std::fs::rename(scratch.file(), &aside).unwrap();
+        assert_eq!(trouble(&database.commit(&tasks).unwrap_err()), StoreTrouble::Gone);
+        std::fs::rename(&aside, scratch.file()).unwrap();
+        assert_eq!(database.commit(&tasks).unwrap(), [StoreReply::Stored(1)]);
+    }
 
     #[test]
     fn screens_see_waiting_messages_and_authors_are_not_told_of_them() {

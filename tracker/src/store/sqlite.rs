@@ -7,7 +7,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use decury::io::Waker;
-use decury_cli::database::{DatabaseError, FileFormat, explain};
+use decury_cli::database::{DatabaseError, FileFormat, FilePlace, explain, is_gone};
 use decury_cli::private_file;
 use rusqlite::{Connection, Error, ErrorCode, OptionalExtension as _, Statement, params};
 
@@ -38,6 +38,7 @@ pub struct SqliteStore {
 /// The thread's state.
 struct StoreWriter {
     path: PathBuf,
+    place: FilePlace,
     connection: Connection,
     changes: Receiver<Vec<StoreChange>>,
     events: Sender<StoreEvent>,
@@ -64,6 +65,7 @@ impl SqliteStore {
         let ((changes, receiver), (sender, events)) = (channel(), channel());
         let writer = StoreWriter {
             path: path.clone(),
+            place: FilePlace::of(&path)?,
             connection,
             changes: receiver,
             events: sender,
@@ -145,6 +147,7 @@ impl StoreWriter {
             batch.extend(more);
         }
         drop(statements);
+        self.place.check()?;
         let began = Instant::now();
         transaction.commit()?;
         (self.last_len, self.last_commit) = (batch.len(), began.elapsed());
@@ -183,6 +186,7 @@ impl StoreWriter {
         match error {
             Some(error) if !self.has_failed => {
                 let advice = match error.sqlite_error_code() {
+                    _ if is_gone(error) => "put it back, or start the tracker again",
                     Some(ErrorCode::DiskFull) => "make room on the disk",
                     Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => {
                         "stop the tracker, and restore a backup"
@@ -284,6 +288,29 @@ mod tests {
         let file = Connection::open(directory.join(TRACKER_FILE)).unwrap();
         let sealed = "SELECT count(*) FROM entries WHERE key = 'sealed/000000000000001f/a-b'";
         assert_eq!(file.query_row(sealed, [], |row| row.get::<_, i64>(0)), Ok(1));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn no_change_succeeds_while_the_file_is_gone() {
+        let scratch = tempfile::tempdir().unwrap();
+        let (file, aside) = (scratch.path().join(TRACKER_FILE), scratch.path().join("aside"));
+        let mut driver = Driver::new().unwrap();
+        let (mut store, _) = SqliteStore::open(scratch.path(), driver.waker()).unwrap();
+        let mut set = || {
+            store.submit(vec![StoreChange::of("a".to_owned(), None, Some(b"1".to_vec()))]);
+            loop {
+                match store.poll() {
+                    Some(StoreEvent::Result(result)) => return result,
+                    Some(_) => {}
+                    None => _ = driver.wait(None).unwrap(),
+                }
+            }
+        };
+        std::fs::rename(&file, &aside).unwrap();
+        assert_eq!(set(), ChangeResult::Failed);
+        std::fs::rename(&aside, &file).unwrap();
+        assert_eq!(set(), ChangeResult::Done(Vec::new()));
     }
 
     #[test]

@@ -69,6 +69,28 @@ fn a_locked_foreign_or_newer_directory_is_refused_and_stays_whole() {
     assert_eq!(text(&start("text").unwrap()), "42");
 }
 
+#[cfg(unix)]
+#[test]
+fn a_replica_confirms_nothing_once_its_directory_is_gone() {
+    let mishaps: [fn(&Path); 3] = [
+        |path| fs::remove_dir_all(path).unwrap(),
+        |path| fs::rename(path, path.with_extension("moved")).unwrap(),
+        |path| {
+            fs::copy(path.join("replica.redb"), path.join("copy")).unwrap();
+            fs::rename(path.join("copy"), path.join("replica.redb")).unwrap();
+        },
+    ];
+    for mishap in mishaps {
+        let place = tempdir().unwrap();
+        let path = place.path().join("ann");
+        let replica = open(&node("ann", &[]), &["ann"], &path).unwrap();
+        write(&replica, "kept");
+        mishap(&path);
+        assert!(replica.submit(&"lost".to_owned()).wait().is_err());
+        assert!(problem(replica.status()).to_string().contains("deleted, moved or replaced"));
+    }
+}
+
 #[test]
 fn directories_of_two_first_starts_do_not_replace_each_other() {
     let place = tempdir().unwrap();

@@ -11,6 +11,8 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use file_id::{FileId, get_file_id};
+
 use super::desk::End;
 use super::error::{DirectoryError, DirectoryProblem};
 use super::hub::Hub;
@@ -34,6 +36,9 @@ pub(super) struct Directory {
     /// The snapshot's bytes, until the applier takes them.
     pub(super) saved_state: Option<Box<dyn Read + Send>>,
     database: Database,
+    /// Where the next start looks for the database, and which file was there when it was opened.
+    file: PathBuf,
+    file_id: FileId,
     _lock: File,
 }
 
@@ -84,7 +89,11 @@ impl Directory {
                 return Err(DirectoryProblem::Newer);
             }
             let saved_state = stored.snapshot.as_ref().map(|_| database.saved_state()).transpose()?;
-            Ok((Directory { path: path.to_owned(), saved_state, database, _lock: lock }, stored))
+            let file_id = get_file_id(&file)?;
+            Ok((
+                Directory { path: path.to_owned(), saved_state, database, file, file_id, _lock: lock },
+                stored,
+            ))
         })
     }
 
@@ -111,8 +120,18 @@ impl Directory {
             let write = hub.wait_for(&hub.has_write, Engine::has_write).engine.poll_write(hub.clock.now());
             let Some(write) = write else { return Ok(()) };
             self.database.write(write)?;
+            self.check_in_place()?;
             hub.protocol.lock().engine.handle_written();
             hub.wake_node();
+        }
+    }
+
+    /// The system lets a program write to a file that is deleted, and even syncs it. But a restart would find nothing.
+    fn check_in_place(&self) -> Result<(), DirectoryProblem> {
+        match get_file_id(&self.file) {
+            Ok(id) if id == self.file_id => Ok(()),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            _ => Err(DirectoryProblem::System("it was deleted, moved or replaced while in use".to_owned())),
         }
     }
 }
