@@ -14,8 +14,8 @@ pub const MESSAGE_MAX: usize = 65_536;
 pub const PAYLOAD_MAX: usize = MESSAGE_MAX + 32;
 /// Bytes of one datagram, without its UDP and IP headers.
 ///
-/// Every IPv6 path carries packets of 1,280 bytes, of which 48 are headers. So no path drops a datagram because of
-/// its size, and no path needs probing.
+/// Every IPv6 path carries packets of 1,280 bytes, of which 48 are headers. So paths are not probed. The rare one that
+/// drops such a datagram is found by `mesh::narrow_path`, and given up.
 pub const DATAGRAM_MAX: usize = 1_280 - 48;
 /// Bytes of a datagram reserved for the tag that proves the rest.
 pub const CHANNEL_OVERHEAD: usize = 16;

@@ -44,6 +44,13 @@ impl Endpoint {
         }
     }
 
+    /// Returns a user to whose node small datagrams get through, but large ones don't. That way is no longer used.
+    #[doc(hidden)]
+    pub fn poll_narrow_path(&mut self) -> Option<UserName> {
+        let node = self.mesh.quietly().poll_narrow_path()?;
+        self.name_for_people(node)
+    }
+
     /// Returns the nodes that this one reaches only because of the outside relay.
     pub fn reached_over_outside_relay(&self, now: Instant) -> impl Iterator<Item = Incarnation> + '_ {
         let peers =
@@ -68,14 +75,15 @@ impl Endpoint {
             return Reached::Relay;
         }
         let Some(relay) = self.mesh.relay(node) else { return Reached::Direct };
-        let peer = || {
-            self.gossip
-                .peers()
-                .find(|(node, _)| *node == relay)
-                .map(|(_, peer)| self.translated(relay, peer.name()))
+        self.name_for_people(relay).map_or(Reached::No, Reached::Via)
+    }
+
+    /// Returns the name of a node's user. Its number stands in for a name that is not known yet.
+    fn name_for_people(&self, node: Incarnation) -> Option<UserName> {
+        let by_gossip = || {
+            let (_, peer) = self.gossip.peers().find(|(known, _)| *known == node)?;
+            Some(self.translated(node, peer.name()))
         };
-        // A relay's name is known, or soon will be.
-        let name = self.name_of(relay).or_else(peer).or_else(|| relay.to_string().parse().ok());
-        name.map_or(Reached::No, Reached::Via)
+        self.name_of(node).or_else(by_gossip).or_else(|| node.to_string().parse().ok())
     }
 }

@@ -237,8 +237,16 @@ impl Endpoint {
         now: Instant,
         node: Incarnation,
         to: SocketAddr,
-        packer: Packer,
+        mut packer: Packer,
     ) -> Option<Transmit> {
+        if let Some(fragment) = packer.repeated
+            && self.mesh.quietly().note_repetition(now, node, fragment)
+        {
+            self.mesh.begin_trial(now, node);
+        }
+        if self.mesh.must_pad(node, to) {
+            packer.fill();
+        }
         if let Some(is_overdue) = self.mesh.is_overdue(now, node) {
             self.channel.set_overdue(node, is_overdue);
         }

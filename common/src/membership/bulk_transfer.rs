@@ -263,6 +263,9 @@ impl OutgoingBulk {
             if !packer.push_in(section, &Frame::BulkFragment(piece)) {
                 return true;
             }
+            if self.repeats > 0 {
+                packer.note_repetition(fragment.into(), bytes.len());
+            }
             self.settled.insert(fragment);
             if self.sent_at.is_none() {
                 (self.sent_at, self.repeat_at) = (Some(now), Some(now + self.wait(timeout)));

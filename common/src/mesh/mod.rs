@@ -26,6 +26,7 @@ mod heartbeat;
 mod keepalive;
 mod link;
 mod link_state;
+mod narrow_path;
 mod path_validation;
 mod peer;
 mod probe;
@@ -40,6 +41,8 @@ use std::net::SocketAddr;
 use std::ops::Bound;
 use std::time::Duration;
 
+use arrayvec::ArrayVec;
+
 pub use clock_offset::{ClockOffset, Latency};
 pub use departed::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
 pub use heartbeat::Heartbeat;
@@ -47,7 +50,7 @@ pub use rtt::Rtt;
 
 use crate::base::address::{outside_address, outside_node};
 use crate::base::id::Incarnation;
-use crate::base::limits::PEERS_MAX;
+use crate::base::limits::{MEMBERS_MAX, PEERS_MAX};
 use crate::base::logging;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
@@ -115,6 +118,8 @@ pub struct Mesh {
     /// Datagrams that go directly to a peer's address.
     probes: VecDeque<Probe>,
     events: Vec<MeshEvent>,
+    /// The peers whose paths have failed a trial, until the application asks. It need not, so further ones are left out.
+    narrow_paths: ArrayVec<Incarnation, MEMBERS_MAX>,
     /// The highest number of a heartbeat to a forgotten peer.
     forgotten: u64,
     rng: Rng,
@@ -134,6 +139,7 @@ impl Mesh {
             is_outside_down: false,
             probes: VecDeque::new(),
             events: Vec::new(),
+            narrow_paths: ArrayVec::new(),
             forgotten: 0,
             rng: Rng::from_seed(seed),
         }
@@ -294,6 +300,7 @@ impl Mesh {
         if is_found {
             self.refresh_links(now);
         }
+        self.judge_trial(node);
     }
 
     /// Handles a ping from this peer. It came directly, and says which address of this node it was sent to.

@@ -8,6 +8,7 @@ use super::clock_offset::{ClockFilter, RoundTrip};
 use super::keepalive::Keepalive;
 use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::LinkFlood;
+use super::narrow_path::PathSize;
 use super::path_validation::PathValidation;
 use super::rtt::Rtt;
 use super::timing::Timing;
@@ -58,6 +59,7 @@ pub(super) struct Peer {
     /// The address that its newest direct datagram came from.
     source: Option<SocketAddr>,
     validation: PathValidation,
+    pub(super) size: PathSize,
     /// The relay's address from which its newest relayed datagram came.
     pub(super) relayed_by: Option<SocketAddr>,
     /// The address of an outside relay that reaches it, once one was needed.
@@ -156,6 +158,7 @@ impl Peer {
             path: None,
             source: None,
             validation: PathValidation::default(),
+            size: PathSize::default(),
             relayed_by: None,
             outside: None,
             prefers_outside: false,
@@ -348,6 +351,7 @@ impl Peer {
             return None;
         }
         self.flood.handle_echo(echo.number);
+        self.size.handle_echo(echo.number, self.is_direct() && self.hears_me);
         self.profile.take_if(|carriers| carriers.contains(echo.number));
         self.path = self.validation.handle_echo(echo.number).or(self.path);
         let sent_at = self.sent[slot(echo.number)];

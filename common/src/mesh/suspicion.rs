@@ -19,6 +19,7 @@ impl Mesh {
     /// state has changed.
     pub(super) fn suspect_silent(&mut self, now: Instant) -> bool {
         let mut has_changed = false;
+        let mut suspected = Vec::new();
         for (&node, peer) in &mut self.peers {
             if peer.doubt_at(self.timing.doubt_after()).is_some_and(|at| at <= now) {
                 peer.doubted = true;
@@ -46,9 +47,13 @@ impl Mesh {
                 peer.suspected_at = at;
                 peer.prefers_outside = true;
                 peer.probe_soon(now);
-                self.events.push(MeshEvent::Suspected(node));
+                suspected.push(node);
                 has_changed = true;
             }
+        }
+        for node in suspected {
+            self.events.push(MeshEvent::Suspected(node));
+            self.judge_trial(node);
         }
         has_changed
     }

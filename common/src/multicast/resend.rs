@@ -23,6 +23,7 @@ impl Multicast {
                 if !out.push(&frame(sender, seq, slot)) {
                     return true;
                 }
+                out.packer.note_repetition(seq, slot.payload.len());
                 if sender == self.me {
                     let bytes = wire_bytes(slot);
                     self.peers[to].flight.repaired(now, seq, bytes);

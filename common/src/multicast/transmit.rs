@@ -202,6 +202,9 @@ impl Multicast {
             }
             let bytes = wire_bytes(slot);
             let repeated = self.peers[to].flight.sent(now, seq, bytes);
+            if repeated {
+                out.packer.note_repetition(seq, slot.payload.len());
+            }
             self.count(repeated);
         }
         false

@@ -20,6 +20,8 @@ const TOGETHER_MAX: usize = 48;
 const PADDING_MAX: usize = SIZE / 8;
 /// Size of the cipher's blocks. An incomplete block takes it as long as ten complete ones.
 const CIPHER_BLOCK: usize = 16;
+/// Size of a fragment from which a path may drop it. Every IPv4 path carries packets of 576 bytes.
+const LARGE_FRAGMENT: usize = 400;
 
 /// Fills datagrams for one receiver with frames. The first frame allocates the buffer.
 #[derive(Clone, Debug)]
@@ -38,6 +40,8 @@ pub struct Packer {
     is_in_section: bool,
     /// Whether a writer may begin further datagrams by itself.
     pub(crate) allows_runs: bool,
+    /// The number of the first large fragment here that was sent before.
+    pub(crate) repeated: Option<u64>,
 }
 
 /// Appends what postcard encodes, up to a length.
@@ -102,6 +106,7 @@ impl Packer {
             section: None,
             is_in_section: false,
             allows_runs: false,
+            repeated: None,
         }
     }
 
@@ -182,6 +187,13 @@ impl Packer {
         for number in (0..self.finished).rev() {
             self.bytes.copy_within(number * old..(number + 1) * old, number * new);
             self.bytes[number * new..][old..new].fill(PADDING);
+        }
+    }
+
+    /// Notes that the fragment just added, which has this number and size, was sent before.
+    pub(crate) fn note_repetition(&mut self, number: u64, size: usize) {
+        if size >= LARGE_FRAGMENT {
+            self.repeated.get_or_insert(number);
         }
     }
 

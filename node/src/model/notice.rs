@@ -170,6 +170,11 @@ pub enum Notice {
         /// The version of Decury that the data looks like, if any.
         version: Option<OtherVersion>,
     },
+    /// The network drops large datagrams on the way to a user, so this node no longer sends that way.
+    NarrowPath {
+        /// The user.
+        user: UserName,
+    },
     /// The tracker is back, and another user has registered this node's name there.
     NameTaken {
         /// The name.
@@ -389,6 +394,7 @@ impl Notice {
             | Notice::WaitingFor { user, .. }
             | Notice::PeerMet { user, .. }
             | Notice::NameConflict { user, .. }
+            | Notice::NarrowPath { user }
             | Notice::NameTaken { user }
             | Notice::KeyChanged { user }
             | Notice::VerifyCode { user, .. }

@@ -12,6 +12,7 @@ mod latency;
 mod load;
 mod merge;
 mod messages;
+mod narrow_paths;
 mod notices;
 mod peers;
 #[cfg(feature = "porcupine")]

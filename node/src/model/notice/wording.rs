@@ -98,6 +98,11 @@ impl Notice {
             Notice::Stranger { address, version: None } => {
                 format!("ignoring data from {address}: not Decury")
             }
+            Notice::NarrowPath { user } => format!(
+                "the network drops large packets on the way to {}, so you are connected only if someone else can relay. \
+                 A VPN or tunnel is the usual cause: set its MTU to 1280 or more",
+                names.of(*user)
+            ),
             Notice::NotFound { name, why } => format!(
                 "cannot find the host {name} ({why}); still trying. Check the name and your network \
                  connection"

@@ -3,9 +3,9 @@
 use decury::base::address::outside_address;
 
 use super::waiting_lines::GroupAction;
-use crate::model::Chat;
 use crate::model::payload::extra::Extra;
 use crate::model::payload::group_codec;
+use crate::model::{Chat, Notice};
 use crate::session::Session;
 use crate::session::context::{Effect, Label};
 use crate::session::facts::Facts;
@@ -24,6 +24,8 @@ impl Session {
                 self.core.push(Effect::ShareFacts);
             } else if self.core.endpoint.take_peers_changed() {
                 self.handle_peer_changes();
+            } else if let Some(user) = self.core.endpoint.poll_narrow_path() {
+                self.core.notice(None, Notice::NarrowPath { user });
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
                 self.handle_arrival(outside_address(from), &mut datagram.to_vec());
             } else if !self.advance() {

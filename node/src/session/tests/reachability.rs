@@ -222,3 +222,23 @@ fn a_search_for_a_node_causes_little_traffic() {
     }
     assert!(world.sent - before < 100, "{} datagrams", world.sent - before);
 }
+
+#[test]
+fn a_path_that_drops_large_datagrams_is_named_once_and_the_tracker_relays() {
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    world.join(0, "!j lobby total");
+    world.join(1, "!j lobby");
+    world.largest = 1_000;
+    let long = "x".repeat(3_000);
+    world.type_line(0, &long);
+    world.pass(60 * SECOND);
+    let named = world.nodes[0].events.iter().filter_map(|event| match event {
+        SessionEvent::Notice { notice: Notice::NarrowPath { user }, .. } => Some(user.as_str()),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(named), ["bob"]);
+    assert_eq!(reached(&mut world, 0), [Reached::Relay]);
+    world.type_line(0, &long.to_uppercase());
+    world.pass(SECOND);
+    assert_eq!(world.nodes[1].texts().last(), Some(&long.to_uppercase()));
+}

@@ -49,6 +49,8 @@ pub(super) struct SessionWorld {
     pub(super) lists_nearby: bool,
     /// Pairs of nodes between which all datagrams are lost.
     pub(super) blocked: BTreeSet<(usize, usize)>,
+    /// The size above which all datagrams are lost.
+    pub(super) largest: usize,
     /// Nodes that cannot connect to the tracker.
     pub(super) barred: BTreeSet<usize>,
     /// Whether new nodes encrypt what they send. They then cannot use this tracker.
@@ -204,6 +206,7 @@ impl SessionWorld {
             discover: false,
             lists_nearby: false,
             blocked: BTreeSet::new(),
+            largest: usize::MAX,
             barred: BTreeSet::new(),
             is_sealed: false,
             rests: false,
@@ -458,6 +461,9 @@ impl SessionWorld {
             };
             let to = (0..self.nodes.len()).find(is_there);
             for bytes in to.into_iter().flat_map(|_| transmit.datagrams()) {
+                if bytes.len() > self.largest {
+                    continue;
+                }
                 let to = to.unwrap_or_default();
                 self.datagrams.push_back((now + self.delay, to, address(node), bytes.to_vec()));
             }

@@ -1,0 +1,125 @@
+//! Finds a path that silently drops large datagrams, such as a tunnel with too small an MTU.
+//!
+//! Heartbeats are short, so the peer seems well while a large fragment never arrives, and its group waits for ever. If one
+//! fragment has to be repeated again and again between heartbeats that get through, the path is put on trial: every datagram
+//! to the peer is padded to the full size, until an echo proves that such a datagram has arrived.
+//!
+//! A good path passes in one round trip. A narrow one now looks dead, and the mesh treats it like any dead link: it finds a
+//! relay, or suspects the peer. The padded probes also show when the path has been mended. The peer needs no capability for
+//! any of this.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use super::Mesh;
+use crate::base::id::Incarnation;
+use crate::base::logging;
+use crate::base::time::Instant;
+
+/// Repetitions of one fragment that begin a trial. With a loss of one tenth, one fragment in 100,000 needs as many.
+const REPETITIONS: u32 = 5;
+
+/// What is known about the sizes that the ways to one peer carry.
+#[derive(Clone, Debug, Default)]
+pub(super) struct PathSize {
+    watched: Option<Watched>,
+    /// While the route is on trial: the number of the first heartbeat that was padded.
+    route_trial: Option<u64>,
+    /// The same for the direct link, whose trial goes on while a relay serves.
+    link_trial: Option<u64>,
+    /// Whether the present trial has failed.
+    has_failed: bool,
+}
+
+/// A large fragment that is being repeated.
+#[derive(Clone, Copy, Debug)]
+struct Watched {
+    fragment: u64,
+    /// The repetitions that followed a proof of contact, and when the last of them left.
+    repetitions: u32,
+    at: Instant,
+}
+
+impl PathSize {
+    /// Counts a repetition. Returns whether there have been too many.
+    fn count(&mut self, now: Instant, fragment: u64, mutual_at: Instant, forget_after: Duration) -> bool {
+        // A fragment that is not repeated any more has arrived.
+        let current = self.watched.filter(|watched| now.since(watched.at) < forget_after);
+        let watched = self.watched.insert(current.unwrap_or(Watched { fragment, repetitions: 0, at: now }));
+        // Without an echo in between, the link may just be down.
+        if watched.fragment == fragment && mutual_at > watched.at {
+            watched.repetitions += 1;
+            watched.at = now;
+        }
+        watched.repetitions >= REPETITIONS
+    }
+
+    /// Handles the echo of a heartbeat. `is_direct` says that the peer is known to hear this node, and gets all directly.
+    pub(super) fn handle_echo(&mut self, number: u64, is_direct: bool) {
+        self.route_trial.take_if(|first| number >= *first);
+        self.link_trial.take_if(|first| number >= *first && is_direct);
+        if !self.is_on_trial() {
+            self.has_failed = false;
+        }
+    }
+
+    /// Whether the trial of the direct link goes on, although another route has passed.
+    fn is_only_link_on_trial(&self) -> bool {
+        self.link_trial.is_some() && self.route_trial.is_none()
+    }
+
+    fn is_on_trial(&self) -> bool {
+        self.route_trial.is_some() || self.link_trial.is_some()
+    }
+}
+
+impl Mesh {
+    /// Notes that a datagram for this peer repeats a large fragment, whose number only has to tell it from the others.
+    /// Returns whether the path should be put on trial.
+    pub(crate) fn note_repetition(&mut self, now: Instant, node: Incarnation, fragment: u64) -> bool {
+        let Some(peer) = self.peers.get_mut(&node) else { return false };
+        // Repetitions back off to one a second, whatever the suspicion time is.
+        let forget_after = self.timing.suspect_after().max(Duration::from_secs(2));
+        peer.size.route_trial.is_none() && peer.size.count(now, fragment, peer.mutual_at, forget_after)
+    }
+
+    /// Pads the datagrams for this peer from now on, until a heartbeat among them is echoed.
+    pub(crate) fn begin_trial(&mut self, now: Instant, node: Incarnation) {
+        let Some(peer) = self.peers.get_mut(&node) else { return };
+        logging::debug!("route to {node}: padding all datagrams, as a large one keeps getting lost");
+        let first = peer.number + 1;
+        peer.size.watched = None;
+        peer.size.route_trial = Some(first);
+        if peer.is_direct() {
+            peer.size.link_trial = Some(first);
+        }
+        peer.wake(now);
+    }
+
+    /// Whether a datagram for this peer that leaves for this address must be padded to the full size.
+    #[inline]
+    pub(crate) fn must_pad(&self, node: Incarnation, to: SocketAddr) -> bool {
+        let Some(peer) = self.peers.get(&node).filter(|peer| peer.size.is_on_trial()) else { return false };
+        let is_relayed = !peer.is_direct() && self.next_hop_to(peer) == Some(to);
+        peer.size.route_trial.is_some() || !is_relayed
+    }
+
+    /// Reports a trial as failed if the peer is now suspected, or reached only through a relay.
+    pub(super) fn judge_trial(&mut self, node: Incarnation) {
+        let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.size.is_on_trial()) else { return };
+        let is_bypassed = peer.size.is_only_link_on_trial() && !peer.is_direct();
+        let is_cut_off = peer.suspected && peer.size.route_trial.is_some();
+        if (is_bypassed || is_cut_off) && !peer.size.has_failed {
+            logging::warn!(
+                "large datagrams do not reach {node}, although small ones do; the path needs an MTU of 1,280 bytes"
+            );
+            peer.size.has_failed = true;
+            _ = self.narrow_paths.try_push(node);
+        }
+    }
+
+    /// Returns a peer whose path has been found to drop large datagrams, once.
+    pub(crate) fn poll_narrow_path(&mut self) -> Option<Incarnation> {
+        self.narrow_paths.pop()
+    }
+}
