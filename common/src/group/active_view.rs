@@ -7,6 +7,7 @@ use super::deliveries::Deliveries;
 use super::history::proofs::{MessageProof, MessageProofs};
 use super::history::store::StoredBatch;
 use super::outbox::Queued;
+use super::stuck_view::Progress;
 use super::{Batch, Delivery, HeldMessage, MissingNumber, Received, VectorClock, WaitsFor};
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, Rank, UserName, ViewId};
 use crate::base::limits::MEMBERS_MAX;
@@ -260,13 +261,20 @@ impl ActiveView {
         }
         transitional.into_iter().for_each(|transitional| out.push(now, transitional));
     }
-    /// Returns a measure of the view's progress if anything waits for other members.
-    ///
-    /// Two equal results mean that nothing has moved.
-    pub(crate) fn progress(&self) -> Option<u64> {
-        let waits = self.multicast.waits() || self.order.is_holding();
+
+    /// Returns the view's progress if anything waits for other members.
+    pub(crate) fn progress(&self) -> Option<Progress> {
+        let mut progress = Progress::default();
+        for (sender, stream) in progress[1..].iter_mut().enumerate().take(self.members.len()) {
+            *stream = self.multicast.awaited_after(sender);
+        }
+        let waits = progress.iter().any(Option::is_some) || self.order.is_holding();
+        if !waits || self.paused {
+            return None;
+        }
         let delivered = self.counts.iter().fold(0, |sum: u64, &count| sum.wrapping_add(count));
-        (waits && !self.paused).then(|| delivered.wrapping_add(self.multicast.progress()))
+        progress[0] = Some(delivered.wrapping_add(self.multicast.progress()));
+        Some(progress)
     }
 
     /// Returns the last delivered message of each member.

@@ -20,6 +20,7 @@ impl Group {
             view.id,
             membership::listed(&view.members)
         );
+        self.watchdog.begin_view();
         let (mut former, mut ended) = (None, Vec::new());
         if let Some(mut live) = self.live.take() {
             if let Some(cut) = &installed.cut {

@@ -279,12 +279,15 @@ impl Multicast {
         self.stability.delivered_by_others()
     }
 
-    /// Whether a fragment of this member is not held by all, or one is missing here that others hold.
-    pub fn waits(&self) -> bool {
-        let is_behind = |sender: Rank| self.windows[sender].contiguous() < self.stability.claimed(sender);
-        !self.is_all_stable()
-            || self.windows.iter().any(ReceiveWindow::has_gap)
-            || self.others().any(is_behind)
+    /// Returns the fragment after which a sender's stream waits, if it does: the next one of this member is not held by
+    /// all, or that of another sender is missing here although it exists.
+    pub fn awaited_after(&self, sender: Rank) -> Option<u64> {
+        if sender == self.me {
+            return (!self.is_all_stable()).then(|| self.send.stable());
+        }
+        let window = &self.windows[sender];
+        let is_behind = window.has_gap() || window.contiguous() < self.stability.claimed(sender);
+        is_behind.then(|| window.contiguous())
     }
 
     /// Returns a measure of how much has arrived and become stable. It changes with every progress.
