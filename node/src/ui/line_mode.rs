@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 
 use decury::base::id::{MessageId, UserName};
+use decury::order::Order;
 use unicode_bidi::Direction;
 
 use super::model::{Model, SharedModel};
@@ -81,7 +82,8 @@ impl<M: Write, T: Write> LineMode<M, T> {
         (!lines.is_empty()).then(|| lines.join("\n"))
     }
 
-    /// Formats a message. One that the user has just typed is already on the screen, and sync only reports a count.
+    /// Formats a message. One that the user has just typed is already on the screen, unless the group decides its place.
+    /// Sync only reports a count.
     fn arrival(&self, at: u64, arrival: &Arrival) -> Option<String> {
         let &Arrival {
             chat, message: HistoryEntry { id, from, proven, ref text, .. }, origin, again, ..
@@ -93,13 +95,14 @@ impl<M: Write, T: Write> LineMode<M, T> {
         }
         let marks = marks(origin == Origin::CaughtUp, origin.delivery().uniform == Some(false), proven);
         let is_mine = self.model.read(Model::me) == Some(from) && !self.typed_elsewhere.contains(&id);
-        let is_typed_here =
-            marks.is_empty() && self.lines.settings.interactive && is_mine && !origin.is_synced();
+        let is_typed_here = self.lines.settings.interactive && is_mine && !origin.is_synced();
+        let has_one_order = matches!(arrival.order, Some(Order::Total | Order::Safe));
+        let is_on_screen = is_typed_here && marks.is_empty() && !has_one_order;
         let mut label = self.place(chat);
         if self.lines.settings.colours && self.model.read(Model::reader).is_mentioned(from, text) {
             label = colour::inverted(&label);
         }
-        let is_shown = !is_typed_here && origin != Origin::Synced { is_fresh: false };
+        let is_shown = !is_on_screen && origin != Origin::Synced { is_fresh: false };
         is_shown.then(|| format!("{time}{label}{marks} {said}"))
     }
 

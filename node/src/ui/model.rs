@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::recent::Recent;
+use decury::order::Order;
 
 use super::naming;
 use crate::model::mentions::Me;
@@ -47,6 +48,8 @@ pub struct ModelGroup {
     pub members: Vec<UserName>,
     /// The members of former views.
     former: Remembered<UserName>,
+    /// Whether all members deliver one sequence.
+    has_one_order: bool,
     /// Members of this view that have stopped responding in it. They may respond again.
     pub silent: BTreeSet<UserName>,
 }
@@ -170,6 +173,11 @@ impl Model {
         self.groups.get(&group)
     }
 
+    /// Whether all members of a group deliver one sequence. The user's own lines must then be shown in their place in it.
+    pub fn has_one_order(&self, group: GroupName) -> bool {
+        self.group(group).is_some_and(|group| group.has_one_order)
+    }
+
     /// Whether a user was in a former view of a group.
     pub fn was_member(&self, group: GroupName, user: UserName) -> bool {
         self.group(group).is_some_and(|group| group.former.0.contains(&user))
@@ -208,6 +216,7 @@ impl Model {
             self.pending.remove(&group);
         }
         let known = self.groups.entry(group).or_default();
+        known.has_one_order = matches!(view.order, Order::Total | Order::Safe);
         known.silent.retain(|name| members.contains(name));
         known.former.remember(std::mem::replace(&mut known.members, members));
     }
@@ -269,7 +278,6 @@ impl<T: Ord + Copy> Remembered<T> {
 mod tests {
     use decury::base::id::{Incarnation, MemberId, ViewId};
     use decury::endpoint::{Cause, ViewInfo, ViewMember};
-    use decury::order::Order;
 
     use super::*;
 

@@ -63,6 +63,39 @@ fn a_half_typed_line_stays_whole_when_a_message_arrives() {
 }
 
 #[test]
+fn two_terminals_in_a_total_group_show_one_order() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut terminals = ["ann", "bob"].map(|name| {
+        let mut terminal = PseudoTerminal::start(&world, name, &["--tracker", &tracker.address], &[]);
+        terminal.until_line(">");
+        terminal.press("!j vote total\r");
+        terminal.shows("you are talking to #vote");
+        terminal
+    });
+    for terminal in &mut terminals {
+        terminal.shows("(2 here)");
+        terminal.press("!fault delay=300ms\r");
+        terminal.until("the fault", |above, _| above.iter().filter(|row| row.contains("300ms")).count() == 2);
+    }
+    // One line fills its last row exactly, and the other takes several.
+    let columns = usize::from(terminals[0].screen(|screen| screen.size().1.get()));
+    let texts = ["a".repeat(columns - "vote> ".len()), "b".repeat(2 * columns)];
+    for (terminal, text) in terminals.iter_mut().zip(&texts) {
+        terminal.press(&format!("{text}\r"));
+    }
+    let [at_ann, at_bob] = terminals.map(|terminal| {
+        terminal.shows("ann: aaa");
+        terminal.shows("bob: bbb");
+        let screen = terminal.screen(|screen| screen.contents());
+        assert!(!screen.contains("> aaa") && !screen.contains("> bbb"), "a typed line is left:\n{screen}");
+        assert_eq!(screen.matches("300ms").count(), 2, "too much is erased:\n{screen}");
+        screen.find("ann: aaa") < screen.find("bob: bbb")
+    });
+    assert_eq!(at_ann, at_bob);
+}
+
+#[test]
 fn a_flood_of_messages_arrives_in_order_while_the_user_types() {
     let world = TestWorld::new();
     let tracker = world.tracker();

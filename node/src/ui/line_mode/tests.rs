@@ -8,7 +8,6 @@ use decury::base::id::{Incarnation, MemberId, MessageId, ViewId};
 use decury::endpoint::Cause;
 use decury::endpoint::{VectorClock, ViewInfo, ViewMember};
 use decury::identity::UserKey;
-use decury::order::Order;
 
 use super::*;
 use crate::model::journal_record::FoundMessage;
@@ -77,6 +76,16 @@ fn a_first_conversation_reads_well() {
          #lobby is open to all who can reach it; new members see recent messages\n\
          you are talking to #lobby (2 here) - !help\n"
     );
+}
+
+#[test]
+fn the_users_own_line_is_printed_where_the_group_decides_its_place() {
+    for (order, printed) in [(Order::Causal, 1), (Order::Total, 2), (Order::Safe, 2)] {
+        let said = |from| sample::delivery(sample::message(from, "me first"), order);
+        let (messages, _) = shown(true, &[ready(None), said("bob"), said("ann")]);
+        let lines = ["10:54 #lobby bob: me first", "10:54 #lobby ann: me first"];
+        assert_eq!(Vec::from_iter(messages.lines()), lines[..printed]);
+    }
 }
 
 #[test]

@@ -127,10 +127,16 @@ impl LineEditor {
                 None => prompt(self.model.read(addressee)),
             };
             let line = self.editor.readline(&prompt);
+            let (is_pasted, is_command) = self.line_start.take();
+            if let Ok(text) = &line
+                && self.comes_back_in_order(text, is_pasted)
+                && let Some(drawing) = self.editor.helper()
+            {
+                self.screen.erase_rows(drawing.rows_of(text));
+            }
             if self.screen.finish().is_err() {
                 return;
             }
-            let (is_pasted, is_command) = self.line_start.take();
             let continues = match line {
                 Ok(text) => self.enter(text, is_pasted, &requests),
                 Err(ReadlineError::Interrupted) if self.asked.is_some() => {
@@ -158,6 +164,25 @@ impl LineEditor {
                 return;
             }
         }
+    }
+
+    /// Whether an entry is only text for groups that agree on one order. It is printed when its turn has come, and would
+    /// otherwise also stand above the messages that precede it.
+    fn comes_back_in_order(&self, text: &str, is_pasted: bool) -> bool {
+        let reading = if is_pasted { Reading::Text } else { Reading::Typed };
+        if self.asked.is_some() || Question::about(text, reading).is_some() {
+            return false;
+        }
+        let commands = self.commands(text, reading);
+        self.model.read(|model| {
+            let is_ordered = |(_, command): &(String, Command)| match *command {
+                Command::Send { group, .. } => {
+                    group.or(model.current()).is_some_and(|group| model.has_one_order(group))
+                }
+                _ => false,
+            };
+            !commands.is_empty() && commands.iter().all(is_ordered)
+        })
     }
 
     /// Handles an entry, or the answer to the question about the last one. Returns whether more lines are wanted.
@@ -271,6 +296,13 @@ struct Drawing {
 }
 
 impl Drawing {
+    /// Returns how many rows a complete line takes, with its prompt.
+    fn rows_of(&self, line: &str) -> u16 {
+        let mut end = self.prompt_end.get();
+        end.append(line);
+        end.cursor_row().saturating_add(1)
+    }
+
     /// Returns how many rows of the line are below the cursor.
     fn rows_below(&self, line: &str, cursor: usize) -> u16 {
         let (before, after) = line.split_at_checked(cursor).unwrap_or((line, ""));

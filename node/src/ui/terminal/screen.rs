@@ -120,6 +120,14 @@ impl Screen {
         self.lock().waiting.push_str(text);
     }
 
+    /// Erases a line that has just been entered, which takes so many rows above the cursor.
+    pub fn erase_rows(&self, rows: u16) {
+        let mut state = self.lock();
+        if state.is_edited() {
+            state.waiting.insert_str(0, &format!("\x1b[{rows}A\r\x1b[J"));
+        }
+    }
+
     /// Ends the editing of a line. The cursor is at the beginning of a row.
     pub fn finish(&self) -> io::Result<()> {
         let mut state = self.lock();
