@@ -1,6 +1,6 @@
 //! Puts all that is no message into words, for line mode and for the full screen.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::Cause;
@@ -49,6 +49,8 @@ pub(super) struct StatusLines {
     nearby: NearbyLines,
     /// The members that have not followed a group to its new key yet.
     following: BTreeMap<GroupName, Vec<UserName>>,
+    /// The members that have said that they leave for good, and are still in the view.
+    leaving: BTreeSet<(GroupName, UserName)>,
     /// The summary of a pause of this node, while its consequences are not complete.
     absence: Option<AbsenceSummary>,
 }
@@ -60,6 +62,7 @@ impl StatusLines {
             files: FileLines::default(),
             nearby: NearbyLines::default(),
             following: BTreeMap::new(),
+            leaving: BTreeSet::new(),
             absence: None,
         }
     }
@@ -79,6 +82,13 @@ impl StatusLines {
             self.following
                 .insert(*group, before.filter(|user| view.names().all(|name| name != *user)).collect());
         }
+        if let SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } = *event {
+            self.leaving.insert((group, user));
+        }
+        let is_in_view = |&(group, user): &(GroupName, UserName)| {
+            model.group(group).is_some_and(|group| group.members.contains(&user))
+        };
+        self.leaving.retain(is_in_view);
         model.apply(event);
         if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) {
             return (None, None);
@@ -143,7 +153,7 @@ impl StatusLines {
             SessionEvent::Current { group: Some(group), .. } => talking_to(model, *group),
             SessionEvent::Joined { group, current, is_open, .. } => joined(model, *group, *current, *is_open),
             SessionEvent::View { group, joined, left, cause, .. } => {
-                self.changes(model, *group, joined, left, *cause)
+                self.changes(model, *group, joined, left, *cause)?
             }
             // Only a command leaves a group for good.
             SessionEvent::Left { re: None, group } => {
@@ -237,6 +247,7 @@ impl StatusLines {
         })
     }
 
+    /// Formats a new view, unless it only repeats that members have left for good.
     fn changes(
         &mut self,
         model: &Model,
@@ -244,7 +255,12 @@ impl StatusLines {
         joined: &[UserName],
         left: &[UserName],
         cause: Cause,
-    ) -> String {
+    ) -> Option<String> {
+        let (gone, away): (Vec<UserName>, Vec<UserName>) =
+            left.iter().partition(|user| self.leaving.remove(&(group, **user)));
+        if !gone.is_empty() && away.is_empty() && joined.is_empty() {
+            return None;
+        }
         let was_here = |name: &UserName| cause == Cause::Merge && model.was_member(group, *name);
         let following = self.following.entry(group).or_default();
         let followed: Vec<UserName> = following.extract_if(.., |user| joined.contains(user)).collect();
@@ -253,7 +269,7 @@ impl StatusLines {
         let went = if cause <= Cause::Suspected { "disconnected from" } else { "went away from" };
         let mut parts = Vec::new();
         for (names, what) in
-            [(&followed[..], "got the new key of"), (&back, "rejoined"), (&new, "joined"), (left, went)]
+            [(&followed[..], "got the new key of"), (&back, "rejoined"), (&new, "joined"), (&away, went)]
         {
             if !names.is_empty() {
                 let names = names.iter().map(|name| model.name(*name)).collect::<Vec<_>>();
@@ -263,7 +279,7 @@ impl StatusLines {
         if parts.is_empty() {
             parts.push(format!("#{group} has a new view"));
         }
-        format!("{} ({} here)", parts.join(", "), here(model, group))
+        Some(format!("{} ({} here)", parts.join(", "), here(model, group)))
     }
 
     /// Formats a list of users, one per line.

@@ -241,6 +241,24 @@ fn view_changes_are_shown_in_words() {
     }
 }
 
+#[test]
+fn a_member_who_leaves_for_good_gets_one_line_and_may_go_away_later() {
+    let notice = Notice::MemberLeft { group: name("lobby"), user: name("bob") };
+    let goes = view(&["ann"], &[], &["bob"], Cause::Leave);
+    let comes = view(&["ann", "bob"], &["bob"], &[], Cause::Join);
+    let events = [
+        joined(&["ann", "bob"], false),
+        SessionEvent::Notice { re: None, notice },
+        goes.clone(),
+        comes,
+        goes,
+    ];
+    let (_, status) = shown(true, &events);
+    let lines =
+        ["bob has left #lobby for good", "bob joined #lobby (2 here)", "bob went away from #lobby (1 here)"];
+    assert!(status.ends_with(&(lines.join("\n") + "\n")), "{status}");
+}
+
 /// Creates a later view of the lobby.
 fn view(members: &[&str], joined: &[&str], left: &[&str], cause: Cause) -> SessionEvent {
     let SessionEvent::Joined { group, view, .. } = self::joined(members, true) else { panic!() };
