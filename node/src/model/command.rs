@@ -327,7 +327,7 @@ pub enum Response {
 pub enum Management {
     /// Set its title, or have none.
     Title(Option<Title>),
-    /// Take a user out for good.
+    /// Take a user out, until a new invitation.
     Remove(UserName),
     /// Let a user remove others.
     Admin(UserName),

@@ -110,8 +110,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "show who has a message",
         aliases: &[],
         usage: "!info USER|last|ID",
-        about: "show which members have the latest message of USER in the current group, or the one with this ID (from \
-                json mode); on the page one click shows the same",
+        about: "show who has the latest message of USER or of anyone in the current conversation, or the one with this ID \
+                (from json mode); on the page one click shows the same",
         example: "!info bob",
         parse: Some(|arguments| Ok(Command::Info { message: arguments.message()? })),
     },
@@ -330,8 +330,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "quit; the next start brings you back",
         aliases: &["bye"],
         usage: "!q",
-        about: "leave all groups, sign out and quit; the next start rejoins them. A node in the background only closes \
-                this terminal, and decury stop ends it",
+        about: "quit; you stay a member of your groups, and get what you have missed at the next start. A node in the \
+                background only closes this terminal, and decury stop ends it",
         example: "!q",
         parse: Some(|arguments| {
             // Other programs take a group or a farewell here.
@@ -413,7 +413,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "take a user out of a secret group",
         aliases: &[],
         usage: "!remove USER [GROUP]",
-        about: "take USER out of a secret group for good, if you are its founder or an admin; the others get a new key",
+        about: "take USER out of a secret group, if you are its founder or an admin; the others get a new key, and only \
+                a new invitation lets USER back in",
         example: "!remove eve",
         parse: Some(|arguments| arguments.about_member(Management::Remove)),
     },

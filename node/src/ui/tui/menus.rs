@@ -158,7 +158,7 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
         false => run("Block", format!("!block {user}")),
     });
     items.extend(state.joined_group().filter(|(_, group)| group.is_secret).map(|(group, _)| {
-        let question = format!("Remove {name} from #{group} for good?");
+        let question = format!("Remove {name} from #{group}?");
         item("Remove from the group", Action::Confirm(question, format!("!remove {user}")))
     }));
     Menu::new(Kind::Plain, name, "", items)
