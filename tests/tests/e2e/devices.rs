@@ -53,7 +53,9 @@ fn a_code_moves_a_person_and_both_computers_talk() {
     assert_eq!(ask(&mut desk, &code)["code"], "looks_like_invitation");
     let mut laptop = world.decury("laptop", &[&at_tracker[..], &[&code]].concat());
     assert_eq!(ask(&mut desk, &confirmation(&laptop))["kind"], "device_paired");
-    let key = |node: &RunningNode| node.event("ready", |event| event["event"] == "ready")["key"].clone();
+    let key = |node: &RunningNode| {
+        node.event("ready", |event| event["event"] == "ready")["fingerprint"].as_str().unwrap().to_owned()
+    };
     assert_eq!(key(&laptop), key(&desk));
     laptop.event("the private message", |event| event["event"] == "backfill" && event["text"] == "psst");
     laptop.notice("following");
