@@ -4,8 +4,9 @@ use std::ffi::OsString;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use decury_files::{private_file, small_text};
+
 use crate::platform::{autostart as system, program};
-use crate::{private_file, small_text};
 
 /// The largest file that is read, in bytes.
 const FILE_MAX: u64 = 64 * 1024;

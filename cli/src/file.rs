@@ -7,11 +7,11 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use decury_files::small_text::{self, TextError};
 use thiserror::Error;
 use toml::de::{DeTable, DeValue};
 
 use crate::setting::{OptionSource, Setting, Value};
-use crate::small_text::{self, TextError};
 
 /// Largest size of a file in bytes, far more than all options need.
 const FILE_MAX: u64 = 64 * 1024;
@@ -70,7 +70,7 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Setting>, FileError> {
 /// Reads a file that may be missing. That includes a path that leads through a regular file.
 pub(crate) fn read_if_there(path: &Path) -> Result<Vec<Setting>, FileError> {
     // No one writes to a pipe that no option names, so opening it would block for ever.
-    if crate::pipe::is_pipe(path) {
+    if decury_files::pipe::is_pipe(path) {
         return Err(FileError::NoFile(path.to_owned()));
     }
     match read(path) {

@@ -39,7 +39,7 @@ impl GivenOption {
         } else if !option.get_action().takes_values() {
             Vec::new()
         } else if crate::is_path(option) {
-            parsed.get_many::<PathBuf>(id)?.map(|path| crate::pipe::absolute(path).into()).collect()
+            parsed.get_many::<PathBuf>(id)?.map(|path| decury_files::pipe::absolute(path).into()).collect()
         } else {
             parsed.get_raw(id)?.map(OsStr::to_owned).collect()
         };

@@ -1,4 +1,4 @@
-//! The things that both programs need to start: options, small files, paths, data directories, databases and the [`platform`].
+//! The things that both programs need to start: options, lines for the user, and the [`platform`].
 //!
 //! Each option is defined once, for clap. Its variable and its setting in the [`file`](mod@file) become further arguments,
 //! unless a more specific source names the option or one that excludes it (`arg_conflicts`). The order is: the command
@@ -8,18 +8,13 @@
 pub mod address;
 mod arg_conflicts;
 pub mod autostart;
-pub mod data_dir;
-pub mod database;
 pub mod file;
 pub mod given;
 mod hint;
-pub mod pipe;
 pub mod platform;
-pub mod private_file;
 mod setting;
-pub mod small_text;
+pub mod status;
 mod switch;
-pub mod typed_path;
 mod variable;
 pub mod version;
 
@@ -33,6 +28,7 @@ use clap::builder::{OsStringValueParser, Resettable, TypedValueParser as _};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, Id, Parser};
+use decury_files::typed_path;
 
 use given::GivenOption;
 use setting::{OptionSource, Setting, Value};
@@ -206,7 +202,7 @@ fn harmless(text: &str) -> String {
 
 /// Returns the default path of a program's configuration file; `None` if there is no home directory.
 pub fn default_file(name: &str) -> Option<PathBuf> {
-    Some(platform::files::config_dir().ok()?.join("decury").join(name))
+    Some(decury_files::platform::config_dir().ok()?.join("decury").join(name))
 }
 
 /// Returns a usage error with this reason.

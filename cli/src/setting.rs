@@ -5,8 +5,7 @@ use std::path::PathBuf;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
-
-use crate::small_text::trim;
+use decury_files::small_text::trim;
 
 /// One option with its value, which is not checked yet.
 #[derive(Clone, Debug)]

@@ -18,22 +18,22 @@ static HIDES_SECRETS: AtomicBool = AtomicBool::new(false);
 static HAS_STARTER: AtomicBool = AtomicBool::new(false);
 
 /// The line that tells that process that the node is ready.
-pub(crate) const STARTED: &str = "%started";
+pub const STARTED: &str = "%started";
 
 /// Copies the lines until [`end_start`] to stdout.
-pub(crate) fn copy_to_starter() {
+pub fn copy_to_starter() {
     HAS_STARTER.store(true, Ordering::Relaxed);
 }
 
 /// Tells the process that has started this one, if any, that the node is ready.
-pub(crate) fn end_start() {
+pub fn end_start() {
     if HAS_STARTER.swap(false, Ordering::Relaxed) {
         _ = writeln!(io::stdout(), "{STARTED}");
     }
 }
 
 /// Keeps the page's secret out of all further lines on stderr.
-pub(crate) fn hide_secrets() {
+pub fn hide_secrets() {
     HIDES_SECRETS.store(true, Ordering::Relaxed);
 }
 
@@ -44,7 +44,7 @@ fn without_secret(line: &str) -> String {
 }
 
 /// Writes a line to the user. Errors are ignored, since the terminal may be closed.
-pub(crate) fn print_status(line: &str) {
+pub fn print_status(line: &str) {
     match &mut *STATUS.lock().unwrap_or_else(PoisonError::into_inner) {
         (_, Some(screen)) if screen(line) => return,
         (early, _) => early.extend((early.len() < EARLY_MAX).then(|| line.to_owned())),
@@ -57,7 +57,7 @@ pub(crate) fn print_status(line: &str) {
 }
 
 /// The log's way to a terminal.
-pub(crate) struct StatusLog;
+pub struct StatusLog;
 
 impl io::Write for StatusLog {
     fn write(&mut self, record: &[u8]) -> io::Result<usize> {
@@ -71,7 +71,7 @@ impl io::Write for StatusLog {
 }
 
 /// Passes the lines so far, and all further ones, to the screen.
-pub(crate) fn divert(screen: impl Fn(&str) -> bool + Send + 'static) {
+pub fn divert(screen: impl Fn(&str) -> bool + Send + 'static) {
     let (early, current) = &mut *STATUS.lock().unwrap_or_else(PoisonError::into_inner);
     early.drain(..).for_each(|line| _ = screen(&line));
     *current = Some(Box::new(screen));

@@ -3,9 +3,9 @@
 use std::ffi::OsString;
 
 use clap::{Arg, Command};
+use decury_files::small_text::trim;
 
 use crate::setting::{OptionSource, Setting, Value, find};
-use crate::small_text::trim;
 
 /// Returns whether a word turns an option on or off, or `None` if it is a value.
 pub(crate) fn position(option: &Arg, word: &str) -> Option<bool> {

@@ -5,9 +5,9 @@
 use std::ffi::OsString;
 
 use clap::Arg;
+use decury_files::small_text::{in_quotes, trim};
 
 use crate::setting::{OptionSource, Setting, Value};
-use crate::small_text::{in_quotes, trim};
 use crate::switch;
 
 /// Returns the setting of an option whose variable is set.

@@ -1,5 +1,5 @@
 //! The program `node`.
 
 fn main() -> std::process::ExitCode {
-    decury_node::runtime::program::main(decury_node::model::Program::Node)
+    decury_node::runtime::program::main(decury_model::Program::Node)
 }

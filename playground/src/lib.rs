@@ -77,7 +77,7 @@ struct Words {
 
 /// The run that was asked for last.
 #[derive(Debug, Default)]
-pub(crate) struct Playground {
+pub struct Playground {
     setup: Option<(Order, usize)>,
     actions: Vec<Action>,
     /// The runs in the four orders after so many actions, the shortest first.
@@ -86,7 +86,7 @@ pub(crate) struct Playground {
 
 impl Playground {
     /// Answers a page's request. Both are JSON.
-    pub(crate) fn answer(&mut self, request: &str) -> String {
+    pub fn answer(&mut self, request: &str) -> String {
         let request = serde_json::from_str(request).map_err(|_| Refusal::Malformed);
         let answer = match request.and_then(|request| self.show(request)) {
             Ok(shown) => Answer::Shown(Box::new(shown)),

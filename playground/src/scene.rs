@@ -1,4 +1,4 @@
-//! All that the page shows of a run. `web/lesson/page/types.js` has the same fields.
+//! All that the page shows of a run. `node/web/src/lesson/page/types.js` has the same fields.
 
 use serde::Serialize;
 

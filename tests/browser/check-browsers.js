@@ -34,7 +34,7 @@ const OPTIONAL = [
 const UNTYPED = ['Array', 'String', 'Element', 'HTMLElement', 'HTMLFormElement'];
 
 const data = createRequire(import.meta.url)('@mdn/browser-compat-data');
-const PAGES = fileURLToPath(new URL('../../node/src/web', import.meta.url));
+const PAGES = fileURLToPath(new URL('../../node/web/src', import.meta.url));
 
 /**
  * Reports those features that MDN knows and an old browser lacks.

@@ -1,12 +1,12 @@
 // The files that are older than `npm run lint`, from the project's root. All others are checked. Add none.
 
 export const EXEMPT = [
-  'node/src/web/page/dialogs.js',
-  'node/src/web/page/dom.js',
-  'node/src/web/page/keys.js',
-  'node/src/web/page/markup.js',
-  'node/src/web/page/notices.js',
-  'node/src/web/page/order.js',
+  'node/web/src/page/dialogs.js',
+  'node/web/src/page/dom.js',
+  'node/web/src/page/keys.js',
+  'node/web/src/page/markup.js',
+  'node/web/src/page/notices.js',
+  'node/web/src/page/order.js',
   'tests/browser/measure.js',
   'tests/browser/order.test.js',
   'tests/browser/page.test.js',

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { withoutMetadata } from '../../node/src/web/page/photo.js';
+import { withoutMetadata } from '../../node/web/src/page/photo.js';
 import { box, bytes, hasPosition, inserted, photo, pngChunk, replaced, riffChunk, segment, uint32 } from './samples.js';
 
 const HERE = '48,51.48N';

@@ -15,7 +15,7 @@ export const BROWSER = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/
 /** Chromium without its user interface, if installed. It needs less processor time, and has no notifications. */
 export const LIGHT_BROWSER = ['/usr/bin/chromium-headless-shell'].find(existsSync);
 /** With `LIVE=1`, the browser gets the page's scripts and styles from here, so that a change needs no new build. */
-const FILES = process.env.LIVE && join(PROJECT, 'node/src/web/page');
+const FILES = process.env.LIVE && join(PROJECT, 'node/web/src/page');
 const PATIENCE_MS = 30_000;
 
 /** Starts the browser that all tests share. `wrap` may return another program that runs it. */

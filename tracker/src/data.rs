@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 
 use decury::identity::KeyPair;
 use decury::io::{random_bytes, random_u64};
-use decury_cli::data_dir::{DataDir, DataError, is_memory};
-use decury_cli::platform::files::state_dir;
-use decury_cli::platform::owner::ForeignOwner;
-use decury_cli::small_text::{self, TextError};
-use decury_cli::{pipe, private_file};
+use decury_files::data_dir::{DataDir, DataError, is_memory};
+use decury_files::owner::ForeignOwner;
+use decury_files::platform::state_dir;
+use decury_files::small_text::{self, TextError};
+use decury_files::{pipe, private_file};
 use thiserror::Error;
 
 use crate::protocol::tracker_key::TrackerKey;

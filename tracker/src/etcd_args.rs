@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use decury_cli::small_text;
+use decury_files::small_text;
 use ureq::http::Uri;
 
 use crate::store::etcd::EtcdOptions;

@@ -8,7 +8,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use decury::io::{Driver, random_bytes, reachable_at};
-use decury_cli::database::DatabaseError;
+use decury_files::database::DatabaseError;
 use thiserror::Error;
 
 use crate::data::{DataPlace, KeyError, TrackerData};

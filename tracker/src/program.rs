@@ -5,6 +5,11 @@ use std::io::{self, BufWriter, Write as _};
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
+use decury_cli::platform::signals::Signals;
+use decury_files::pipe;
+use serde_json::json;
+use thiserror::Error;
+
 use crate::ask::{AskError, back_up, back_up_to_pipe, ban, operate, status};
 use crate::cli::{Cli, OperatorTask, TrackerTask};
 use crate::data::DataPlace;
@@ -12,10 +17,6 @@ use crate::host::{StartError, Tracker, TrackerOptions};
 use crate::protocol::messages::TrackerRequest;
 use crate::protocol::token::TrackerToken;
 use crate::{logger, reports, users};
-use decury_cli::pipe;
-use decury_cli::platform::signals::Signals;
-use serde_json::json;
-use thiserror::Error;
 
 /// The reason why the tracker ended by itself, or a query failed.
 #[derive(Debug, Error)]

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use decury_cli::small_text::{self, TextError};
+use decury_files::small_text::{self, TextError};
 use thiserror::Error;
 
 use crate::protocol::token::TrackerToken;

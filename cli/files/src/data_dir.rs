@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use thiserror::Error;
 
-use crate::platform::files::is_deleted;
-use crate::platform::owner::ForeignOwner;
+use crate::owner::ForeignOwner;
+use crate::platform::is_deleted;
 use crate::private_file;
 
 /// The file that a running program locks.

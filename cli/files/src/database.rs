@@ -15,7 +15,7 @@ use rusqlite::limits::Limit;
 use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction, ffi};
 use thiserror::Error;
 
-use crate::platform::owner::ForeignOwner;
+use crate::owner::ForeignOwner;
 use crate::private_file::{self, remove_if_there, with_suffix};
 
 /// The largest row or statement, in bytes. It is far above any that the programs write.
@@ -137,7 +137,7 @@ impl FileFormat {
         private_file::create_new(&aside).map_err(unusable)?;
         self.fill(&aside).map_err(|error| explain(path, &error))?;
         fs::rename(&aside, path).map_err(unusable)?;
-        crate::platform::files::sync_name(path).map_err(unusable)
+        crate::platform::sync_name(path).map_err(unusable)
     }
 
     fn fill(&self, path: &Path) -> Result<(), Error> {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 /// Returns the user's download folder as it is set now, and creates it if it is missing.
 ///
 /// Its name depends on the desktop's language, and `user-dirs.dirs` has it. Without that file it is `~/Downloads`.
-pub(crate) fn download_dir() -> io::Result<PathBuf> {
+pub fn download_dir() -> io::Result<PathBuf> {
     let of_variable =
         std::env::var_os("XDG_DOWNLOAD_DIR").map(PathBuf::from).filter(|path| path.is_absolute());
     let folder = dirs::download_dir().or(of_variable).or_else(|| Some(dirs::home_dir()?.join("Downloads")));
@@ -19,8 +19,9 @@ pub(crate) fn download_dir() -> io::Result<PathBuf> {
 mod tests {
     use std::process::Command;
 
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::user_files::ScratchDir;
 
     /// The test changes its home directory, so it runs again in a process of its own, where this variable is set.
     const HAS_OWN_HOME: &str = "DECURY_TEST_OWN_HOME";

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use crate::platform::files::{self, is_same_file, standard_input, standard_output};
+use crate::platform::{self as files, is_same_file, standard_input, standard_output};
 
 /// The content of the small pipes that were read. A pipe gives it only once.
 static CONTENTS: Mutex<BTreeMap<PathBuf, Vec<u8>>> = Mutex::new(BTreeMap::new());

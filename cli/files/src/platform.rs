@@ -58,7 +58,8 @@ mod system {
     /// The permissions of the group and of all others.
     const OTHERS: u32 = 0o077;
 
-    pub(crate) fn private(options: &mut OpenOptions) -> &mut OpenOptions {
+    /// Makes a new file accessible to its owner alone.
+    pub fn private(options: &mut OpenOptions) -> &mut OpenOptions {
         options.mode(0o600)
     }
 
@@ -122,7 +123,8 @@ mod system {
         Ok(io::stdin().as_fd().try_clone_to_owned()?.into())
     }
 
-    pub(crate) fn standard_output() -> io::Result<File> {
+    /// Returns stdout as a file, which has no buffer.
+    pub fn standard_output() -> io::Result<File> {
         Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
     }
 
@@ -160,7 +162,7 @@ mod system {
     use std::os::windows::io::AsHandle as _;
     use std::path::{Path, PathBuf};
 
-    pub(crate) fn private(options: &mut OpenOptions) -> &mut OpenOptions {
+    pub fn private(options: &mut OpenOptions) -> &mut OpenOptions {
         options
     }
 
@@ -194,7 +196,7 @@ mod system {
         Ok(io::stdin().as_handle().try_clone_to_owned()?.into())
     }
 
-    pub(crate) fn standard_output() -> io::Result<File> {
+    pub fn standard_output() -> io::Result<File> {
         Ok(io::stdout().as_handle().try_clone_to_owned()?.into())
     }
 

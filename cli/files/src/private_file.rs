@@ -4,7 +4,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-use crate::platform::files::{create_private_dirs, make_private, private, sync_content, sync_name};
+use crate::platform::{create_private_dirs, make_private, private, sync_content, sync_name};
 
 /// Opens a file with these options. A new file is private, and an existing one becomes so.
 pub fn open(path: &Path, options: &mut OpenOptions) -> io::Result<File> {

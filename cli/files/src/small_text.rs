@@ -53,7 +53,7 @@ pub fn trim(text: &str) -> &str {
 }
 
 /// Removes one pair of quotes around a value, straight or typographic.
-pub(crate) fn in_quotes(text: &str) -> Option<&str> {
+pub fn in_quotes(text: &str) -> Option<&str> {
     let pairs = [('"', '"'), ('\'', '\''), ('“', '”'), ('‘', '’'), ('„', '“')];
     pairs.into_iter().find_map(|(open, close)| {
         text.strip_prefix(open)?.strip_suffix(close).filter(|inner| !inner.contains([open, close]))

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use percent_encoding::percent_decode_str;
 use thiserror::Error;
 
-use crate::platform::files::path_of_url;
+use crate::platform::path_of_url;
 use crate::small_text::{in_quotes, trim};
 
 /// The reason why a text names no path.
@@ -65,7 +65,7 @@ fn read_with(typed: &OsStr, exists: &dyn Fn(&Path) -> bool) -> Result<PathBuf, B
 /// Like [`read`], for the value of an option.
 ///
 /// Release 0.1 took `~/chat` for a directory named `~`. Data that it has stored there stays in use.
-pub(crate) fn of_option(typed: OsString) -> Result<PathBuf, BadPath> {
+pub fn of_option(typed: OsString) -> Result<PathBuf, BadPath> {
     if Path::new(&typed).starts_with("~") && exists(Path::new(&typed)) {
         Ok(typed.into())
     } else {

@@ -19,12 +19,12 @@ mod system {
     use std::path::Path;
     use std::process::Command;
 
+    use decury_files::platform::private;
     use nix::sys::signal::SigSet;
     use rustix::fs::{FlockOperation, fcntl_lock};
     use rustix::process::{Flock, FlockType, Pid, Signal, fcntl_getlk, kill_process, setsid};
 
     use super::Force;
-    use crate::platform::files::private;
 
     /// The first descriptor after the three standard streams.
     const FIRST_INHERITED: RawFd = 3;

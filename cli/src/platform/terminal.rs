@@ -98,7 +98,7 @@ mod system {
 
     /// Returns standard output.
     pub fn stdout() -> io::Result<Stdout> {
-        crate::platform::files::standard_output()
+        decury_files::platform::standard_output()
     }
 
     /// Calls `closed` on a thread of its own once no one reads standard output any more. Otherwise only the next write

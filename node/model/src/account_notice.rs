@@ -140,7 +140,7 @@ impl AccountNotice {
 }
 
 /// Explains that the tracker knows this user's name under another key, and the ways out.
-pub(crate) fn name_taken(user: UserName) -> String {
+pub fn name_taken(user: UserName) -> String {
     format!(
         "the name {user} belongs to another user at the tracker, or to a key that you have lost; restore your key with \
          `identity import FILE`, ask the operator to run `tracker forget {user}`, or choose another --name"

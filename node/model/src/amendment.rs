@@ -38,10 +38,14 @@ pub struct Amendment {
 /// An amendment as it has arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Amending {
-    pub(crate) id: MessageId,
-    pub(crate) from: UserName,
-    pub(crate) proven: bool,
-    pub(crate) amendment: Amendment,
+    /// The id of the message that carries it.
+    pub id: MessageId,
+    /// Its author.
+    pub from: UserName,
+    /// Whether its author is proven.
+    pub proven: bool,
+    /// What it changes.
+    pub amendment: Amendment,
 }
 
 /// A stored message, as far as it matters to its amendments.

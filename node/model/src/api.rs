@@ -432,7 +432,7 @@ pub struct MemberSummary {
 
 impl MemberSummary {
     /// Returns a member of whom only the route is known.
-    pub(crate) fn new(name: UserName, reached: Reached) -> MemberSummary {
+    pub fn new(name: UserName, reached: Reached) -> MemberSummary {
         MemberSummary {
             name,
             reached,

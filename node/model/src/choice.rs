@@ -33,7 +33,7 @@ pub struct DatedChoice {
 
 impl Choice {
     /// Returns what the decision is about.
-    pub(crate) fn subject(&self) -> String {
+    pub fn subject(&self) -> String {
         match self {
             Choice::Group(group, _) => format!("group {group}"),
             Choice::Keep(group, _) => format!("keep {group}"),
@@ -44,7 +44,7 @@ impl Choice {
     }
 
     /// Whether this also holds for a user who has never decided anything.
-    pub(crate) fn is_default(&self) -> bool {
+    pub fn is_default(&self) -> bool {
         matches!(
             self,
             Choice::Group(_, None) | Choice::Keep(_, true) | Choice::Block(.., false) | Choice::Nick(None)

@@ -355,6 +355,21 @@ impl Command {
         }
     }
 
+    /// Whether the lines after this one are meant for another group than those before it.
+    pub fn changes_group(&self) -> bool {
+        self.destination().is_some() || matches!(self, Command::RefuseJoin { .. })
+    }
+
+    /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
+    pub fn keyed_group(&self) -> Option<GroupName> {
+        match self {
+            Command::CreateSecret { group, .. } => Some(*group),
+            Command::Accept { invitation } => Some(invitation.group),
+            Command::Titled(_, command) => command.keyed_group(),
+            _ => None,
+        }
+    }
+
     /// Whether the command may lead to another group than the one whose handle it names.
     pub fn may_mean_namesake(&self) -> bool {
         match self {

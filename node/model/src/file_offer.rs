@@ -11,6 +11,8 @@ use serde::{Serialize, Serializer};
 
 use super::sanitise::sanitise;
 
+/// The folder in a data directory with the copies of files that came from a browser or a pipe.
+pub const UPLOADS: &str = "uploads";
 /// The first byte of an offer. No typed text can begin with it.
 const FILE: u8 = 0x1c;
 /// The first character of a [`FileNote`]. No file's name has it.
@@ -23,6 +25,13 @@ const NAME_MAX: usize = 200;
 /// The SHA-256 hash of a file. Only people who have seen the offer know it, so it also proves that they may have the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FileHash(pub [u8; 32]);
+
+impl FileHash {
+    /// Returns the name of the file in its pieces.
+    pub fn short(self) -> u64 {
+        self.0.iter().take(8).fold(0, |name, &byte| name << 8 | u64::from(byte))
+    }
+}
 
 impl fmt::Display for FileHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

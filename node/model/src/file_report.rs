@@ -59,7 +59,7 @@ pub struct FileReport {
 
 impl FileReport {
     /// Whether others can get the file from this node, as far as is known.
-    pub(crate) fn is_there(&self) -> bool {
+    pub fn is_there(&self) -> bool {
         matches!(self.state, FileState::Offered | FileState::Complete) && self.modified_us.is_some()
     }
 
@@ -85,7 +85,7 @@ impl FileReport {
     }
 
     /// Returns a file that has just been offered.
-    pub(crate) fn new(number: u32, from: UserName, to: Chat, offer: FileOffer) -> FileReport {
+    pub fn new(number: u32, from: UserName, to: Chat, offer: FileOffer) -> FileReport {
         FileReport {
             number,
             from,

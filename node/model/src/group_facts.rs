@@ -12,7 +12,7 @@ use super::short_text::Title;
 use super::visit::Visit;
 
 /// The number of earlier ids that a group remembers.
-pub(crate) const EARLIER_MAX: usize = 64;
+pub const EARLIER_MAX: usize = 64;
 
 /// A group's title and, for a secret one, who belongs to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -30,7 +30,7 @@ const PREFIX: &str = "decury:";
 /// The length of the longest invitation. A QR code of version 6 holds as many capitals and digits.
 pub const INVITATION_MAX: usize = 195;
 /// The length of the longest name of a secret group. A longer one would leave an invitation no room for an address.
-pub(crate) const SECRET_NAME_MAX: usize = 40;
+pub const SECRET_NAME_MAX: usize = 40;
 /// The number of the inviter's addresses. Most computers have fewer that others can use.
 const ADDRESSES: usize = 3;
 /// The version of an invitation with a tracker's token.
@@ -220,7 +220,7 @@ fn is_usable(address: &SocketAddr) -> bool {
 /// Selects a node's most useful addresses: global ones and those of its local networks, in turns.
 ///
 /// Loopback counts only if there is nothing else, because it leads nowhere from another computer.
-pub(crate) fn most_useful(own: &[SocketAddr]) -> List<SocketAddr, ADDRESSES> {
+pub fn most_useful(own: &[SocketAddr]) -> List<SocketAddr, ADDRESSES> {
     let mut own: Vec<SocketAddr> = own.iter().filter(|address| is_usable(address)).copied().collect();
     if own.iter().any(|address| !address.ip().is_loopback()) {
         own.retain(|address| !address.ip().is_loopback());

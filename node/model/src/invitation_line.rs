@@ -15,10 +15,13 @@ const FOLLOW: &str = "continues with a new key. To follow, type";
 /// No longer message is examined.
 const BYTES_MAX: usize = 2_048;
 
+/// An invitation in a private message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct InvitationLine {
-    pub(crate) title: Option<Title>,
-    pub(crate) invitation: Invitation,
+pub struct InvitationLine {
+    /// What the inviter calls the group.
+    pub title: Option<Title>,
+    /// The invitation.
+    pub invitation: Invitation,
 }
 
 impl InvitationLine {
@@ -54,7 +57,7 @@ impl InvitationLine {
     }
 
     /// Returns what the inviter calls the group.
-    pub(crate) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         self.title.as_ref().map_or_else(|| format!("#{}", self.invitation.group), Title::to_string)
     }
 }
@@ -66,14 +69,14 @@ impl fmt::Display for InvitationLine {
 }
 
 /// Returns the message that invites a user to a group's new key.
-pub(crate) fn follow_text(invitation: &Invitation) -> Bytes {
+pub fn follow_text(invitation: &Invitation) -> Bytes {
     let group = invitation.group;
     format!("#{group} {FOLLOW} !follow, or with Decury 0.3 and earlier, !e {group} and then !j {invitation}")
         .into()
 }
 
 /// Whether a text is such a message.
-pub(crate) fn is_follow_text(text: &[u8]) -> bool {
+pub fn is_follow_text(text: &[u8]) -> bool {
     let after_group = text.strip_prefix(b"#").and_then(|rest| rest.splitn(2, |&byte| byte == b' ').nth(1));
     after_group.is_some_and(|rest| rest.starts_with(FOLLOW.as_bytes()))
 }
@@ -95,12 +98,11 @@ pub fn check_invitation_line(text: &[u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::sample;
 
     const CODE: &str = "decury:AP77777777777777AECWY33CMJ4QEAABADAAAAQB5A4QAAAHA4DQOBYHA4DQOBYHA4DQOBYHZ3MQ";
 
     proptest::proptest! {
-        #![proptest_config(sample::seeded(256))]
+        #![proptest_config(decury_test_support::seeded(256))]
 
         #[test]
         fn any_title_survives(title in "[a-z“”: #日]{0,20}[a-z]") {

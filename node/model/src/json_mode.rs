@@ -13,9 +13,9 @@ use serde_json::Value::Null;
 
 use self::object::Object;
 use super::{FrontEnd, qr_code};
-use crate::model::journal_record::HistoryEntry;
-use crate::model::rows::Receipt;
-use crate::model::{
+use crate::journal_record::HistoryEntry;
+use crate::rows::Receipt;
+use crate::{
     Arrival, Change, Chat, DeviceNotice, Emoji, FaultRule, FileReport, GroupSummary, MemberSummary, Names,
     Notice, Origin, SessionEvent, Text,
 };

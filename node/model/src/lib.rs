@@ -1,6 +1,9 @@
-//! The plain data that a session exchanges with front ends, the store and other nodes. It has no state and no I/O.
+//! What a session and its front ends have in common. None of it does I/O.
+//!
+//! Most of this crate is the plain data that a session exchanges with front ends, the store and other nodes. [`input`] parses
+//! lines into commands, [`json_mode`] writes events for programs, and [`timeline`] works out what people see.
 
-pub(crate) mod account_notice;
+pub mod account_notice;
 mod alerts;
 mod amendment;
 mod answer;
@@ -18,14 +21,16 @@ mod fault_rule;
 mod file_offer;
 mod file_report;
 mod fold;
+mod front_end;
 pub mod group_facts;
 mod host_name;
-pub(crate) mod invitation;
-pub(crate) mod invitation_line;
+pub mod input;
+pub mod invitation;
+pub mod invitation_line;
 pub mod journal_record;
+pub mod json_mode;
 mod key_notice;
-#[cfg(feature = "io")]
-pub(crate) mod line_number;
+pub mod line_number;
 pub mod markup;
 mod membership_notice;
 pub mod mentions;
@@ -33,28 +38,31 @@ mod message_ref;
 mod name_pattern;
 mod notice;
 mod notification;
-pub(crate) mod obstacle;
+pub mod obstacle;
 mod origin;
 pub mod payload;
 mod people_notice;
 mod person;
 mod program;
+pub mod qr_code;
 pub mod retirement;
 mod review;
 pub mod roster;
 pub mod row_query;
 pub mod rows;
-#[cfg(test)]
-pub(crate) mod sample;
+#[doc(hidden)]
+pub mod sample;
 mod sanitise;
 mod short_text;
 mod store_task;
-pub(crate) mod subscription;
+pub mod subscription;
 pub mod sync;
 mod text;
+pub mod timeline;
 pub mod times;
 mod upkeep;
 pub mod visit;
+pub mod wake;
 
 pub use account_notice::AccountNotice;
 pub use alerts::{AlertRules, Alerts, BadAlerts};
@@ -66,14 +74,15 @@ pub use command::{Command, DeviceCommand, FaultChange, InputLine, Management, Pe
 pub use device_notice::DeviceNotice;
 pub use error_code::ErrorCode;
 pub use fault_rule::{BadFaultRule, FaultRule, FaultSource};
-pub use file_offer::{CAPTION_MAX, FileHash, FileNote, FileOffer, file_name, size};
+pub use file_offer::{CAPTION_MAX, FileHash, FileNote, FileOffer, UPLOADS, file_name, size};
 pub use file_report::{FileReport, FileState};
 pub use fold::fold;
+pub use front_end::FrontEnd;
 pub use host_name::{BadHost, HostName, TRACKER_PORT};
 pub use invitation::{
     BadInvitation, DeviceCode, INVITATION_MAX, Invitation, PairingSecret, VERSION as INVITATION_VERSION,
 };
-pub(crate) use invitation_line::InvitationLine;
+pub use invitation_line::InvitationLine;
 pub use invitation_line::check_invitation_line;
 pub use journal_record::{HistoryPart, JournalRecord, Restored};
 pub use key_notice::KeyNotice;
@@ -89,7 +98,7 @@ pub use person::{Names, Person};
 pub use program::Program;
 pub use review::Review;
 pub use sanitise::{is_invisible, sanitise, without_styles};
-pub(crate) use short_text::looks;
+pub use short_text::looks;
 pub use short_text::{BadGroupTitle, BadShortText, DisplayName, Emoji, Title};
 pub use store_task::{Backlog, StoreReply, StoreTask};
 pub use subscription::{Subscription, Ticket};

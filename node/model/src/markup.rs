@@ -14,7 +14,7 @@ use std::ops::Range;
 
 use serde::{Serialize, Serializer};
 
-use crate::model::Text;
+use crate::Text;
 
 /// How to show a part of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,7 +109,7 @@ pub fn parts(text: &str) -> Vec<StyledPart> {
 }
 
 /// Formats a text for a terminal. No style reaches over a line break.
-pub(crate) fn styled(text: &str) -> String {
+pub fn styled(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for StyledPart { range, styles } in parts(text) {
         let codes = styles.into_iter().filter_map(escape_code).collect::<Vec<_>>().join(";");

@@ -7,7 +7,7 @@ use unicode_normalization::char::is_combining_mark;
 
 use super::markup::words::{is_latin, is_unspaced};
 use super::markup::{self, Style};
-use crate::model::{AlertRules, Alerts, Arrival, DisplayName, Names, Origin, SessionEvent, Text};
+use crate::{AlertRules, Alerts, Arrival, DisplayName, Names, Origin, SessionEvent, Text};
 
 /// This node's user, under the names by which others address them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -40,7 +40,7 @@ impl Me {
 }
 
 /// Whether the user wants to hear of a message.
-pub(crate) fn is_wanted(rules: &AlertRules, me: &Me, Arrival { chat, message, .. }: &Arrival) -> bool {
+pub fn is_wanted(rules: &AlertRules, me: &Me, Arrival { chat, message, .. }: &Arrival) -> bool {
     match rules.of(*chat) {
         Alerts::Off => false,
         Alerts::Mentions if chat.group().is_some() => me.is_mentioned(message.from, &message.text),
@@ -49,7 +49,7 @@ pub(crate) fn is_wanted(rules: &AlertRules, me: &Me, Arrival { chat, message, ..
 }
 
 /// Whether a terminal's bell rings for an event. History comes in batches, for which only the desktop has a summary.
-pub(crate) fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
+pub fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
     let SessionEvent::Message(arrival) = event else { return false };
     !matches!(arrival.origin, Origin::CaughtUp | Origin::Synced { is_fresh: false })
         && is_wanted(rules, me, arrival)

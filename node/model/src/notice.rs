@@ -1,4 +1,4 @@
-//! Notices: information for the user that no command asked for. `ui/status_lines.rs` shows them.
+//! Notices: information for the user that no command asked for.
 
 mod wording;
 

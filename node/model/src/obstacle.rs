@@ -21,7 +21,7 @@ pub enum Obstacle {
 
 /// The reason why a node is out of reach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum AbsenceCause {
+pub enum AbsenceCause {
     /// The node is running, but the network prevents contact.
     Unreachable(Obstacle),
     /// The same, but the nodes share a group, so they may meet again in a moment.

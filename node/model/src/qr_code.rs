@@ -24,7 +24,7 @@ fn encode(text: &str) -> Option<QrCode> {
 ///
 /// With `colours` it is black on white; without them, the
 /// squares are light, as on most terminals.
-pub(super) fn draw(text: &str, colours: bool) -> Option<String> {
+pub fn draw(text: &str, colours: bool) -> Option<String> {
     let code = encode(text)?;
     let width = code.width();
     let is_dark = |x: usize, y: usize| {
@@ -48,7 +48,7 @@ pub(super) fn draw(text: &str, colours: bool) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::INVITATION_MAX;
+    use crate::INVITATION_MAX;
 
     #[test]
     fn the_longest_invitation_fits_a_terminal() {

@@ -37,7 +37,8 @@ pub struct Review {
 }
 
 impl HistoryEntry {
-    pub(crate) fn quote(&self) -> Quote {
+    /// Returns the beginning of the message, for a reply to show.
+    pub fn quote(&self) -> Quote {
         let text = self.text.gist();
         let starts = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
         let (start, rest) = text.split_at(starts.take_while(|at| *at <= QUOTE_BYTES).last().unwrap_or(0));
@@ -49,13 +50,14 @@ impl HistoryEntry {
         Quote { key: Key::Message(self.id), said: Some((self.from, said)) }
     }
 
-    pub(crate) fn original(&self, chat: Chat) -> Original {
+    /// Returns what an amendment needs to know of the message.
+    pub fn original(&self, chat: Chat) -> Original {
         let (is_text, is_withdrawn) = (self.text.offer().is_none(), self.text.is_withdrawn());
         Original { chat, id: self.id, from: self.from, proven: self.proven, is_text, is_withdrawn }
     }
 
     /// Applies a message's amendments, without the reactions of `hidden` users.
-    pub(crate) fn revised(mut self, chat: Chat, all: Vec<Amending>, hidden: &[UserName]) -> HistoryEntry {
+    pub fn revised(mut self, chat: Chat, all: Vec<Amending>, hidden: &[UserName]) -> HistoryEntry {
         for one in self.original(chat).sort(all).0.into_iter().filter(|one| !hidden.contains(&one.from)) {
             self.text.apply(one.from, one.amendment.change);
         }
@@ -100,7 +102,7 @@ impl Text {
     }
 
     /// Returns these words without the delimiters of markup.
-    pub(crate) fn without_markup(&self) -> String {
+    pub fn without_markup(&self) -> String {
         let text = self.gist();
         if !markup::applies_to(self) {
             return text.into_owned();

@@ -11,38 +11,50 @@ use super::rows::{Placement, Position, Quote, Receipt, SystemLine};
 
 /// A stored item.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Row {
-    #[cfg_attr(not(feature = "io"), expect(dead_code, reason = "only the store makes these"))]
+pub enum Row {
+    /// A message.
     Message(Box<MessageRow>),
+    /// Something that has happened in the conversation.
     Line {
+        /// Its number in the store.
         number: i64,
+        /// When it happened, in microseconds since 1970.
         at: Option<u64>,
+        /// What happened.
         line: SystemLine,
     },
 }
 
+/// A stored message, with what screens show beside it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct MessageRow {
-    pub(crate) entry: HistoryEntry,
-    pub(crate) placement: Placement,
+pub struct MessageRow {
+    /// The message.
+    pub entry: HistoryEntry,
+    /// How it has come into the conversation.
+    pub placement: Placement,
     /// Empty unless the message is the user's. In a group, the user's own entry shows that receipts were kept.
-    pub(crate) receipts: BTreeMap<UserName, Receipt>,
+    pub receipts: BTreeMap<UserName, Receipt>,
 }
 
 /// The rows at a position.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Rows {
-    pub(crate) rows: Vec<Row>,
-    pub(crate) has_start: bool,
-    pub(crate) has_end: bool,
+pub struct Rows {
+    /// The rows in the order of reading.
+    pub rows: Vec<Row>,
+    /// Whether no row comes before them.
+    pub has_start: bool,
+    /// Whether no row comes after them.
+    pub has_end: bool,
     /// The conversation's message that has arrived last.
-    pub(crate) latest: Option<MessageId>,
+    pub latest: Option<MessageId>,
 }
 
 impl Rows {
-    pub(crate) const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
+    /// The rows of an empty conversation.
+    pub const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
 
-    pub(crate) fn ids(&self) -> impl DoubleEndedIterator<Item = MessageId> {
+    /// Returns the ids of the messages.
+    pub fn ids(&self) -> impl DoubleEndedIterator<Item = MessageId> {
         self.rows.iter().filter_map(|row| if let Row::Message(row) = row { Some(row.entry.id) } else { None })
     }
 }
@@ -50,27 +62,34 @@ impl Rows {
 /// A request for all that has changed on the screens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowQuery {
-    pub(crate) positions: Vec<Position>,
+    /// The positions whose rows to read.
+    pub positions: Vec<Position>,
     /// The conversations whose unread messages to count. `None` means all.
-    pub(crate) counted: Option<Vec<Chat>>,
-    pub(crate) me: Me,
-    pub(crate) hidden: Vec<UserName>,
+    pub counted: Option<Vec<Chat>>,
+    /// The user, for finding mentions.
+    pub me: Me,
+    /// The users whose messages are left out.
+    pub hidden: Vec<UserName>,
 }
 
 /// The answer to a [`RowQuery`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RowAnswer {
-    pub(crate) windows: BTreeMap<Position, Rows>,
+    /// The rows at each position.
+    pub windows: BTreeMap<Position, Rows>,
     /// The messages behind each conversation's read mark, in the order of their arrival.
-    pub(crate) unread: BTreeMap<Chat, Vec<UnreadMessage>>,
+    pub unread: BTreeMap<Chat, Vec<UnreadMessage>>,
     /// The last message of each conversation, and its time of writing.
-    pub(crate) latest: BTreeMap<Chat, (Quote, u64)>,
+    pub latest: BTreeMap<Chat, (Quote, u64)>,
 }
 
+/// A message that the user has not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct UnreadMessage {
-    pub(crate) id: MessageId,
+pub struct UnreadMessage {
+    /// Its id.
+    pub id: MessageId,
     /// Its place among the unread messages on a screen. A late message stands above those that have arrived before it.
-    pub(crate) rank: usize,
-    pub(crate) is_mention: bool,
+    pub rank: usize,
+    /// Whether it names the user.
+    pub is_mention: bool,
 }

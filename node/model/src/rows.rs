@@ -150,7 +150,8 @@ pub struct Quote {
 }
 
 impl Quote {
-    pub(crate) fn missing(id: MessageId) -> Quote {
+    /// Returns the quote of a message that is not stored.
+    pub fn missing(id: MessageId) -> Quote {
         Quote { key: Key::Message(id), said: None }
     }
 }

@@ -1,4 +1,6 @@
-//! Events and records for tests.
+//! Events and records for the tests of this crate, and of those that build on it.
+
+#![allow(clippy::unwrap_used, reason = "a sample with a wrong name is a test that fails")]
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MemberId, MessageId, UserName, ViewId};
@@ -10,7 +12,7 @@ use super::times::Times;
 use super::{Accepted, Arrival, Chat, JournalRecord, LiveDelivery, Origin, SessionEvent, Text};
 
 /// Returns a user's first message in #lobby.
-pub(crate) fn message(from: &str, text: &str) -> Message {
+pub fn message(from: &str, text: &str) -> Message {
     let sender = MemberId { incarnation: Incarnation(0xa), join: 0 };
     let (id, payload) = (MessageId { sender, count: 1 }, Bytes::copy_from_slice(text.as_bytes()));
     let stored = StoredMessage::direct(id, from.parse().unwrap(), payload);
@@ -19,7 +21,7 @@ pub(crate) fn message(from: &str, text: &str) -> Message {
 }
 
 /// Returns the event that delivers such a message.
-pub(crate) fn delivery(message: Message, order: Order) -> SessionEvent {
+pub fn delivery(message: Message, order: Order) -> SessionEvent {
     let Message { group, from, id, clock, position, uniform, caught_up, proven, payload, .. } = message;
     let live = Origin::Live(LiveDelivery { position, uniform, opens_view: true, ..LiveDelivery::default() });
     SessionEvent::Message(Arrival {
@@ -33,29 +35,25 @@ pub(crate) fn delivery(message: Message, order: Order) -> SessionEvent {
 }
 
 /// Returns a private message that its author has sent here.
-pub(crate) fn private(from: UserName, to: UserName, id: MessageId, text: Text) -> Arrival {
+pub fn private(from: UserName, to: UserName, id: MessageId, text: Text) -> Arrival {
     let message =
         HistoryEntry { id, from, at: 0, caught_up: false, clock: Default::default(), proven: true, text };
     let origin = Origin::Direct(id.sender);
     Arrival { chat: Chat::User(from), to: Some(to), order: None, message, origin, again: false }
 }
 
-/// Returns the settings of a property test that is the same in each run.
-pub(crate) fn seeded(cases: u32) -> proptest::test_runner::Config {
-    let rng_seed = proptest::test_runner::RngSeed::Fixed(1);
-    proptest::test_runner::Config { cases, rng_seed, failure_persistence: None, ..Default::default() }
-}
-
 /// Defines a pattern for the messages of some routes. It takes a name for the message or its fields, and then further fields.
 macro_rules! pattern {
     ($name:ident, $chat:pat, $origin:pat, $d:tt) => {
+        #[doc(hidden)]
+        #[macro_export]
         macro_rules! $name {
-                    () => { $name!(_) };
+                    () => { $crate::$name!(_) };
                     ({ $d($d message:tt)* } $d($d rest:tt)*) => {
-                        $name!(crate::model::journal_record::HistoryEntry { $d($d message)* } $d($d rest)*)
+                        $crate::$name!($crate::journal_record::HistoryEntry { $d($d message)* } $d($d rest)*)
                     };
                     ($d message:pat $d(, $d field:ident $d(: $d value:pat)?)*) => {
-                        crate::model::SessionEvent::Message(crate::model::Arrival {
+                        $crate::SessionEvent::Message($crate::Arrival {
                             chat: $chat,
                             origin: $origin,
                             message: $d message,
@@ -64,28 +62,27 @@ macro_rules! pattern {
                         })
                     };
                 }
-        pub(crate) use $name;
     };
 }
 
-pattern!(in_group, crate::model::Chat::Group(_), crate::model::Origin::Live(_) | crate::model::Origin::CaughtUp, $);
-pattern!(in_private, crate::model::Chat::User(_), crate::model::Origin::Direct(_) | crate::model::Origin::Stored | crate::model::Origin::CaughtUp, $);
-pattern!(by_mail, _, crate::model::Origin::Stored, $);
-pattern!(synced, _, crate::model::Origin::Synced { .. }, $);
+pattern!(in_group, decury_model::Chat::Group(_), decury_model::Origin::Live(_) | decury_model::Origin::CaughtUp, $);
+pattern!(in_private, decury_model::Chat::User(_), decury_model::Origin::Direct(_) | decury_model::Origin::Stored | decury_model::Origin::CaughtUp, $);
+pattern!(by_mail, _, decury_model::Origin::Stored, $);
+pattern!(synced, _, decury_model::Origin::Synced { .. }, $);
 
 /// Returns the record of one message.
-pub(crate) fn accepted(chat: Chat, origin: Origin, message: StoredMessage, times: Times) -> JournalRecord {
+pub fn accepted(chat: Chat, origin: Origin, message: StoredMessage, times: Times) -> JournalRecord {
     JournalRecord::Accepted(Accepted { chat, origin, messages: vec![(message, times)], hidden: Vec::new() })
 }
 
 /// Returns the record of a private message from ann.
-pub(crate) fn sent(to: UserName, id: MessageId, text: Bytes) -> JournalRecord {
+pub fn sent(to: UserName, id: MessageId, text: Bytes) -> JournalRecord {
     let message = StoredMessage::direct(id, "ann".parse().unwrap(), text);
     accepted(Chat::User(to), Origin::Written, message, Times::default())
 }
 
 /// Returns the record of a private message from another user.
-pub(crate) fn received(from: UserName, id: MessageId, text: Bytes) -> JournalRecord {
+pub fn received(from: UserName, id: MessageId, text: Bytes) -> JournalRecord {
     accepted(
         Chat::User(from),
         Origin::Direct(id.sender),

@@ -203,7 +203,7 @@ impl DisplayName {
     }
 
     /// Returns this name as it is shown if it looks like another user's: `Sara (eve)`. No one can choose such a name.
-    pub(crate) fn set_apart(&self, user: UserName) -> DisplayName {
+    pub fn set_apart(&self, user: UserName) -> DisplayName {
         DisplayName(format!("{self} ({user})"))
     }
 
@@ -232,7 +232,7 @@ pub(super) fn caseless(name: &str) -> String {
 /// Returns the forms in which a name is compared. Two names look alike if they share one.
 ///
 /// These are the skeletons of Unicode TS 39, without case, because login names have none.
-pub(crate) fn looks(name: &str) -> [String; 2] {
+pub fn looks(name: &str) -> [String; 2] {
     let skeleton = |text: &str| unicode_security::skeleton(text).default_case_fold().collect();
     // A capital I looks like an l, and is the same name as an i.
     [skeleton(&visible(name)), skeleton(&caseless(name))]

@@ -147,9 +147,10 @@ pub enum StoreReply {
 /// The messages for one letter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Backlog {
-    pub(crate) messages: Vec<(StoredMessage, Times)>,
+    /// The messages.
+    pub messages: Vec<(StoredMessage, Times)>,
     /// Those that were asked for, and are no longer stored.
-    pub(crate) gone: Vec<MessageId>,
+    pub gone: Vec<MessageId>,
 }
 
 impl StoreReply {

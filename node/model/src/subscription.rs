@@ -6,7 +6,7 @@ use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
 /// The number of a group's subscriptions that a computer passes on to the user's other ones.
-pub(crate) const SUBSCRIPTIONS_MAX: usize = 32;
+pub const SUBSCRIPTIONS_MAX: usize = 32;
 
 /// A secret between a user and the members of a group.
 ///
@@ -44,14 +44,14 @@ impl Subscription {
 
 impl Ticket {
     /// The part that stays the same when the group gets a new key.
-    pub(crate) fn root(&self) -> &[u8] {
+    pub fn root(&self) -> &[u8] {
         &self.0[..24]
     }
 
     /// Returns the ticket for letters with messages that were sent while the group had this id.
     ///
     /// A receiver who has not got that key yet must not take them, or it would pass them on to a removed user.
-    pub(crate) fn under(mut self, group: decury::base::id::GroupId) -> Ticket {
+    pub fn under(mut self, group: decury::base::id::GroupId) -> Ticket {
         if !self.0.starts_with(&group.0.to_le_bytes()) {
             self.0[24..].copy_from_slice(&group.0.to_le_bytes());
         }
@@ -59,12 +59,12 @@ impl Ticket {
     }
 
     /// Whether the ticket is for the group with this id.
-    pub(crate) fn is_for(&self, group: decury::base::id::GroupId) -> bool {
+    pub fn is_for(&self, group: decury::base::id::GroupId) -> bool {
         self.0.starts_with(&group.0.to_le_bytes()) || self.is_under(group)
     }
 
     /// Whether [`Ticket::under`] has bound the ticket to this id, which the group has got since the ticket was issued.
-    pub(crate) fn is_under(&self, group: decury::base::id::GroupId) -> bool {
+    pub fn is_under(&self, group: decury::base::id::GroupId) -> bool {
         self.0.ends_with(&group.0.to_le_bytes())
     }
 }

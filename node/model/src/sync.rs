@@ -8,56 +8,79 @@ use super::payload::sync::{Listed, Part, Query, Span};
 /// Another node's query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Serving {
-    pub(crate) node: Incarnation,
-    pub(crate) number: u32,
-    pub(crate) chat: Chat,
+    /// The node that asks.
+    pub node: Incarnation,
+    /// The number that the answer repeats.
+    pub number: u32,
+    /// The conversation.
+    pub chat: Chat,
     /// The lowest sort time that the node may learn of.
-    pub(crate) floor: u64,
+    pub floor: u64,
     /// Whether the node belongs to this user.
-    pub(crate) is_own: bool,
-    pub(crate) query: Query,
+    pub is_own: bool,
+    /// What the node asks for.
+    pub query: Query,
 }
 
 /// A request to find out what another store has that this one lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Comparison {
-    pub(crate) number: u32,
-    pub(crate) chat: Chat,
-    pub(crate) theirs: Theirs,
+    /// The number that the result repeats.
+    pub number: u32,
+    /// The conversation.
+    pub chat: Chat,
+    /// What the other store has.
+    pub theirs: Theirs,
 }
 
 /// What another store has.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Theirs {
-    /// Adjacent parts, of which the first ends before this sort time.
-    Parts { to: u64, parts: Vec<Part> },
-    /// These messages. The other store's user has this floor.
-    List { listed: Vec<Listed>, floor: u64 },
+pub enum Theirs {
+    /// Adjacent parts.
+    Parts {
+        /// The sort time before which the first one ends.
+        to: u64,
+        /// The parts.
+        parts: Vec<Part>,
+    },
+    /// Single messages.
+    List {
+        /// The messages.
+        listed: Vec<Listed>,
+        /// The floor of the other store's user.
+        floor: u64,
+    },
     /// Perhaps proofs for messages that are unproven here.
     Proofs,
-    /// Perhaps withdrawals of messages below the floor that this node's user has there.
-    Withdrawals { floor: u64 },
+    /// Perhaps withdrawals of messages below a floor.
+    Withdrawals {
+        /// The floor that this node's user has there.
+        floor: u64,
+    },
 }
 
 /// The result of a [`Comparison`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Difference {
     /// The sort time below which this store wants nothing.
-    pub(crate) horizon: u64,
+    pub horizon: u64,
     /// The latest first.
-    pub(crate) parts: Vec<DifferingPart>,
+    pub parts: Vec<DifferingPart>,
     /// The messages to ask for, the latest first.
-    pub(crate) wanted: Vec<MessageId>,
+    pub wanted: Vec<MessageId>,
     /// The stored messages that get other times.
-    pub(crate) moved: Vec<Listed>,
+    pub moved: Vec<Listed>,
 }
 
 /// A span in which two stores differ, and the number of messages that each has there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct DifferingPart {
-    pub(crate) span: Span,
-    pub(crate) theirs: u32,
-    pub(crate) own: u32,
+pub struct DifferingPart {
+    /// The span.
+    pub span: Span,
+    /// The number of messages in the other store.
+    pub theirs: u32,
+    /// The number of messages in this one.
+    pub own: u32,
 }
 
 /// How far a sync has come.

@@ -39,7 +39,7 @@ pub struct Text {
     /// The message that this one answers, once the store has looked for it.
     pub quote: Option<Box<Quote>>,
     /// What the author's program announces, if the author has not written the text.
-    pub(crate) announcement: Option<&'static str>,
+    pub announcement: Option<&'static str>,
 }
 
 /// What has happened to a message since it was written.
@@ -128,7 +128,7 @@ impl Text {
     }
 
     /// Returns the invitation that this message consists of, if any.
-    pub(crate) fn invitation(&self) -> Option<InvitationLine> {
+    pub fn invitation(&self) -> Option<InvitationLine> {
         InvitationLine::read(&self.bytes)
     }
 

@@ -16,11 +16,11 @@ pub struct Times {
 }
 
 /// Returns the sort time of a message whose latest cause has this one.
-pub(crate) fn after(cause: u64, written: u64) -> u64 {
+pub fn after(cause: u64, written: u64) -> u64 {
     written.min(WRITTEN_MAX).max(cause.saturating_add(1))
 }
 
 /// Returns a sort time that another node has named, within the bounds that an honest one keeps.
-pub(crate) fn believed(sort_time: u64, written: Option<u64>) -> u64 {
+pub fn believed(sort_time: u64, written: Option<u64>) -> u64 {
     sort_time.max(written.unwrap_or(0).min(WRITTEN_MAX)).clamp(1, WRITTEN_MAX + WRITTEN_MAX / 2)
 }

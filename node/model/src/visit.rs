@@ -57,7 +57,7 @@ mod tests {
     use decury::base::limits::LABEL_MAX;
 
     use super::*;
-    use crate::model::payload::stamp::Stamp;
+    use crate::payload::stamp::Stamp;
 
     #[test]
     fn a_card_has_room_for_the_host_and_stays_a_stamp() {

@@ -7,14 +7,14 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::Path;
 
 use decury::base::id::UserName;
+use decury_engine::store::data_dir::SETTINGS;
+use decury_engine::store::{STORE_FILE, snapshot};
+use decury_model::UPLOADS;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use tar::{Builder, Header};
 
 use super::BackupError;
-use crate::store::data_dir::SETTINGS;
-use crate::store::{STORE_FILE, snapshot};
-use crate::user_files::UPLOADS;
 
 /// The bytes with which gzip begins.
 pub(super) const HEAD: &[u8] = b"\x1f\x8b";

@@ -5,14 +5,14 @@ use std::io::{self, ErrorKind, Read};
 use std::path::{Component, Path};
 
 use decury::base::id::UserName;
-use decury_cli::platform::files::sync_content;
-use decury_cli::private_file;
+use decury_engine::store::STORE_FILE;
+use decury_files::platform::sync_content;
+use decury_files::private_file;
 use flate2::read::GzDecoder;
 use tar::{Archive, Entries, Entry};
 use thiserror::Error;
 
 use super::archive::{LABEL, is_part};
-use crate::store::STORE_FILE;
 
 const LABEL_MAX: u64 = 256;
 /// The bytes between the contents of two files: headers, with a long name or other attributes. `tar` keeps them in memory.

@@ -6,11 +6,11 @@ use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
 use decury::base::id::UserName;
+use decury_model::{BACKUP_MAX, PassPhrase};
 
 use super::source::Source;
 use super::{BackupError, Unpacked, directory, pack, write_new};
 use crate::identity::pass_phrase::spellings;
-use crate::model::{BACKUP_MAX, PassPhrase};
 
 /// Writes the data in a directory to a new file.
 pub(crate) fn write(

@@ -5,8 +5,8 @@ use std::io::{self, BufReader, IsTerminal as _, Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury_cli::pipe;
-use decury_cli::platform::files::free_bytes;
+use decury_files::pipe;
+use decury_files::platform::free_bytes;
 use ring::aead::LessSafeKey;
 
 use super::extract::{self, ExtractError};

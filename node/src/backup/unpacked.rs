@@ -4,14 +4,14 @@ use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use decury_cli::database::DatabaseError;
-use decury_cli::platform::files::sync_name;
-use decury_cli::private_file;
+use decury_engine::store::{STORE_FILE, snapshot};
+use decury_files::database::DatabaseError;
+use decury_files::platform::sync_name;
+use decury_files::private_file;
 use tempfile::TempDir;
 
 use super::extract::{self, Damage};
 use super::{BackupError, archive};
-use crate::store::{STORE_FILE, snapshot};
 
 /// Dropping this deletes the files, and leaves the user's data as it is.
 #[derive(Debug)]

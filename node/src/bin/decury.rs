@@ -1,5 +1,5 @@
 //! The program `decury`.
 
 fn main() -> std::process::ExitCode {
-    decury_node::runtime::program::main(decury_node::model::Program::Decury)
+    decury_node::runtime::program::main(decury_model::Program::Decury)
 }

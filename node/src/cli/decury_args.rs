@@ -1,9 +1,9 @@
 //! The command line of `decury`: that of `node`, with other defaults.
 
 use clap::{Arg, Command, Parser};
+use decury_model::Program;
 
 use super::NodeArgs;
-use crate::model::Program;
 
 /// The answer to `-h`, which fits one screen.
 pub(super) const SHORT_HELP: &str = "\

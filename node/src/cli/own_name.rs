@@ -3,9 +3,8 @@
 use std::io::{self, BufRead, Read as _, Write};
 
 use decury::base::id::UserName;
-use decury_cli::small_text;
-
-use crate::model::{BadShortText, DisplayName};
+use decury_files::small_text;
+use decury_model::{BadShortText, DisplayName};
 
 /// Longest answer to the question for a name, in bytes.
 const ANSWER_MAX: u64 = 4096;

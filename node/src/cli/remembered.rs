@@ -8,17 +8,17 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
 use decury::base::id::UserName;
-use decury_cli::data_dir::{DataError, is_memory};
-use decury_cli::platform::files::state_dir;
-use decury_cli::private_file;
-use decury_cli::small_text::{self, TextError, trim};
+use decury_cli::status::print_status;
+use decury_engine::store::data_dir::{SETTINGS, default_path};
+use decury_files::data_dir::{DataError, is_memory};
+use decury_files::platform::state_dir;
+use decury_files::private_file;
+use decury_files::small_text::{self, TextError, trim};
+use decury_model::{AlertRules, HostName, Program, TRACKER_PORT};
 use decury_tracker::protocol::token::TrackerToken;
 use serde::{Deserialize, Serialize};
 
 use crate::cli::{NodeArgs, NodeCommand, TaskCommand};
-use crate::model::{AlertRules, HostName, Program, TRACKER_PORT};
-use crate::status::print_status;
-use crate::store::data_dir::{SETTINGS, default_path};
 
 /// The file with the name of the last start. It may lie among the users' directories, and no user's name has a `%`.
 const NAME: &str = "%name";

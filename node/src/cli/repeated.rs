@@ -9,8 +9,8 @@ use std::process::Command;
 
 use decury::base::id::UserName;
 use decury_cli::given::{GivenOption, argument};
-use decury_cli::pipe;
 use decury_cli::platform::program::{self, ProgramError};
+use decury_files::pipe;
 use thiserror::Error;
 
 use super::{CONFIG_FILE, NodeArgs, PAGE_AT};

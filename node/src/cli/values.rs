@@ -8,10 +8,9 @@ use clap::builder::TypedValueParser;
 use decury::base::address::canonical;
 use decury::base::duration::parse_duration;
 use decury_cli::address::{look_up, split};
+use decury_model::DeviceCode;
+use decury_model::{HostName, Invitation, TRACKER_PORT};
 use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
-
-use crate::model::DeviceCode;
-use crate::model::{HostName, Invitation, TRACKER_PORT};
 
 /// The range of accepted suspicion times.
 const SUSPECT_AFTER: std::ops::RangeInclusive<Duration> =
@@ -90,7 +89,7 @@ pub(super) fn take_device_code(arguments: &mut Vec<OsString>) -> Option<DeviceCo
 
 /// Parses a token as the tracker reads it from its file.
 pub(super) fn token(text: &str) -> Result<TrackerToken, EmptyToken> {
-    decury_cli::small_text::trim(text).parse()
+    decury_files::small_text::trim(text).parse()
 }
 
 /// Parses an IP address with an optional port, which defaults to 0.

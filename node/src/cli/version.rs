@@ -1,7 +1,9 @@
 //! The formats that `node --version` names.
 
-use crate::model::INVITATION_VERSION;
-use crate::{identity, store};
+use decury_engine::store;
+use decury_model::INVITATION_VERSION;
+
+use crate::identity;
 
 pub(crate) fn describe() -> String {
     decury_cli::version::describe(&[

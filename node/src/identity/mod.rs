@@ -10,16 +10,16 @@ use clap::Subcommand;
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury::io::{NoEntropy, random_bytes};
-use decury_cli::data_dir::{self, DataDir, DataError};
-use decury_cli::database::DatabaseError;
-use decury_cli::small_text::{self, TextError};
-use decury_cli::{pipe, private_file};
+use decury_cli::status::print_status;
+use decury_engine::store::data_dir::lasting_path;
+use decury_engine::store::snapshot::{self, SnapshotError};
+use decury_engine::store::{STORE_FILE, exchange_user};
+use decury_files::data_dir::{self, DataDir, DataError};
+use decury_files::database::DatabaseError;
+use decury_files::small_text::{self, TextError};
+use decury_files::{pipe, private_file};
 use thiserror::Error;
 
-use crate::status::print_status;
-use crate::store::data_dir::lasting_path;
-use crate::store::snapshot::{self, SnapshotError};
-use crate::store::{STORE_FILE, exchange_user};
 use file::{BadIdentityFile, IdentityFile, SealedIdentity};
 use pass_phrase::{Ask, PassPhraseArgs, PassPhraseError};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use decury::io::random_u64;
 use decury_cli::platform::local_socket::{self, Listener, Stream};
-use decury_cli::private_file;
+use decury_files::private_file;
 
 /// The data directory may be one with other files, and few of those begin with `%`.
 const FILE: &str = "%address";
@@ -70,8 +70,9 @@ pub(super) fn connect(directory: &Path) -> io::Result<Stream> {
 
 #[cfg(test)]
 mod tests {
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::user_files::ScratchDir;
 
     #[test]
     fn the_loss_of_any_file_that_leads_to_the_socket_is_noticed() {

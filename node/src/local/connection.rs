@@ -7,15 +7,15 @@ use std::time::Instant;
 use crossbeam_channel::{Receiver, Sender, at, never, select_biased};
 use decury::io::Waker;
 use decury_cli::platform::local_socket::Stream;
-use decury_cli::typed_path;
+use decury_files::typed_path;
+use decury_model::input;
+use decury_model::input::line_reader::InputText;
+use decury_model::line_number::LineNumber;
+use decury_model::timeline::{Request, Scene, Update};
+use decury_model::{Chat, Command, InputLine, SessionEvent};
 
 use super::frames::{self, Input, Reply};
 use super::surroundings::Surroundings;
-use crate::model::line_number::LineNumber;
-use crate::model::{Chat, Command, InputLine, SessionEvent};
-use crate::timeline::{Request, Scene, Update};
-use crate::ui::input;
-use crate::ui::line_reader::InputText;
 
 /// What a task asks of the main loop. The numbers are those of clients.
 #[derive(Debug)]

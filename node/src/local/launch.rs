@@ -9,14 +9,14 @@ use std::io::{self, BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use decury_cli::data_dir::DataError;
 use decury_cli::platform::daemon;
-use decury_cli::{pipe, private_file};
+use decury_cli::status::{self, STARTED};
+use decury_files::data_dir::DataError;
+use decury_files::{pipe, private_file};
 use serde::{Deserialize, Serialize};
 
 use super::client::{Client, ClientError, call};
 use super::frames::Call;
-use crate::status::{self, STARTED};
 
 /// The file that a client locks while it starts a node.
 const STARTING: &str = "%starting";

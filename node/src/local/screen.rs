@@ -3,14 +3,14 @@
 use std::time::{Duration, Instant};
 
 use decury::io::SystemClock;
+use decury_model::{Command, SessionEvent};
+use decury_terminal::line_editor::line_history::LineHistory;
+use decury_terminal::tui::App;
+use decury_terminal::tui::attached::{AttachedScreen, Effect};
+use decury_terminal::tui::threads::{FRAME, TICK, unix_micros};
 
 use super::connection::{Arrival, Connection, Stop};
 use super::frames::{Exit, Input, Reply};
-use crate::model::{Command, SessionEvent};
-use crate::ui::terminal::line_history::LineHistory;
-use crate::ui::tui::App;
-use crate::ui::tui::attached::{AttachedScreen, Effect};
-use crate::ui::tui::threads::{FRAME, TICK, unix_micros};
 
 pub(super) fn run(
     connection: &mut Connection<'_>,

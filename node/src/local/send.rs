@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::Spread;
+use decury_model::input;
+use decury_model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
 
 use super::connection::{Arrival, Connection, Stop};
 use super::frames::{Exit, NOT_YET, REFUSED};
 use super::surroundings::Surroundings;
-use crate::model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
-use crate::ui::input;
 
 /// The first pause between two questions about a group message. Each further one is longer, up to a limit.
 const PAUSE: Duration = Duration::from_millis(1);

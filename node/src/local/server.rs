@@ -8,14 +8,14 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
+use decury_model::line_number::LineNumber;
+use decury_model::timeline::{Request, ScreenId, Update};
+use decury_model::{InputLine, SessionEvent};
 
 use super::address::Socket;
 use super::connection::{Ask, News, Node};
 use super::surroundings::Surroundings;
 use super::tasks::Reception;
-use crate::model::line_number::LineNumber;
-use crate::model::{InputLine, SessionEvent};
-use crate::timeline::{Request, ScreenId, Update};
 
 /// The number of events that wait for one client, without its answers.
 const EVENTS_MAX: usize = 1_024;

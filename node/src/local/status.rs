@@ -1,11 +1,11 @@
 //! `decury status`: the node, its conversations, and what is wrong.
 
+use decury_model::Chat;
+use decury_model::timeline::{Conversation, Membership, Scene};
 use serde_json::{Value, json};
 
 use super::connection::{Connection, Stop};
 use super::frames::Exit;
-use crate::model::Chat;
-use crate::timeline::{Conversation, Membership, Scene};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

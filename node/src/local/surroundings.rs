@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use decury::base::id::GroupName;
-
-use crate::model::{Chat, Notice, SessionEvent};
-use crate::ui::model::Model;
-use crate::ui::tui;
+use decury_model::{Chat, Notice, SessionEvent};
+use decury_terminal::model::Model;
+use decury_terminal::tui;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Surroundings {

@@ -7,15 +7,15 @@ use std::sync::Arc;
 
 use decury::base::id::MessageId;
 use decury::base::recent::Recent;
+use decury_model::FrontEnd as _;
+use decury_model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry};
+use decury_model::json_mode::JsonMode;
+use decury_model::{Chat, Command, ErrorCode, HistoryPart, SessionEvent};
+use decury_terminal::line_mode::{LineMode, LineSettings};
+use decury_terminal::model::SharedModel;
 
 use super::connection::{Arrival, Connection, Stop};
 use super::frames::Exit;
-use crate::model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry};
-use crate::model::{Chat, Command, ErrorCode, HistoryPart, SessionEvent};
-use crate::ui::FrontEnd as _;
-use crate::ui::json_mode::JsonMode;
-use crate::ui::line_mode::{LineMode, LineSettings};
-use crate::ui::model::SharedModel;
 
 /// The number of messages before the last printed one that are read again after a gap. Those that were written at the
 /// same time may stand there.

@@ -9,11 +9,11 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury_cli::platform::allow_descriptors;
 use decury_cli::platform::local_socket::{Listener, Stream};
+use decury_model::line_number::LOCAL_CLIENTS;
 
 use super::connection::{Arrival, Ask, Connection, News, Node, Stop};
 use super::frames::{self, Call, Exit, Input, REFUSED, Reply, Task};
 use super::{screen, send, status, tail};
-use crate::model::line_number::LOCAL_CLIENTS;
 
 /// The number of screens and `tail` commands at a time, and that of `send` commands. Both can last for as long as they like.
 const TASKS_MAX: usize = 200;

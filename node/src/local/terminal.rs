@@ -8,10 +8,10 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use decury_cli::platform::local_socket::Stream;
 use decury_cli::platform::signals::Signals;
 use decury_cli::platform::terminal;
+use decury_terminal::tui::display::{self, Display};
+use decury_terminal::tui::threads::{READ_BYTES, STOPS_WITHIN};
 
 use super::frames::{self, Input, REFUSED};
-use crate::ui::tui::display::{self, Display};
-use crate::ui::tui::threads::{READ_BYTES, STOPS_WITHIN};
 
 /// The number of reads that wait for the socket.
 const READS_MAX: usize = 256;

@@ -1,8 +1,7 @@
 //! Opens a page in the user's browser, and says so if that fails.
 
 use decury_cli::platform::browser::{self, BrowserError};
-
-use crate::status::print_status;
+use decury_cli::status::print_status;
 
 /// Opens an address that has been printed already. Returns what a user who has not seen that must be told.
 pub(super) fn open(url: &str) -> Result<(), String> {

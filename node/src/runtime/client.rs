@@ -5,10 +5,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::{DataError, is_memory};
 use decury_cli::platform::program::{self, ProgramError};
 use decury_cli::platform::{desktop, is_stderr_pipe, terminal};
-use decury_cli::{pipe, small_text};
+use decury_cli::status::print_status;
+use decury_engine::store::STORE_FILE;
+use decury_engine::store::data_dir::lasting_path;
+use decury_files::data_dir::{DataError, is_memory};
+use decury_files::{pipe, small_text};
+use decury_model::Program;
+use decury_terminal::tui::display;
+use decury_web::CERTIFICATE_FILE_MAX;
 use thiserror::Error;
 
 use super::posting::{self, PostingError};
@@ -19,12 +25,6 @@ use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
 use crate::local::launch::{self, Launch};
 use crate::local::{Call, Task};
-use crate::model::Program;
-use crate::status::print_status;
-use crate::store::STORE_FILE;
-use crate::store::data_dir::lasting_path;
-use crate::ui::tui::display;
-use crate::web::CERTIFICATE_FILE_MAX;
 
 /// The options that have an effect while the node runs already.
 const LATE_OPTIONS: [&str; 7] = ["--name", "--data", "--config", "--join", "--ui", "--web", "--stay"];

@@ -7,12 +7,12 @@ use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
 use decury::io::{Driver, random_bytes, random_u64};
+use decury_engine::session::SessionConfig;
+use decury_model::{HostName, Program, Restored};
 
 use super::error::RunError;
 use super::network::MachineNetwork;
 use crate::cli::NodeArgs;
-use crate::model::{HostName, Program, Restored};
-use crate::session::SessionConfig;
 
 /// Returns what follows from the options alone, for a person at a terminal. The simulator starts from this too.
 pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection) -> SessionConfig {

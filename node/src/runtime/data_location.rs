@@ -4,18 +4,18 @@ use std::fs::{File, Metadata};
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::{DataDir, DataError};
 use decury_cli::platform::daemon;
-use decury_cli::platform::files::{is_deleted, is_same_file};
-use decury_cli::private_file;
+use decury_engine::store::STORE_FILE;
+use decury_engine::store::data_dir::default_path;
+use decury_files::data_dir::{DataDir, DataError};
+use decury_files::platform::{is_deleted, is_same_file};
+use decury_files::private_file;
+use decury_model::UPLOADS;
 use tempfile::TempDir;
 
 use super::error::RunError;
 use crate::cli::NodeArgs;
 use crate::local::PROCESS_FILE;
-use crate::store::STORE_FILE;
-use crate::store::data_dir::default_path;
-use crate::user_files::UPLOADS;
 
 /// A place in which no system can create a directory.
 const NOWHERE: &str = "/proc/<no temporary directory>";

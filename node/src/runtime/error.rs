@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use decury::base::id::UserName;
 use decury::io::NoEntropy;
-use decury_cli::data_dir::DataError;
-use decury_cli::database::DatabaseError;
+use decury_files::data_dir::DataError;
+use decury_files::database::DatabaseError;
 use decury_tracker::host::StartError;
 use thiserror::Error;
 
@@ -15,7 +15,7 @@ use thiserror::Error;
 #[derive(Debug, Error)]
 pub(crate) enum RunError {
     #[error(transparent)]
-    Certificate(#[from] crate::web::BadCertificate),
+    Certificate(#[from] decury_web::BadCertificate),
     /// Another node uses the data directory.
     #[error(
         "another running node uses the data directory {0}; end it with decury stop, or choose another name with \
@@ -36,7 +36,7 @@ pub(crate) enum RunError {
     Store(#[from] DatabaseError),
     /// The other computer has not given the user's key.
     #[error(transparent)]
-    KeyRequest(#[from] crate::session::KeyRequestFailure),
+    KeyRequest(#[from] decury_engine::session::KeyRequestFailure),
     /// That key cannot be stored.
     #[error(transparent)]
     Identity(#[from] crate::identity::IdentityError),

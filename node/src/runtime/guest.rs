@@ -8,21 +8,23 @@ use decury::base::list::List;
 use decury::base::time::Instant;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, is_own, random_bytes};
-use decury_cli::private_file;
+use decury_engine::session::Session;
+use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
+use decury_engine::user_files::{UserFiles, open_uploads};
+use decury_files::private_file;
+use decury_model::UPLOADS;
+use decury_model::{
+    Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
+};
+use decury_web::{Connector, Guest, VISITOR_HISTORY};
 
 use super::config::session_config;
 use super::error::RunError;
 use super::main_loop::{MainLoop, User};
 use super::network::MachineNetwork;
+use super::wake;
 use crate::cli::NodeArgs;
 use crate::cli::remembered::Remembered;
-use crate::model::{
-    Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
-};
-use crate::session::Session;
-use crate::store::{HistoryLimit, STORE_FILE, Store};
-use crate::user_files::{UPLOADS, UserFiles, open_uploads};
-use crate::web::{Connector, Guest, VISITOR_HISTORY};
 
 /// A user without terminal, tracker or discovery.
 struct Visitor {
@@ -75,7 +77,7 @@ pub(super) fn run(
     private_file::create_dir_all(&guest.home)?;
     let file = is_kept.then(|| guest.home.join(STORE_FILE));
     let limit = HistoryLimit::Enforced(VISITOR_HISTORY);
-    let (store, mut restored) = Store::open(file.as_deref(), name, limit, &fresh, driver.waker())?;
+    let (store, mut restored) = Store::open(file.as_deref(), name, limit, &fresh, wake(&driver))?;
     let args = options(host, &guest.invitations);
     let network = MachineNetwork::open(&mut driver, &args, restored.port)?;
     let mut config = session_config(&driver, &args, name, is_kept, &restored, &network, &[])?;
@@ -88,7 +90,7 @@ pub(super) fn run(
     config.alerts = settings.0.notify.clone();
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
     let session = Session::new(config, restored, driver.now());
-    let files = UserFiles::start(driver.waker(), uploads)?;
+    let files = UserFiles::start(wake(&driver), uploads)?;
     let mut node = MainLoop { driver, network, session, store, files };
     node.run(&mut visitor)?;
     node.close(visitor.shown);

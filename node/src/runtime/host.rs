@@ -13,7 +13,14 @@ use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
+use decury_cli::status::{self, print_status};
+use decury_engine::session::{Ending, Session};
+use decury_engine::user_files::open_cache;
+use decury_model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
+use decury_terminal::threads::{InputThread, OutputEnd, OutputThread, Read};
+use decury_terminal::tui::threads::FullScreen;
 use decury_tracker::tcp::Streams;
+use decury_web::{Connector, Pages};
 
 use super::data_location::{DataLocation, Whereabouts};
 use super::error::RunError;
@@ -25,13 +32,6 @@ use super::own_tracker::OwnTracker;
 use super::upkeep::{Caretaker, Restart};
 use crate::cli::remembered::Remembered;
 use crate::local::{LocalServer, Wish};
-use crate::model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
-use crate::session::{Ending, Session};
-use crate::status::{self, print_status};
-use crate::ui::threads::{InputThread, OutputEnd, OutputThread, Read};
-use crate::ui::tui::threads::FullScreen;
-use crate::user_files::open_cache;
-use crate::web::{Connector, Pages};
 
 /// Time for a stalled reader of the output to continue after the end of the input, while lines still wait.
 const CONTINUE_WITHIN: Duration = Duration::from_millis(2_000);

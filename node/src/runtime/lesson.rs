@@ -4,12 +4,12 @@ use std::net::Ipv4Addr;
 
 use decury::io::Driver;
 use decury_cli::platform::signals::Signals;
+use decury_cli::status::print_status;
 use decury_tracker::tcp::Streams;
+use decury_web::lesson;
 
 use super::browser;
 use super::error::RunError;
-use crate::status::print_status;
-use crate::web::lesson;
 
 /// The port is the same on all computers, so that a link to a run works on each of them.
 const USUAL_PORT: u16 = 7466;

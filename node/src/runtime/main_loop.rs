@@ -6,18 +6,18 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury::io::Driver;
 use decury::machine::{Machine as _, Wakeup};
+use decury_engine::session::Session;
+use decury_engine::store::Store;
+use decury_engine::user_files::UserFiles;
+use decury_model::line_number::LOCAL_CLIENTS;
+use decury_model::timeline::ScreenId;
+use decury_model::{Command, SessionEvent};
+use decury_terminal::tui::threads::FullScreen;
+use decury_web::Connector;
 
 use super::error::RunError;
 use super::network::MachineNetwork;
 use crate::local::LocalServer;
-use crate::model::line_number::LOCAL_CLIENTS;
-use crate::model::{Command, SessionEvent};
-use crate::session::Session;
-use crate::store::Store;
-use crate::timeline::ScreenId;
-use crate::ui::tui::threads::FullScreen;
-use crate::user_files::UserFiles;
-use crate::web::Connector;
 
 /// Input lines to process in one turn of the loop, so that a flood of input cannot block the network.
 pub(super) const LINES_PER_TURN: usize = 256;

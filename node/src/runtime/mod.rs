@@ -39,3 +39,9 @@ mod upkeep;
 mod welcome;
 
 pub use config::config_of_options;
+
+/// Returns a function that ends a wait of this loop. The engine's threads know nothing of the poll.
+fn wake(driver: &decury::io::Driver) -> impl Fn() + Send + Sync + use<> {
+    let waker = driver.waker();
+    move || waker.wake()
+}

@@ -8,13 +8,13 @@ use decury::base::address::Addresses;
 use decury::base::time::Instant;
 use decury::io::{Driver, LocalNetwork, Resolver, dialable, is_own};
 use decury::machine::Wakeup;
+use decury_cli::status::print_status;
+use decury_engine::session::Session;
+use decury_model::Program;
 use mio::Token;
 
 use super::error::RunError;
 use crate::cli::NodeArgs;
-use crate::model::Program;
-use crate::session::Session;
-use crate::status::print_status;
 
 /// The poll token of the local discovery socket.
 const LOCAL_NETWORK: Token = Token(5);

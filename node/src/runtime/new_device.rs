@@ -5,16 +5,16 @@ use std::path::Path;
 
 use decury::identity::UserSecret;
 use decury::io::{Driver, dialable, random_bytes};
+use decury_cli::status::print_status;
+use decury_engine::session::{KeyRequest, KeyRequestStep};
+use decury_model::DeviceCode;
+use decury_model::payload::device::Welcome;
+use decury_model::{HostName, Program, TRACKER_PORT};
 use decury_tracker::protocol::token::TrackerToken;
 
 use super::error::RunError;
 use crate::cli::NodeArgs;
 use crate::identity;
-use crate::model::DeviceCode;
-use crate::model::payload::device::Welcome;
-use crate::model::{HostName, Program, TRACKER_PORT};
-use crate::session::{KeyRequest, KeyRequestStep};
-use crate::status::print_status;
 
 /// Asks for the user's key at a terminal, and keeps it.
 pub(super) fn adopt(

@@ -5,14 +5,14 @@ use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
 use decury::base::limits::MESSAGE_MAX;
-use decury_cli::pipe;
-use decury_cli::platform::owner;
-use decury_cli::small_text::{self, BOM, TextError};
+use decury_cli::status::print_status;
+use decury_engine::user_files::PipedFile;
+use decury_files::owner;
+use decury_files::pipe;
+use decury_files::small_text::{self, BOM, TextError};
+use decury_model::UPLOADS;
+use decury_model::without_styles;
 use thiserror::Error;
-
-use crate::model::without_styles;
-use crate::status::print_status;
-use crate::user_files::{PipedFile, UPLOADS};
 
 /// The most input to read: the longest message in UTF-16 with a carriage return in each line, and as much for colours.
 const INPUT_MAX: usize = 8 * MESSAGE_MAX;

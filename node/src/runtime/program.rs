@@ -5,8 +5,12 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::is_memory;
-use decury_cli::{pipe, platform};
+use decury_cli::platform;
+use decury_cli::status::{StatusLog, hide_secrets, print_status};
+use decury_engine::store::data_dir;
+use decury_files::data_dir::is_memory;
+use decury_files::pipe;
+use decury_model::Program;
 use env_logger::Target;
 use log::LevelFilter;
 
@@ -15,9 +19,6 @@ use crate::backup::{self, BackupCommand};
 use crate::cli::{Background, NodeArgs, NodeCommand, OwnName, TaskCommand, ask_name, remembered};
 use crate::identity::{self, pass_phrase};
 use crate::local::launch;
-use crate::model::Program;
-use crate::status::{StatusLog, hide_secrets, print_status};
-use crate::store::data_dir;
 
 /// Exit code for a usage error.
 const USAGE: u8 = 2;

@@ -10,7 +10,14 @@ use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, random_bytes};
 use decury_cli::platform::signals::Signals;
 use decury_cli::platform::{is_stderr_journal, terminal};
+use decury_cli::status::print_status;
+use decury_engine::session::Session;
+use decury_engine::store::data_dir::check_parts;
+use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
+use decury_engine::user_files::{UserFiles, open_uploads};
+use decury_model::{Command, Invitation, PeopleCommand, Program, Restored};
 use decury_tracker::tcp::Streams;
+use decury_web::{Certificate, Guest, Guests, PagePlace, Pages};
 
 use super::config::session_config;
 use super::data_location::DataLocation;
@@ -22,17 +29,11 @@ use super::network::MachineNetwork;
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
 use super::upkeep::{Caretaker, Restart};
+use super::wake;
 use super::{browser, guest, new_device};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::local::{LocalServer, Socket};
-use crate::model::{Command, Invitation, PeopleCommand, Program, Restored};
-use crate::session::Session;
-use crate::status::print_status;
-use crate::store::data_dir::check_parts;
-use crate::store::{HistoryLimit, STORE_FILE, Store};
-use crate::user_files::{UserFiles, open_uploads};
-use crate::web::{Certificate, Guest, Guests, PagePlace, Pages};
 
 /// Runs a node until it is asked to end or cannot continue.
 pub(super) fn run(args: NodeArgs, name: UserName) -> Result<(), RunError> {
@@ -68,7 +69,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let file = data.path().map(|path| path.join(STORE_FILE));
     let limit = if args.is_transient() { HistoryLimit::Suspended } else { HistoryLimit::Enforced };
     let (store, mut restored) =
-        Store::open(file.as_deref(), name, limit(args.history()), &fresh, driver.waker())?;
+        Store::open(file.as_deref(), name, limit(args.history()), &fresh, wake(&driver))?;
     data.note_store();
     let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
     let trackers = own_tracker.trackers(args);
@@ -126,7 +127,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let FrontEndHandles { output, input, terminal } = front_end::start(&driver, args, &beginning)?;
     let local = LocalServer::start(socket, front_end::surroundings(args, &beginning), driver.waker())?;
     let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
-    let files = UserFiles::start(driver.waker(), data.uploads())?;
+    let files = UserFiles::start(wake(&driver), data.uploads())?;
     config.alerts = alerts;
     config.resolves_quotes = ui == Ui::Line;
     let mut session = Session::new(config, restored, driver.now());

@@ -10,17 +10,17 @@ use crossbeam_channel::{Receiver, bounded};
 use decury::base::id::UserName;
 use decury::io::Waker;
 use decury_cli::autostart::Autostart;
-use decury_cli::data_dir::DataDir;
 use decury_cli::platform::daemon;
+use decury_cli::status::print_status;
+use decury_files::data_dir::DataDir;
+use decury_model::UPLOADS;
+use decury_model::{ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
 use thiserror::Error;
 
 use super::error::RunError;
 use crate::backup::{BackupError, Unpacked, on_screen};
 use crate::cli::repeated::{LaterStart, NotRepeatable, names_other_data};
 use crate::cli::{NodeArgs, remembered};
-use crate::model::{ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
-use crate::status::print_status;
-use crate::user_files::UPLOADS;
 
 /// The tasks of one run. One at a time works on the disk, in a thread.
 pub(super) struct Caretaker {
@@ -67,7 +67,7 @@ type Refusal = (ErrorCode, String);
 
 impl Caretaker {
     pub(super) fn new(args: &NodeArgs, name: UserName, directory: Option<&Path>, waker: Waker) -> Caretaker {
-        let directory = directory.map(decury_cli::pipe::absolute);
+        let directory = directory.map(decury_files::pipe::absolute);
         let later = match &directory {
             Some(directory) if args.program == Program::Decury => {
                 Some(LaterStart::new(args, name, directory))

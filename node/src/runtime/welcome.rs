@@ -10,10 +10,15 @@ use crossbeam_channel::{Receiver, unbounded};
 use decury::base::id::UserName;
 use decury::io::{Driver, Waker, random_bytes};
 use decury::machine::Wakeup;
-use decury_cli::data_dir::{self, DataDir};
 use decury_cli::platform::daemon;
-use decury_cli::private_file;
+use decury_cli::status;
+use decury_engine::store::data_dir::default_path;
+use decury_files::data_dir::{self, DataDir};
+use decury_files::private_file;
+use decury_model::DeviceCode;
+use decury_model::payload::device::Welcome;
 use decury_tracker::tcp::Streams;
+use decury_web::welcome::{Asker, Beginning, WelcomeServer};
 
 use super::error::RunError;
 use super::network::USUAL_PORT;
@@ -21,11 +26,6 @@ use super::new_device;
 use crate::backup::{Unpacked, on_screen};
 use crate::cli::{Background, NodeArgs, OwnName, remembered};
 use crate::local::PROCESS_FILE;
-use crate::model::DeviceCode;
-use crate::model::payload::device::Welcome;
-use crate::status;
-use crate::store::data_dir::default_path;
-use crate::web::welcome::{Asker, Beginning, WelcomeServer};
 
 /// The directory that this process locks, with the page's address and its uploads. No user's name has a `%`.
 const DIRECTORY: &str = "%welcome";

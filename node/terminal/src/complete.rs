@@ -3,17 +3,17 @@
 //! It uses the usage texts of the commands, so that help and completion cannot differ.
 
 use decury::base::id::UserName;
+use decury_model::fold;
+use decury_model::input::command_table;
 
-use super::command_table;
 use super::model::Model;
-use crate::model::fold;
 
 /// The number of words of a name that completion recognises before the cursor.
 const NAME_WORDS: usize = 4;
 
 /// The result of pressing Tab.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Completion {
+pub(crate) enum Completion {
     /// No candidate fits, or the word is complete.
     Nothing,
     /// Insert this text at the cursor.
@@ -25,7 +25,7 @@ pub enum Completion {
 }
 
 /// Returns the completion for `typed`, the line up to the cursor.
-pub fn complete(typed: &str, model: &Model) -> Completion {
+pub(crate) fn complete(typed: &str, model: &Model) -> Completion {
     let start = typed.trim_end_matches(|c: char| !c.is_whitespace()).len();
     let (before, word) = typed.split_at(start);
     let command = before.strip_prefix(['!', '/']).filter(|rest| !rest.starts_with(['!', '/']));
@@ -63,7 +63,7 @@ fn mention(typed: &str, model: &Model) -> Completion {
 /// Completes the path at the end of a command, if it takes one there.
 ///
 /// `list` returns the names in a folder as it was typed, those of folders with a `/` at the end.
-pub fn complete_path(typed: &str, list: impl Fn(&str) -> Vec<String>) -> Option<Completion> {
+pub(crate) fn complete_path(typed: &str, list: impl Fn(&str) -> Vec<String>) -> Option<Completion> {
     let (name, rest) = typed.strip_prefix(['!', '/'])?.split_once(' ')?;
     let rest = rest.trim_start().trim_start_matches('@');
     let (_, path) = rest.split_once(if rest.starts_with('"') { "\" " } else { " " })?;
@@ -166,9 +166,9 @@ mod tests {
     use decury::endpoint::{ViewInfo, ViewMember};
     use decury::identity::UserKey;
     use decury::order::Order;
+    use decury_model::{GroupSummary, SessionEvent};
 
     use super::*;
-    use crate::model::{GroupSummary, SessionEvent};
 
     fn model() -> Model {
         let id = MemberId { incarnation: Incarnation(1), join: 0 };

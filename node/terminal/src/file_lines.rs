@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
-
-use crate::model::{Chat, FileReport, FileState, Names, size};
+use decury_model::{Chat, FileReport, FileState, Names, size};
 
 /// Interval between two lines about the progress of one transfer, in microseconds.
 const LINE_EVERY: u64 = 5_000_000;
@@ -126,8 +125,9 @@ fn time(seconds: u64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use decury_model::{Chat, FileHash, FileOffer};
+
     use super::*;
-    use crate::model::{Chat, FileHash, FileOffer};
 
     #[test]
     fn a_transfer_has_few_lines_and_says_how_long_it_takes() {

@@ -6,16 +6,17 @@ use std::sync::Arc;
 
 use decury::base::id::{MessageId, UserName};
 use decury::order::Order;
+use decury_model::FrontEnd;
+use decury_model::journal_record::HistoryEntry;
+use decury_model::mentions::rings;
+use decury_model::rows::Quote;
+use decury_model::{Arrival, Change, Chat, Origin, SessionEvent, Text, markup};
 use unicode_bidi::Direction;
 
+use super::colour;
 use super::model::{Model, SharedModel};
 pub use super::status_lines::LineSettings;
 use super::status_lines::{StatusLines, marks, place};
-use super::{FrontEnd, colour};
-use crate::model::journal_record::HistoryEntry;
-use crate::model::mentions::rings;
-use crate::model::rows::Quote;
-use crate::model::{Arrival, Change, Chat, Origin, SessionEvent, Text, markup};
 
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]

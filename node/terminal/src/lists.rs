@@ -2,11 +2,11 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{HeldMessage, OrderState, Reached, Spread, VectorClock};
+use decury_model::rows::Receipt;
+use decury_model::timeline::lines;
+use decury_model::{FaultRule, GroupSummary, MemberSummary};
 
 use super::model::Model;
-use crate::model::rows::Receipt;
-use crate::model::{FaultRule, GroupSummary, MemberSummary};
-use crate::timeline::lines;
 
 pub(super) fn groups_listed(groups: &[GroupSummary]) -> String {
     if groups.is_empty() {

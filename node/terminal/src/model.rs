@@ -7,10 +7,9 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::recent::Recent;
 use decury::order::Order;
-
-use super::naming;
-use crate::model::mentions::Me;
-use crate::model::{Arrival, Chat, Names, Notice, Restored, SessionEvent};
+use decury_model::input::naming;
+use decury_model::mentions::Me;
+use decury_model::{Arrival, Chat, Names, Notice, Restored, SessionEvent};
 
 /// The number of remembered names of each kind, the same as the tracker's limit.
 const NAMES_MAX: usize = 4_096;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
+use decury_model::GroupSummary;
 
 use super::model::Model;
-use crate::model::GroupSummary;
 
 /// The users and groups of the last list.
 #[derive(Debug, Default)]

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
+use decury_model::{Notice, SessionEvent};
 
 use super::model::Model;
-use crate::model::{Notice, SessionEvent};
 
 /// A pause of this node whose consequences are not complete yet.
 #[derive(Debug)]

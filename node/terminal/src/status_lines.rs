@@ -4,6 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::Cause;
+use decury_model::qr_code;
+use decury_model::timeline::lines;
+use decury_model::{
+    AlertRules, Arrival, Chat, HostName, Invitation, Notice, Origin, Program, SessionEvent, UserSummary,
+};
 use decury_tracker::protocol::figures::Figures;
 
 use super::file_lines::{self, FileLines};
@@ -11,11 +16,7 @@ use super::lists::{faults_listed, groups_listed, held_listed, members_listed, sp
 use super::model::Model;
 use super::nearby_lines::NearbyLines;
 use super::sleep_summary::AbsenceSummary;
-use super::{colour, figures, qr_code};
-use crate::model::{
-    AlertRules, Arrival, Chat, HostName, Invitation, Notice, Origin, Program, SessionEvent, UserSummary,
-};
-use crate::timeline::lines;
+use super::{colour, figures};
 
 /// The settings of a front end for people.
 #[derive(Clone, Debug)]
@@ -108,7 +109,6 @@ impl StatusLines {
     }
 
     /// Whether an event, which is not applied yet, shows that members have followed a group to its new key.
-    #[cfg(feature = "io")]
     pub(super) fn is_about_new_key(&self, event: &SessionEvent) -> bool {
         let SessionEvent::View { group, joined, .. } = event else { return false };
         self.following.get(group).is_some_and(|users| users.iter().any(|user| joined.contains(user)))

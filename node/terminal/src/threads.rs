@@ -12,11 +12,10 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
 use decury::io::Waker;
-
-use super::line_reader::{InputText, LineReader};
-use super::{FrontEnd, input};
-use crate::model::{Command, InputLine, Names, SessionEvent};
-use crate::wake::LoopWaker;
+use decury_model::input::line_reader::{InputText, LineReader};
+use decury_model::wake::LoopWaker;
+use decury_model::{Command, InputLine, Names, SessionEvent};
+use decury_model::{FrontEnd, input};
 
 /// The memory for lines that are read ahead, in bytes.
 const READ_AHEAD: usize = 16 * 1024 * 1024;
@@ -93,7 +92,7 @@ impl InputThread {
 
     /// Starts a thread in which `read` reads lines by itself. The input ends when `read` returns.
     pub fn spawn_with(waker: Waker, read: impl FnOnce(Requests) + Send + 'static) -> io::Result<InputThread> {
-        let loop_waker = LoopWaker::new(waker);
+        let loop_waker = LoopWaker::new(move || waker.wake());
         let (sender, lines) = unbounded();
         let ahead = Arc::new(ReadAhead::default());
         let own_end =
@@ -240,7 +239,7 @@ pub enum OutputEnd {
 impl OutputThread {
     /// Starts a thread that shows events. Fails if the system cannot create a thread.
     pub fn spawn(waker: Waker, front_end: impl FrontEnd + Send + 'static) -> io::Result<OutputThread> {
-        let loop_waker = LoopWaker::new(waker);
+        let loop_waker = LoopWaker::new(move || waker.wake());
         let (events, receiver) = bounded(EVENTS);
         let (failed, failure) = bounded(1);
         let shown = Arc::new(AtomicU64::new(0));
@@ -354,9 +353,9 @@ mod tests {
 
     use decury::base::id::{Incarnation, MemberId, MessageId};
     use decury::io::Driver;
+    use decury_model::Text;
 
     use super::*;
-    use crate::model::Text;
 
     /// A front end that panics.
     struct Broken;
@@ -412,7 +411,7 @@ mod tests {
         let user = "ann".parse().unwrap();
         let id = MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count: 1 };
         let text = Text::new(vec![b'x'; EVENTS_BYTES / 4].into());
-        let large = SessionEvent::Message(crate::model::sample::private(user, user, id, text));
+        let large = SessionEvent::Message(decury_model::sample::private(user, user, id, text));
         let mut shown = 0;
         while output.has_room() {
             output.show(0, Some(large.clone()));

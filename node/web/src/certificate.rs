@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use decury_cli::{pipe, small_text};
+use decury_files::{pipe, small_text};
 use jiff::Timestamp;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::pem::{self, PemObject as _};
@@ -14,11 +14,12 @@ use rustls::{CertificateError, RootCertStore, ServerConfig};
 use thiserror::Error;
 
 /// The largest file with certificates or a key, in bytes.
-pub(crate) const FILE_MAX: u64 = 256 * 1024;
+pub const FILE_MAX: u64 = 256 * 1024;
 
 /// The reason why the page cannot be served over HTTPS.
 #[derive(Debug, Error)]
-pub(crate) enum BadCertificate {
+#[expect(missing_docs, reason = "the messages describe the variants")]
+pub enum BadCertificate {
     #[error("cannot read {}: {}", .0.display(), .1)]
     Unreadable(PathBuf, small_text::TextError),
     #[error("{} is binary, such as DER or PKCS #12; convert it to PEM format", .0.display())]
@@ -47,7 +48,7 @@ pub(crate) enum BadCertificate {
 
 /// A chain of certificates with its key, and the files that they come from.
 #[derive(Clone, Debug)]
-pub(crate) struct Certificate {
+pub struct Certificate {
     chain_path: PathBuf,
     key_path: PathBuf,
     /// Whether both are regular files. A pipe can be read only once.
@@ -62,7 +63,7 @@ pub(crate) struct Certificate {
 
 impl Certificate {
     /// Reads two files in PEM format.
-    pub(crate) fn read(chain_path: &Path, key_path: &Path) -> Result<Certificate, BadCertificate> {
+    pub fn read(chain_path: &Path, key_path: &Path) -> Result<Certificate, BadCertificate> {
         let chain = read_chain(chain_path)?;
         let config = configure(chain.clone(), read_key(key_path)?).map_err(|error| match error {
             rustls::Error::InconsistentKeys(_) => {

@@ -9,12 +9,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
+use decury_model::timeline::{Request, ScreenId, Update};
+use decury_model::wake::LoopWaker;
+use decury_model::{DoorRequest, InputLine, Invitation, Notification, Restored, SessionEvent};
 
 use super::routing::{self, PageEvent};
 use super::snapshot::Snapshot;
-use crate::model::{DoorRequest, InputLine, Invitation, Notification, Restored, SessionEvent};
-use crate::timeline::{Request, ScreenId, Update};
-use crate::wake::LoopWaker;
 
 /// The number of events that wait for the thread. Their texts may take 64 KiB each.
 pub(super) const EVENTS: usize = 2_048;
@@ -54,7 +54,7 @@ pub(super) struct Flags {
 
 /// A session's end of the queues.
 #[derive(Debug)]
-pub(crate) struct Connector {
+pub struct Connector {
     news: Sender<News>,
     lines: Receiver<InputLine>,
     requests: Receiver<(ScreenId, Request)>,
@@ -81,7 +81,7 @@ pub(super) fn pair(waker: Waker, thread_waker: Arc<LoopWaker>) -> (Connector, Po
     let (typed, lines) = bounded(LINES);
     let (asked, requests) = bounded(LINES);
     let flags = Arc::<Flags>::default();
-    let loop_waker = LoopWaker::new(waker);
+    let loop_waker = LoopWaker::new(move || waker.wake());
     let port =
         Port { news, lines: typed, requests: asked, flags: flags.clone(), loop_waker: loop_waker.clone() };
     (Connector { news: told, lines, requests, flags, loop_waker, thread_waker }, port)
@@ -115,41 +115,41 @@ impl Connector {
     }
 
     /// Tells the thread what former sessions have left. It serves this session's pages from then on.
-    pub(crate) fn start(&self, restored: &Restored) {
+    pub fn start(&self, restored: &Restored) {
         self.tell(News::Start(Box::new(Snapshot::restore(restored))));
     }
 
     /// Returns the next line that was typed in a page.
-    pub(crate) fn take(&self) -> Option<InputLine> {
+    pub fn take(&self) -> Option<InputLine> {
         let line = self.lines.try_recv().ok()?;
         self.thread_waker.wake();
         Some(line)
     }
 
     /// Returns the next request of a page to the timeline.
-    pub(crate) fn take_request(&self) -> Option<(ScreenId, Request)> {
+    pub fn take_request(&self) -> Option<(ScreenId, Request)> {
         let request = self.requests.try_recv().ok()?;
         self.thread_waker.wake();
         Some(request)
     }
 
     /// Passes an update on to its page. The page has asked for each one, so they need no limit.
-    pub(crate) fn update(&self, screen: ScreenId, update: Update) {
+    pub fn update(&self, screen: ScreenId, update: Update) {
         self.tell(News::Update(screen, Box::new(update)));
     }
 
     /// Whether any page shows notifications.
-    pub(crate) fn notifies(&self) -> bool {
+    pub fn notifies(&self) -> bool {
         self.flags.notifies.load(Ordering::Acquire)
     }
 
     /// Whether a page shows notifications on this computer, in the place of the desktop.
-    pub(crate) fn notifies_here(&self) -> bool {
+    pub fn notifies_here(&self) -> bool {
         self.flags.notifies_here.load(Ordering::Acquire)
     }
 
     /// Passes a notification on to the pages. Returns whether one of them shows it on this computer.
-    pub(crate) fn notify(&self, notification: &Notification) -> bool {
+    pub fn notify(&self, notification: &Notification) -> bool {
         if self.notifies() {
             self.tell(News::Notification(Box::new(notification.clone())));
         }
@@ -157,18 +157,18 @@ impl Connector {
     }
 
     /// Whether the loop may sleep as far as pages are concerned. New lines then wake it.
-    pub(crate) fn may_sleep(&self) -> bool {
+    pub fn may_sleep(&self) -> bool {
         self.loop_waker.arm();
         self.lines.is_empty()
     }
 
     /// Whether the thread wants the session to end.
-    pub(crate) fn must_end(&self) -> bool {
+    pub fn must_end(&self) -> bool {
         self.flags.must_end.load(Ordering::Acquire)
     }
 
     /// Passes an event on to the pages. Returns what the session's own front end shows of it, if anything.
-    pub(crate) fn show(&self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
+    pub fn show(&self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
         let (own, for_pages) = routing::split(at, event);
         if let Some(event) = for_pages {
             let is_needed = event.answers.is_some() || Snapshot::depends_on(&event.event);

@@ -11,15 +11,15 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::io::Driver;
-use decury_cli::{private_file, small_text};
+use decury_cli::status::print_status;
+use decury_files::{private_file, small_text};
+use decury_model::wake::LoopWaker;
+use decury_model::{Command, DisplayName, InputLine, Invitation};
 
 use super::connector::{self, Connector, Port};
 use super::reception::{Register, Visitor};
 use super::routing::OWN_LINE;
 use super::server::SeatId;
-use crate::model::{Command, DisplayName, InputLine, Invitation};
-use crate::status::print_status;
-use crate::wake::LoopWaker;
 
 /// The file with the [`Register`]. No visitor's name has a `%`.
 const REGISTER: &str = "%register.json";
@@ -29,21 +29,22 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// A session to run for a visitor.
 #[derive(Debug)]
-pub(crate) struct Guest {
-    pub(crate) name: UserName,
+pub struct Guest {
+    /// The visitor's login name.
+    pub name: UserName,
     /// The name at the door. The visitor may have chosen another one since.
-    pub(crate) display_name: DisplayName,
+    pub display_name: DisplayName,
     /// The host's invitation to each of the visitor's groups.
-    pub(crate) invitations: Vec<Invitation>,
+    pub invitations: Vec<Invitation>,
     /// The visitor's own directory.
-    pub(crate) home: PathBuf,
+    pub home: PathBuf,
 }
 
 /// Runs a guest's session until its connector says that it must end.
 pub(crate) type RunGuest = Arc<dyn Fn(Driver, Connector, Guest) + Send + Sync>;
 
 /// The sessions of the visitors.
-pub(crate) struct Guests {
+pub struct Guests {
     directory: PathBuf,
     run: RunGuest,
     /// The register as it is on the disk.
@@ -100,7 +101,7 @@ impl Running {
 
 impl Guests {
     /// Reads the register in this directory. If it is damaged, the user is told, and no one may come in.
-    pub(crate) fn open(directory: PathBuf, run: RunGuest) -> Guests {
+    pub fn open(directory: PathBuf, run: RunGuest) -> Guests {
         let path = directory.join(REGISTER);
         let mut guests = Guests {
             directory,
@@ -277,9 +278,9 @@ mod tests {
     use decury::base::address::Addresses;
     use decury::base::id::Incarnation;
     use decury::order::Order;
+    use decury_test_support::ScratchDir;
 
     use super::*;
-    use crate::user_files::ScratchDir;
 
     /// Opens a register with Pia, whose session fails at once.
     fn open(scratch: &ScratchDir) -> Guests {
@@ -307,7 +308,8 @@ mod tests {
         let camp = "camp".parse().unwrap();
         guests.invite(Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None));
         let mut driver = Driver::new().unwrap();
-        let waker = LoopWaker::new(driver.waker());
+        let of_driver = driver.waker();
+        let waker = LoopWaker::new(move || of_driver.wake());
         guests.update(Instant::ZERO, &waker);
         while guests.ports().any(|(_, port)| !port.has_ended()) {
             driver.wait(None).unwrap();

@@ -1,6 +1,6 @@
 //! The page: a front end in the browser, beside the one at the terminal (`--web`), and for visitors.
 //!
-//! A thread of its own serves it, so no browser can delay the protocol. The thread runs [`server`], a state machine
+//! A thread of its own serves it, so no browser can delay the protocol. The thread runs `server`, a state machine
 //! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, with the page's own files
 //! from `site` and those of users by `transfer`. `page_socket` speaks
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
@@ -14,7 +14,7 @@ mod connector;
 mod files;
 mod guests;
 mod head;
-pub(crate) mod lesson;
+pub mod lesson;
 mod listener;
 mod page_files;
 mod page_json;
@@ -34,7 +34,7 @@ mod thread;
 mod tls;
 mod transfer;
 mod visitor_rules;
-pub(crate) mod welcome;
+pub mod welcome;
 
 use std::collections::BTreeSet;
 use std::io;
@@ -44,20 +44,20 @@ use std::thread::JoinHandle;
 
 use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
+use decury_model::wake::LoopWaker;
+use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
 use decury_tracker::tcp::Streams;
 
-use crate::model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
-use crate::wake::LoopWaker;
 use access::Access;
-pub(crate) use certificate::{BadCertificate, Certificate, FILE_MAX as CERTIFICATE_FILE_MAX};
-pub(crate) use connector::Connector;
+pub use certificate::{BadCertificate, Certificate, FILE_MAX as CERTIFICATE_FILE_MAX};
+pub use connector::Connector;
 use connector::News;
-pub(crate) use guests::{Guest, Guests};
+pub use guests::{Guest, Guests};
 use listener::Listener;
-pub(crate) use public_url::PublicUrl;
+pub use public_url::PublicUrl;
 use reception::Reception;
 use server::PageServer;
-pub(crate) use server::VISITOR_HISTORY;
+pub use server::VISITOR_HISTORY;
 use snapshot::Snapshot;
 use thread::PageThread;
 use tls::Secured;
@@ -66,7 +66,7 @@ use tls::Secured;
 const UNWRITTEN_MAX: usize = 20 * 1024 * 1024;
 
 /// The main loop's end of the thread that serves the page. The thread starts when it is first needed.
-pub(crate) struct Pages {
+pub struct Pages {
     place: PagePlace,
     waker: Waker,
     /// What the thread will begin with, until it runs.
@@ -76,50 +76,54 @@ pub(crate) struct Pages {
     port: u16,
     is_closing: bool,
     /// The groups whose links for visitors a former run has left working.
-    pub(crate) join_links: BTreeSet<GroupName>,
+    pub join_links: BTreeSet<GroupName>,
 }
 
 /// Where the page is served.
 #[derive(Debug)]
-pub(crate) struct PagePlace {
+pub struct PagePlace {
     /// The address of the user's own page, if the user wants one.
-    pub(crate) addr: Option<SocketAddr>,
+    pub addr: Option<SocketAddr>,
     /// The address at which browsers open the page, if that is another one.
-    pub(crate) public: Option<PublicUrl>,
+    pub public: Option<PublicUrl>,
     /// The addresses of `--advertise`.
-    pub(crate) advertised: Vec<IpAddr>,
+    pub advertised: Vec<IpAddr>,
     /// The port to try first if `addr` has none. A browser keeps what it remembers about a page by address.
-    pub(crate) port: u16,
-    pub(crate) secret: [u8; 32],
-    pub(crate) certificate: Option<Certificate>,
+    pub port: u16,
+    /// The secret in the page's address.
+    pub secret: [u8; 32],
+    /// The user's own certificate for HTTPS.
+    pub certificate: Option<Certificate>,
     /// The directory into which the user's pages upload.
-    pub(crate) uploads: PathBuf,
+    pub uploads: PathBuf,
 }
 
 /// The user's own page.
 #[derive(Debug)]
-pub(crate) struct OwnPage {
+pub struct OwnPage {
     /// The address with the secret.
-    pub(crate) url: String,
-    pub(crate) port: u16,
+    pub url: String,
+    /// The port in that address.
+    pub port: u16,
     /// The lines that tell the user how to open it.
-    pub(crate) greeting: Vec<String>,
+    pub greeting: Vec<String>,
 }
 
 impl Pages {
-    pub(crate) fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
+    /// Creates the server, which does not listen yet.
+    pub fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
         let join_links = guests.register().doors().collect();
         let dormant = Some((Box::new(Snapshot::restore(restored)), guests));
         Pages { place, waker, dormant, running: None, port: 0, is_closing: false, join_links }
     }
 
     /// Whether a former run has left a way in for browsers in the network.
-    pub(crate) fn is_awaited(&self) -> bool {
+    pub fn is_awaited(&self) -> bool {
         self.dormant.as_ref().is_some_and(|(_, guests)| guests.register().is_open())
     }
 
     /// Starts the thread. Call this only while it does not run.
-    pub(crate) fn serve(&mut self) -> io::Result<OwnPage> {
+    pub fn serve(&mut self) -> io::Result<OwnPage> {
         let PagePlace { addr, public, advertised, port, secret, certificate, uploads } = &self.place;
         let is_secure = certificate.is_some();
         let driver = Driver::new()?;
@@ -139,7 +143,8 @@ impl Pages {
         let seed = random_bytes().map_err(io::Error::other)?;
         let (snapshot, guests) =
             self.dormant.take().ok_or_else(|| io::Error::other("its thread could not be started"))?;
-        let waker = LoopWaker::new(driver.waker());
+        let of_poll = driver.waker();
+        let waker = LoopWaker::new(move || of_poll.wake());
         let (connector, host) = connector::pair(self.waker.clone(), waker.clone());
         connector.tell(News::Start(snapshot));
         let server = PageServer::new(access, Reception::new(guests.register().clone(), seed));
@@ -166,7 +171,7 @@ impl Pages {
     }
 
     /// Returns the address of the user's own page. If there is none, this computer gets one.
-    pub(crate) fn own_url(&mut self) -> io::Result<String> {
+    pub fn own_url(&mut self) -> io::Result<String> {
         let is_new = self.place.addr.is_none();
         let ip = self.place.addr.get_or_insert((Ipv4Addr::LOCALHOST, 0).into()).ip();
         match self.connector() {
@@ -179,17 +184,17 @@ impl Pages {
     }
 
     /// Returns the address and the secret of the user's own page, if it is served.
-    pub(crate) fn own_place(&self) -> Option<(SocketAddr, [u8; 32])> {
+    pub fn own_place(&self) -> Option<(SocketAddr, [u8; 32])> {
         Some(((self.place.addr?.ip(), self.port).into(), self.place.secret))
     }
 
     /// Returns the queues to the thread, once it runs.
-    pub(crate) fn connector(&self) -> Option<&Connector> {
+    pub fn connector(&self) -> Option<&Connector> {
         self.running.as_ref().map(|(connector, _)| connector)
     }
 
     /// Notes the invitation with which visitors join one of the user's groups.
-    pub(crate) fn invite(&mut self, invitation: Invitation) {
+    pub fn invite(&mut self, invitation: Invitation) {
         if let Some(connector) = self.connector() {
             connector.tell(News::Invitation(Box::new(invitation)));
         } else if let Some((_, guests)) = &mut self.dormant {
@@ -198,14 +203,14 @@ impl Pages {
     }
 
     /// Lets the visitors leave together with the user.
-    pub(crate) fn close(&mut self) {
+    pub fn close(&mut self) {
         if !std::mem::replace(&mut self.is_closing, true) {
             self.running.iter().for_each(|(connector, _)| connector.tell(News::Closing));
         }
     }
 
     /// Passes an event on to the pages. Returns what the node's own front end shows of it, if anything.
-    pub(crate) fn show(&mut self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
+    pub fn show(&mut self, at: u64, event: SessionEvent) -> Option<SessionEvent> {
         if let SessionEvent::Door { re, .. } = event
             && self.running.is_none()
             && let Err(error) = self.serve()

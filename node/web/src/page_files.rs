@@ -8,12 +8,11 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
-use decury_cli::private_file;
+use decury_files::explain;
+use decury_files::private_file;
+use decury_model::file_name;
 use serde::Deserialize;
 use serde_json::json;
-
-use crate::model::file_name;
-use crate::user_files::explain;
 
 /// Bytes that a page reads or uploads at a time.
 pub(super) const PART_MAX: usize = 256 * 1024;
@@ -233,8 +232,9 @@ fn read(path: &Path, at: u64, len: u64) -> io::Result<FilePart> {
 mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::user_files::ScratchDir;
 
     fn answer(task: PageFileTask) -> String {
         String::from_utf8(message(task.run())).unwrap()

@@ -3,19 +3,19 @@
 //! The page has no parser of its own for markup, links, mentions or commands, so it cannot disagree with the terminal.
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::journal_record::HistoryEntry;
+use decury_model::json_mode::JsonMode;
+use decury_model::line_number::LineNumber;
+use decury_model::markup::{self, Style, StyledPart};
+use decury_model::mentions::Me;
+use decury_model::rows::Key;
+use decury_model::timeline::{Update, lines};
+use decury_model::{Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::page_lines::LineMeaning;
 use super::snapshot::Snapshot;
-use crate::model::journal_record::HistoryEntry;
-use crate::model::line_number::LineNumber;
-use crate::model::markup::{self, Style, StyledPart};
-use crate::model::mentions::Me;
-use crate::model::rows::Key;
-use crate::model::{Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text};
-use crate::timeline::{Update, lines};
-use crate::ui::json_mode::JsonMode;
 
 /// Fields that json mode does not have.
 type PageFields = Map<String, Value>;

@@ -6,18 +6,18 @@
 use std::io;
 use std::path::PathBuf;
 
+use decury_model::input;
+use decury_model::input::line_reader::InputText;
+use decury_model::input::typed::{Typed, text_for};
+use decury_model::timeline::Request;
+use decury_model::{
+    CAPTION_MAX, Chat, Command, ErrorCode, FileNote, MessageRef, Names, PassPhrase, PeopleCommand, Upkeep,
+    sanitise,
+};
 use serde::Deserialize;
 use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
-use crate::model::{
-    CAPTION_MAX, Chat, Command, ErrorCode, FileNote, MessageRef, Names, PassPhrase, PeopleCommand, Upkeep,
-    sanitise,
-};
-use crate::timeline::Request;
-use crate::ui::input;
-use crate::ui::line_reader::InputText;
-use crate::ui::typed::{Typed, text_for};
 
 /// The places of the files that a page may name.
 #[derive(Debug)]

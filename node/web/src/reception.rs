@@ -9,10 +9,10 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::identity::SecretRng;
+use decury_model::{DisplayName, ErrorCode, fold};
 use serde::{Deserialize, Serialize};
 
 use super::access::is_same;
-use crate::model::{DisplayName, ErrorCode, fold};
 
 /// The number of visitors in all groups.
 const VISITORS_MAX: usize = 18;

@@ -12,7 +12,7 @@ const HEADERS: &str = "Cross-Origin-Resource-Policy: same-origin\r\nX-Content-Ty
 pub(super) const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
 
 #[derive(Debug)]
-pub(crate) struct HttpResponse {
+pub struct HttpResponse {
     status: &'static str,
     /// Each header with its line end.
     headers: String,

@@ -4,8 +4,8 @@
 //! answer goes only to the front end that asked. A change, such as a new group, goes to all of them, and only the one
 //! that caused it sees the number of its line.
 
-use crate::model::SessionEvent;
-use crate::model::line_number::{LineNumber, PAGES};
+use decury_model::SessionEvent;
+use decury_model::line_number::{LineNumber, PAGES};
 
 /// The highest number of a page. Numbers then start again.
 pub(super) const LAST_PAGE: u64 = *PAGES.end();

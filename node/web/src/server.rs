@@ -21,6 +21,9 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::line_number::LineNumber;
+use decury_model::timeline::{Request, ScreenId, Update};
+use decury_model::{InputLine, SessionEvent};
 use decury_tracker::protocol::allowance::Allowance;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
@@ -34,12 +37,10 @@ use super::reception::{Reception, Register};
 use super::routing::{self, PageEvent};
 use super::site::gzip;
 use super::snapshot::Snapshot;
-use crate::model::line_number::LineNumber;
-use crate::model::{InputLine, SessionEvent};
-use crate::timeline::{Request, ScreenId, Update};
 use http::Browser;
 use seat::Seat;
-pub(crate) use seat::{HOST, PageDirectories, SeatId, VISITOR_HISTORY};
+pub use seat::VISITOR_HISTORY;
+pub(crate) use seat::{HOST, PageDirectories, SeatId};
 
 /// The largest number of connections. A browser opens up to six for files, and one for the socket.
 const CONNECTIONS_MAX: usize = 192;

@@ -20,7 +20,7 @@ use super::transfer::Transfer;
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 
 /// What a page is for.
-pub(crate) trait Service {
+pub trait Service {
     /// Whether a socket must begin with the secret, and a transfer must name it.
     const HAS_SECRET: bool;
 
@@ -40,7 +40,7 @@ pub(crate) trait Service {
 
 /// The server of such a page.
 #[derive(Debug)]
-pub(crate) struct SmallServer<S> {
+pub struct SmallServer<S> {
     pub(crate) service: S,
     pub(super) access: Access,
     site: &'static Site,
@@ -72,12 +72,12 @@ impl<S: Service> SmallServer<S> {
     }
 
     /// Sets the time that answers carry, in microseconds since 1970.
-    pub(crate) fn set_time(&mut self, unix_us: u64) {
+    pub fn set_time(&mut self, unix_us: u64) {
         self.unix_us = unix_us;
     }
 
     /// Whether a page is connected.
-    pub(crate) fn has_pages(&self) -> bool {
+    pub fn has_pages(&self) -> bool {
         self.connections.values().any(|connection| connection.until.is_none())
     }
 

@@ -6,12 +6,11 @@ use std::path::PathBuf;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
 use decury::endpoint::ViewInfo;
-
-use crate::model::{
+use decury_model::input::naming;
+use decury_model::timeline::standing::StandingNotices;
+use decury_model::{
     Arrival, Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title,
 };
-use crate::timeline::standing::StandingNotices;
-use crate::ui::naming;
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
 const FILES_MAX: usize = 2_000;

@@ -10,6 +10,10 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury::io::{Driver, is_own};
 use decury::machine::Wakeup;
+use decury_cli::status::print_status;
+use decury_files::download_dir;
+use decury_model::wake::LoopWaker;
+use decury_model::{DoorRequest, Encryption, ErrorCode, Notice, PeopleNotice, SessionEvent};
 use decury_tracker::tcp::Streams;
 
 use super::certificate::Certificate;
@@ -19,10 +23,6 @@ use super::listener::Listener;
 use super::self_signed;
 use super::server::{HOST, PageDirectories, PageServer, SeatId};
 use super::tls::Secured;
-use crate::model::{DoorRequest, Encryption, ErrorCode, Notice, PeopleNotice, SessionEvent};
-use crate::status::print_status;
-use crate::user_files::download_dir;
-use crate::wake::LoopWaker;
 
 /// Time for the last events to leave, and for the visitors' sessions to end, when the node ends.
 const END_WITHIN: Duration = Duration::from_millis(300);
@@ -147,7 +147,7 @@ impl PageThread {
             match news {
                 News::Start(snapshot) => {
                     let directory = match seat {
-                        Some(name) => self.guests.home(name).join(crate::user_files::UPLOADS),
+                        Some(name) => self.guests.home(name).join(decury_model::UPLOADS),
                         HOST => self.uploads.clone(),
                     };
                     let uploads = directory.join(format!("{:x}-", self.run));

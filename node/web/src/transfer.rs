@@ -6,12 +6,12 @@ use std::io;
 use std::ops::Range;
 
 use data_encoding::BASE64URL_NOPAD;
+use decury_files::explain;
 
 use super::head::{Head, number};
 use super::page_files::{FilePart, PART_MAX};
 use super::page_lines::LineId;
 use super::response::HttpResponse;
-use crate::user_files::explain;
 
 #[derive(Debug)]
 pub(super) enum Resource {
@@ -44,7 +44,7 @@ pub(super) enum Action {
 
 /// A request about a user's file.
 #[derive(Debug)]
-pub(crate) struct Transfer {
+pub struct Transfer {
     pub(super) resource: Resource,
     pub(super) action: Action,
     pub(super) secret: String,

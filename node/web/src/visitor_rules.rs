@@ -6,8 +6,7 @@
 use std::path::Path;
 
 use decury::base::id::GroupName;
-
-use crate::model::{
+use decury_model::{
     AccountNotice, Arrival, Chat, Command, ErrorCode, Management, Notice, Origin, PeopleCommand, SessionEvent,
 };
 
@@ -54,7 +53,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
 /// Returns an event as a visitor of these groups may see it, if at all. `home` is the visitor's directory at the host.
 pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> Option<SessionEvent> {
     let hide = |text: &mut String| *text = text.replace(&*home.to_string_lossy(), "...");
-    let hide_file = |file: &mut crate::model::FileReport| {
+    let hide_file = |file: &mut decury_model::FileReport| {
         file.path = None;
         file.why.iter_mut().for_each(hide);
     };

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use decury_model::{BACKUP_MAX, PassPhrase};
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -18,7 +19,6 @@ use super::page_lines::{Envelope, LineId};
 use super::response::HttpResponse;
 use super::small_server::{Service, SmallServer};
 use super::transfer::{Action, Resource, Transfer};
-use crate::model::{BACKUP_MAX, PassPhrase};
 
 /// The number of lines that may wait. A page waits for each answer.
 const WISHES_MAX: usize = 8;
@@ -26,25 +26,30 @@ const WISHES_MAX: usize = 8;
 /// How a person wants to begin.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Beginning {
+pub enum Beginning {
     /// As a new user with this name.
     Name(String),
     /// With the code that another computer of the user shows.
     Device(String),
     /// With a backup that the page has uploaded.
-    Restore { upload: PathBuf, pass_phrase: PassPhrase },
+    Restore {
+        /// The name of the upload.
+        upload: PathBuf,
+        /// The backup's pass phrase.
+        pass_phrase: PassPhrase,
+    },
 }
 
 /// The line that an answer belongs to.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Asker {
+pub struct Asker {
     stream: StreamId,
     line: u64,
 }
 
 /// The state of the pages.
 #[derive(Debug)]
-pub(crate) struct Welcome {
+pub struct Welcome {
     /// The number of lines of each page so far.
     lines: BTreeMap<StreamId, u64>,
     uploads: PageUploads,
@@ -52,33 +57,33 @@ pub(crate) struct Welcome {
 }
 
 /// The server.
-pub(crate) type WelcomeServer = SmallServer<Welcome>;
+pub type WelcomeServer = SmallServer<Welcome>;
 
 impl WelcomeServer {
     /// Creates the server. Uploads go into `directory`.
-    pub(crate) fn new(bound: SocketAddr, secret: &[u8; 32], directory: &Path) -> WelcomeServer {
+    pub fn new(bound: SocketAddr, secret: &[u8; 32], directory: &Path) -> WelcomeServer {
         let uploads = PageUploads::new(directory.to_owned());
         let welcome = Welcome { lines: BTreeMap::new(), uploads, wishes: VecDeque::new() };
         SmallServer::with(welcome, Access::new(bound, None, secret, false), &SITE)
     }
 
     /// Returns the page's address with its secret.
-    pub(crate) fn url(&self) -> String {
+    pub fn url(&self) -> String {
         self.access.url()
     }
 
     /// Returns the next wish of a page. [`WelcomeServer::conclude`] answers it.
-    pub(crate) fn poll_wish(&mut self) -> Option<(Asker, Beginning)> {
+    pub fn poll_wish(&mut self) -> Option<(Asker, Beginning)> {
         self.service.wishes.pop_front()
     }
 
     /// Shows the digits that the user must type on the other computer.
-    pub(crate) fn show_digits(&mut self, asker: Asker, digits: &str) {
+    pub fn show_digits(&mut self, asker: Asker, digits: &str) {
         self.send(asker.stream, json!({ "event": "digits", "digits": digits }).to_string());
     }
 
     /// Says that the node starts now, or why it does not.
-    pub(crate) fn conclude(&mut self, asker: Asker, outcome: Result<(), String>) {
+    pub fn conclude(&mut self, asker: Asker, outcome: Result<(), String>) {
         let answer = match outcome {
             Ok(()) => json!({ "event": "starting", "re": asker.line }),
             Err(text) => refusal(asker.line, &text),

@@ -15,18 +15,18 @@ use decury::endpoint::{StoredMessage, VectorClock};
 use decury::wire::Unpacker;
 use decury::wire::gossip::LanAnnouncement;
 use decury::wire::membership::BulkMessage;
+use decury_model::DeviceCode;
+use decury_model::group_facts::StoredFacts;
+use decury_model::input;
+use decury_model::input::line_reader::LineReader;
+use decury_model::payload::device::DeviceNote;
+use decury_model::payload::parcel::{CarrierNote, ParcelContent};
+use decury_model::payload::sync::{Answer, SyncNote};
+use decury_model::payload::{Payload, private_codec};
+use decury_model::visit::HostTag;
+use decury_model::{FileNote, Invitation, Text, check_invitation_line, markup};
 use decury_node::identity::file::IdentityFile;
-use decury_node::model::DeviceCode;
-use decury_node::model::group_facts::StoredFacts;
-use decury_node::model::payload::device::DeviceNote;
-use decury_node::model::payload::parcel::{CarrierNote, ParcelContent};
-use decury_node::model::payload::sync::{Answer, SyncNote};
-use decury_node::model::payload::{Payload, private_codec};
-use decury_node::model::visit::HostTag;
-use decury_node::model::{FileNote, Invitation, Text, check_invitation_line, markup};
-use decury_node::ui::input;
-use decury_node::ui::line_reader::LineReader;
-use decury_node::ui::tui::keyboard::Keyboard;
+use decury_terminal::tui::keyboard::Keyboard;
 use decury_tracker::protocol::frame_stream::{StreamItem, StreamProtection};
 use decury_tracker::protocol::messages::{TrackerFrame, TrackerRequestFrame};
 use decury_tracker::protocol::stream;
@@ -100,7 +100,7 @@ pub(super) fn tracker_stream(bytes: &[u8]) {
 
 /// Reads a browser's request. Nothing of it may break a line of the response's headers.
 pub(super) fn http(bytes: &[u8]) {
-    let response = decury_node::answer_request(bytes).unwrap_or_default();
+    let response = decury_web::answer_request(bytes).unwrap_or_default();
     for line in response.split_inclusive(|byte| *byte == b'\n').take_while(|line| *line != b"\r\n") {
         assert!(line.strip_suffix(b"\r\n").is_some_and(|line| !line.contains(&b'\r')), "{line:?}");
     }
@@ -177,7 +177,10 @@ fn text<T: FromStr + Display + PartialEq + Debug>(bytes: &[u8]) {
 
 /// Decodes what nodes tell each other about people: amendments, cards, labels and notes.
 pub(super) fn people(bytes: &[u8]) {
-    use decury_node::model::payload::{extra::Extra, holding::Holding, note::Note, stamp::Stamp};
+    use decury_model::payload::extra::Extra;
+    use decury_model::payload::holding::Holding;
+    use decury_model::payload::note::Note;
+    use decury_model::payload::stamp::Stamp;
     if let Some(extra) = Extra::decode(&Bytes::copy_from_slice(bytes)) {
         assert_eq!(Extra::decode(&extra.encode()), Some(extra));
     }

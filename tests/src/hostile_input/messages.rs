@@ -10,7 +10,7 @@ use decury::base::time::Instant;
 use decury::endpoint::{Config, Endpoint, Protection};
 use decury::machine::Machine as _;
 use decury::order::Order;
-use decury_node::model::{Command, FileState, HostName, InputLine, SessionEvent};
+use decury_model::{Command, FileState, HostName, InputLine, SessionEvent};
 
 use super::name;
 use super::tested_node::{TestedNode, address};

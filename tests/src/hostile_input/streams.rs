@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury::machine::Machine as _;
-use decury_node::model::HostName;
+use decury_model::HostName;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::protocol::stream;
 use decury_tracker::server::{Server, ServerConfig};

@@ -11,10 +11,11 @@ use decury::endpoint::Protection;
 use decury::identity::UserSecret;
 use decury::machine::{Machine as _, Transmit};
 use decury::order::Order;
-use decury_node::model::journal_record::StoredGroup;
-use decury_node::model::{HostName, Restored, SessionEvent, StoreReply, StoreTask, journal_record::LookedUp};
-use decury_node::session::{FileReply, FileTask, Session, SessionConfig};
-use decury_node::store::Database;
+use decury_engine::session::{FileReply, FileTask, Session, SessionConfig};
+use decury_engine::store::Database;
+use decury_model::journal_record::LookedUp;
+use decury_model::journal_record::StoredGroup;
+use decury_model::{HostName, Restored, SessionEvent, StoreReply, StoreTask};
 
 use super::name;
 

@@ -14,11 +14,11 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserSecret;
-use decury_node::model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
-use decury_node::model::payload::sync::Listed;
-use decury_node::model::rows::Receipt;
-use decury_node::model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
-use decury_node::store::Database;
+use decury_engine::store::Database;
+use decury_model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
+use decury_model::payload::sync::Listed;
+use decury_model::rows::Receipt;
+use decury_model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
 
 /// A node's committed records. Clones share one database until one of them writes.
 #[derive(Clone, Debug)]

@@ -7,15 +7,17 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// An empty directory of one test, which is deleted at the end.
-pub(crate) struct ScratchDir(tempfile::TempDir);
+pub struct ScratchDir(tempfile::TempDir);
 
 impl ScratchDir {
-    pub(crate) fn new() -> ScratchDir {
+    /// Creates it among the system's temporary files.
+    #[allow(clippy::new_without_default, reason = "a default should not touch the disk")]
+    pub fn new() -> ScratchDir {
         ScratchDir(tempfile::tempdir().unwrap())
     }
 
     /// Writes a file with a content that has no repetitions, and is another one for each size.
-    pub(crate) fn write(&self, name: &str, bytes: usize) -> PathBuf {
+    pub fn write(&self, name: &str, bytes: usize) -> PathBuf {
         let path = self.join(name);
         let content: Vec<u8> =
             (bytes..2 * bytes).map(|n| (n.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
@@ -24,7 +26,7 @@ impl ScratchDir {
     }
 
     /// Changes a file's content, as an editor does. If `is_hidden`, the time of the change does not tell.
-    pub(crate) fn edit(&self, name: &str, is_hidden: bool) {
+    pub fn edit(&self, name: &str, is_hidden: bool) {
         let path = self.join(name);
         let at = fs::metadata(&path).unwrap().modified().unwrap();
         fs::write(&path, vec![0; self.size(name) as usize]).unwrap();
@@ -32,29 +34,30 @@ impl ScratchDir {
         File::options().append(true).open(&path).unwrap().set_modified(at).unwrap();
     }
 
-    pub(crate) fn remove(&self, name: &str) {
+    /// Deletes a file.
+    pub fn remove(&self, name: &str) {
         fs::remove_file(self.join(name)).unwrap();
     }
 
     /// Returns the number of files.
-    pub(crate) fn count(&self) -> usize {
+    pub fn count(&self) -> usize {
         fs::read_dir(&self.0).unwrap().count()
     }
 
     /// Returns the sizes of all files.
-    pub(crate) fn sizes(&self) -> BTreeSet<u64> {
+    pub fn sizes(&self) -> BTreeSet<u64> {
         fs::read_dir(&self.0).unwrap().map(|entry| entry.unwrap().metadata().unwrap().len()).collect()
     }
 
     /// Returns the size of the incomplete file.
-    pub(crate) fn part_size(&self) -> u64 {
+    pub fn part_size(&self) -> u64 {
         let mut files = fs::read_dir(&self.0).unwrap().map(|entry| entry.unwrap());
         let part = files.find(|file| file.path().extension().is_some_and(|end| end == "part"));
         part.map_or(0, |part| part.metadata().unwrap().len())
     }
 
     /// Returns the size of a file, or 0 if it does not exist.
-    pub(crate) fn size(&self, name: &str) -> u64 {
+    pub fn size(&self, name: &str) -> u64 {
         fs::metadata(self.join(name)).map_or(0, |file| file.len())
     }
 }
@@ -68,6 +71,6 @@ impl Deref for ScratchDir {
 }
 
 /// Whether two files have the same content.
-pub(crate) fn is_same(one: &Path, other: &Path) -> bool {
+pub fn is_same(one: &Path, other: &Path) -> bool {
     fs::read(one).unwrap() == fs::read(other).unwrap()
 }

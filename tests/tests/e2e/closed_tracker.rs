@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use decury_node::model::Invitation;
+use decury_model::Invitation;
 
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::process::program;

@@ -1,6 +1,6 @@
 //! The full screen of the real program, at a pseudo terminal.
 
-use decury_node::ui::tui::display::Display;
+use decury_terminal::tui::display::Display;
 use portable_pty::CommandBuilder;
 
 use crate::harness::{RunningNode, RunningTracker, TestWorld};

@@ -1,6 +1,6 @@
 //! Tests of hosts with several addresses, and with many interfaces.
 
-use decury_node::model::Invitation;
+use decury_model::Invitation;
 
 use crate::hosts::TestLab;
 use crate::library_node;

@@ -1,4 +1,4 @@
-//! Checks that imports between layers only go downward.
+//! Checks that imports between the layers of one crate only go downward.
 
 use crate::rust::{split, word};
 use crate::tree::SourceFile;
@@ -12,7 +12,7 @@ struct Layers {
     complete: bool,
 }
 
-const LAYERS: [Layers; 3] = [
+const LAYERS: [Layers; 2] = [
     Layers {
         krate: "common",
         rows: &[
@@ -31,11 +31,6 @@ const LAYERS: [Layers; 3] = [
             &["node"],
         ],
         complete: true,
-    },
-    Layers {
-        krate: "node",
-        rows: &[&["model"], &["timeline"], &["session", "store", "ui", "playground"], &["web", "local"]],
-        complete: false,
     },
     Layers {
         krate: "tracker",
@@ -74,7 +69,7 @@ fn parts_of_the_session_import_only_what_their_rule_allows() {
 }
 
 fn forbidden(file: &SourceFile) -> Vec<String> {
-    let Some(path) = file.path.strip_prefix("node/src/") else { return Vec::new() };
+    let Some(path) = file.path.strip_prefix("node/engine/src/") else { return Vec::new() };
     let (code, parts) = (file.code(), path.split('/').collect::<Vec<_>>());
     let of_root = imports(&code, depth(path));
     let of_session =
@@ -86,14 +81,11 @@ fn forbidden(file: &SourceFile) -> Vec<String> {
             Some(rule) => *rule,
             None => return vec![format!("{}: `{folder}` has no rule; add it to SESSION", file.path)],
         },
-        [own @ ("web" | "local"), ..] => (own, &[]),
         _ => return Vec::new(),
     };
-    if parts[0] == "session" {
-        // A path of `super`s can end at the session too.
-        let relative = imports(&code.replace("crate::", ""), depth(path) - 1).into_iter();
-        used.extend(relative.map(|(line, target)| (line, word(&target).to_owned())));
-    }
+    // A path of `super`s can end at the session too.
+    let relative = imports(&code.replace("crate::", ""), depth(path) - 1).into_iter();
+    used.extend(relative.map(|(line, target)| (line, word(&target).to_owned())));
     let changed = [("groups", "Groups"), ("keeper", "Keeper")]
         .into_iter()
         .filter(|(folder, state)| own != *folder && code.contains(&format!("&mut {state}")));
@@ -108,7 +100,7 @@ fn forbidden(file: &SourceFile) -> Vec<String> {
 #[test]
 fn a_forbidden_import_of_a_part_is_found() {
     let of = |path: &str, text: &str| {
-        forbidden(&SourceFile { path: format!("node/src/{path}"), text: text.to_owned() }).len()
+        forbidden(&SourceFile { path: format!("node/engine/src/{path}"), text: text.to_owned() }).len()
     };
     assert_eq!(of("session/private/mod.rs", "use crate::session::{context::Core, mail::Outbox};"), 0);
     assert_eq!(of("session/mail/inbox.rs", "use crate::session::private::Queue; use super::pass::Pass;"), 1);
@@ -116,7 +108,6 @@ fn a_forbidden_import_of_a_part_is_found() {
     assert_eq!(of("session/groups/mod.rs", "use crate::session::Session; use super::router;"), 2);
     assert_eq!(of("session/keeper/mod.rs", "fn f(groups: &mut Groups) {}"), 1);
     assert_eq!(of("session/novelty.rs", ""), 1);
-    assert_eq!(of("web/mod.rs", "use crate::session::Session;"), 1);
 }
 
 #[test]
@@ -149,9 +140,7 @@ fn upward(layers: &Layers, file: &SourceFile) -> Vec<String> {
         let is_below = name == module || layers.row(name).is_some_and(|row| row < own);
         // Macros and items of the crate's root belong to no layer.
         let is_module = layers.row(name).is_some() || (layers.complete && is_lowercase(name));
-        // A session's tests need a store to answer its tasks.
-        let is_tests_store = path.starts_with("session/tests/") && target.starts_with("store::Database");
-        if is_module && !is_below && !is_tests_store {
+        if is_module && !is_below {
             found.push(format!("{}:{line}: `{module}` uses crate::{target}", file.path));
         }
     }

@@ -6,11 +6,12 @@ use std::process::Command;
 
 use crate::rust;
 
-/// The crates, by directory.
-pub(crate) const CRATES: [&str; 6] = ["common", "cli", "node", "tracker", "tests", "xtask"];
+/// The directories with crates.
+const CRATES: [&str; 7] = ["common", "cli", "node", "playground", "tracker", "tests", "xtask"];
 
-/// Crates that contain no state machine, only parts of the programs.
-const WITHOUT_ENGINES: [&str; 3] = ["cli", "python", "xtask"];
+/// The directories with state machines.
+const ENGINES: [&str; 6] =
+    ["common/src/", "node/model/src/", "node/engine/src/session/", "playground/src/", "tests/src/", "tracker/src/"];
 
 /// A text file of the project.
 pub(crate) struct SourceFile {
@@ -40,11 +41,12 @@ pub(crate) fn text_files() -> Vec<SourceFile> {
 
 /// Whether a file belongs to a state machine.
 ///
-/// This is the case if it can be reached from its crate's `lib.rs` without a module that needs the feature `io`.
+/// This is the case in [`ENGINES`], if it can be reached from its crate's `lib.rs` without a module that needs the feature `io`.
 /// Binaries, tests and everything behind that feature do not count.
 pub(crate) fn is_engine(path: &str, files: &[SourceFile]) -> bool {
     let Some((krate, module)) = path.split_once("/src/") else { return false };
-    if WITHOUT_ENGINES.contains(&krate) || module.starts_with("bin/") || module == "main.rs" {
+    let has_engines = ENGINES.iter().any(|directory| path.starts_with(directory));
+    if !has_engines || module.starts_with("bin/") || module == "main.rs" {
         return false;
     }
     let mut at = format!("{krate}/src/");
@@ -131,15 +133,15 @@ fn read(mut paths: Vec<PathBuf>, extensions: &[&str]) -> Vec<SourceFile> {
 fn modules_behind_the_feature_io_are_no_engines() {
     let file = |path: &str, text: &str| SourceFile { path: path.to_owned(), text: text.to_owned() };
     let files = [
-        file("a/src/lib.rs", "pub mod core;\n#[cfg(feature = \"io\")]\npub mod wires;\nmod other;\n"),
-        file("a/src/core/mod.rs", "mod deep;\n#[cfg(feature = \"io\")]\nmod outside;\n"),
+        file("common/src/lib.rs", "pub mod core;\n#[cfg(feature = \"io\")]\npub mod wires;\nmod other;\n"),
+        file("common/src/core/mod.rs", "mod deep;\n#[cfg(feature = \"io\")]\nmod outside;\n"),
     ];
-    for engine in ["a/src/lib.rs", "a/src/core/mod.rs", "a/src/core/deep.rs", "a/src/other.rs"] {
+    for engine in ["common/src/lib.rs", "common/src/core/mod.rs", "common/src/core/deep.rs", "common/src/other.rs"] {
         assert!(is_engine(engine, &files), "{engine}");
     }
     let others =
-        ["a/src/wires/x.rs", "a/src/wires.rs", "a/src/core/outside.rs", "a/src/main.rs", "a/tests/t.rs"];
-    for other in others.into_iter().chain(["a/src/bin/swarm.rs"]) {
+        ["common/src/wires/x.rs", "common/src/wires.rs", "common/src/core/outside.rs", "common/src/main.rs", "common/tests/t.rs"];
+    for other in others.into_iter().chain(["common/src/bin/swarm.rs"]) {
         assert!(!is_engine(other, &files), "{other}");
     }
 }

@@ -7,8 +7,8 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use decury::io::Waker;
-use decury_cli::database::{DatabaseError, FileFormat, FilePlace, explain, is_gone};
-use decury_cli::private_file;
+use decury_files::database::{DatabaseError, FileFormat, FilePlace, explain, is_gone};
+use decury_files::private_file;
 use rusqlite::{Connection, Error, ErrorCode, OptionalExtension as _, Statement, params};
 
 use super::{ChangeResult, DirectoryStore, KeyValue, SEALED, StoreChange, StoreEvent};

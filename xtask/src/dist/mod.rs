@@ -147,7 +147,7 @@ fn gather(target: Target, compiled: &Path, stage: &Path) -> io::Result<PathBuf> 
     fs::write(files.join(third_party), licences::of_dependencies(target)?)?;
     if let System::Linux { .. } = target.system {
         copy(Path::new("node/decury.desktop"), &files.join("decury.desktop"))?;
-        copy(Path::new("node/src/web/page/icon.svg"), &files.join("decury.svg"))?;
+        copy(Path::new("node/web/src/page/icon.svg"), &files.join("decury.svg"))?;
     }
     let decury = [programs::decury()];
     generated::write(&files.join("man"), &generated::man(&decury)?)?;

@@ -9,7 +9,7 @@ pub(crate) const ENDING: &str = "desktop";
 const RUNNER: [&str; 3] = ["nice", "-n", "0"];
 
 pub(crate) fn folder() -> Result<PathBuf, etcetera::HomeDirError> {
-    Ok(crate::platform::files::config_dir()?.join("autostart"))
+    Ok(decury_files::platform::config_dir()?.join("autostart"))
 }
 
 pub(crate) fn content(_name: &str, command: &[String]) -> String {

@@ -11,7 +11,7 @@ const SWITCHES: &str =
     r"HKCU\Software\Microsoft\Windows\CurrentVersion\Explorer\StartupApproved\StartupFolder";
 
 pub(crate) fn folder() -> Result<PathBuf, etcetera::HomeDirError> {
-    Ok(crate::platform::files::config_dir()?.join(r"Microsoft\Windows\Start Menu\Programs\Startup"))
+    Ok(decury_files::platform::config_dir()?.join(r"Microsoft\Windows\Start Menu\Programs\Startup"))
 }
 
 /// The first line makes the shell read the second one as UTF-8.

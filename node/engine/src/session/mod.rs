@@ -63,20 +63,19 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
+use decury_model::{Invitation, Restored, SessionEvent, journal_record};
 
-pub use context::{Ending, SessionConfig, TrackerChoice};
-pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
-pub use files::{CacheContents, FileReply, FileTask, FoundFile};
-
-use crate::model::{Invitation, Restored, SessionEvent, journal_record};
 use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;
 use account::tracker_adoption::TrackerAdoption;
 use carrier::Carrier;
 use context::{Core, JoinIntent, Part, SessionPhase};
+pub use context::{Ending, SessionConfig, TrackerChoice};
 use devices::{Devices, Pairing};
+pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 use facts::Facts;
 use files::Files;
+pub use files::{CacheContents, FileReply, FileTask, FoundFile};
 use groups::Groups;
 use groups::departures::Departures;
 use keeper::Keeper;

@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::StoredMessage;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::{self, group_codec};
+use decury_model::times::{self, Times};
+use decury_model::{Accepted, Chat, Origin, StoreReply};
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::batch::Batch;
 use super::row::{BACKFILLED, BY_ID, bytes, id_columns, message_id, proof_column, time_column};
 use super::trimming::MESSAGE_COST;
-use crate::model::payload::{self, extra::Extra, group_codec};
-use crate::model::times::{self, Times};
-use crate::model::{Accepted, Chat, Origin, StoreReply};
 
 impl Batch<'_> {
     pub(super) fn accept(&mut self, accepted: &Accepted) -> Result<(), Error> {

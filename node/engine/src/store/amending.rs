@@ -1,11 +1,11 @@
 //! Brings a stored message in line with its amendments.
 
 use decury::base::id::MessageId;
+use decury_model::{Chat, Review};
 use rusqlite::{Error, params};
 
 use super::reading::Talk;
 use super::row::id_columns;
-use crate::model::{Chat, Review};
 
 impl Talk<'_> {
     /// Reviews a message after the message `new` was stored, which is that one or an amendment of it.

@@ -2,13 +2,13 @@
 
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::group_codec;
+use decury_model::times::Times;
+use decury_model::{Amendment, Change, Chat, JournalRecord, Origin, sample};
 
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, write};
-use crate::model::payload::extra::Extra;
-use crate::model::payload::group_codec;
-use crate::model::times::Times;
-use crate::model::{Amendment, Change, Chat, JournalRecord, Origin, sample};
 
 #[test]
 fn the_order_of_arrival_makes_no_difference() {

@@ -6,17 +6,17 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::identity::{GroupKey, UserKey};
 use decury::membership::KnownSenders;
 use decury::order::Order;
+use decury_model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
+use decury_model::retirement::Retirement;
+use decury_model::roster::RosterEntry;
+use decury_model::rows::{Quote, SystemLine};
+use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::limit::PRIVATE_CHATS_MAX;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
 use super::{comparing, offered_files, receipts, restoring, rows, serving};
-use crate::model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
-use crate::model::retirement::Retirement;
-use crate::model::roster::RosterEntry;
-use crate::model::rows::{Quote, SystemLine};
-use crate::model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;

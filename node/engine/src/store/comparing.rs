@@ -2,15 +2,15 @@
 
 use decury::base::id::MessageId;
 use decury::base::limits::HISTORY_MAX;
+use decury_model::payload;
+use decury_model::payload::sync::{Listed, Part, Span};
+use decury_model::sync::{Comparison, Difference, DifferingPart, Theirs};
 use ring::digest;
 use rusqlite::{Error, params};
 
 use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::{BY_ID, bytes, id_columns, message_id, number, optional_number, time_column};
-use crate::model::payload;
-use crate::model::payload::sync::{Listed, Part, Span};
-use crate::model::sync::{Comparison, Difference, DifferingPart, Theirs};
 
 /// The number of latest unproven messages to look at, and how many of them to ask for.
 const UNPROVEN_SEEN: i64 = 1_024;

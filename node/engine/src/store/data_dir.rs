@@ -4,12 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
-use decury_cli::data_dir::{self, DataError};
-use decury_cli::platform::files::{ordinary_name, state_dir};
-use decury_cli::private_file;
+use decury_files::data_dir::{self, DataError};
+use decury_files::platform::{ordinary_name, state_dir};
+use decury_files::private_file;
 
 /// The file with what `decury` remembers of its options.
-pub(crate) const SETTINGS: &str = "settings.json";
+pub const SETTINGS: &str = "settings.json";
 
 /// Returns a user's default data directory, below the XDG state directory.
 pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {
@@ -17,7 +17,7 @@ pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {
 }
 
 /// Returns the directory that `--data` names, or else the default one. Data in memory has none.
-pub(crate) fn lasting_path(data: Option<&Path>, name: UserName) -> Result<Option<PathBuf>, DataError> {
+pub fn lasting_path(data: Option<&Path>, name: UserName) -> Result<Option<PathBuf>, DataError> {
     match data {
         Some(path) if data_dir::is_memory(path) => Ok(None),
         Some(path) => Ok(Some(path.to_owned())),
@@ -26,13 +26,13 @@ pub(crate) fn lasting_path(data: Option<&Path>, name: UserName) -> Result<Option
 }
 
 /// Returns an error if this process may not look into a user's directory. `data` is the value of `--data`.
-pub(crate) fn check_access(data: Option<&Path>, name: UserName) -> Result<(), DataError> {
+pub fn check_access(data: Option<&Path>, name: UserName) -> Result<(), DataError> {
     let Some(directory) = data.map(Path::to_owned).or_else(|| default_path(name).ok()) else { return Ok(()) };
     data_dir::check_access(&directory, &[])
 }
 
 /// Returns an error if a node would take a part of its data for missing, because it may not read that.
-pub(crate) fn check_parts(directory: &Path) -> Result<(), DataError> {
+pub fn check_parts(directory: &Path) -> Result<(), DataError> {
     data_dir::check_access(directory, &["uploads", "visitors", "visitors/%register.json"])
 }
 
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn a_directory_of_an_earlier_version_is_found_in_whatever_case_its_name_is() {
-        let parent = crate::user_files::ScratchDir::new();
+        let parent = decury_test_support::ScratchDir::new();
         assert_eq!(find(&parent, "ann"), parent.join("ann"));
         let minute = |n: u64| SystemTime::UNIX_EPOCH + Duration::from_secs(60 * n);
         for (at, name) in [(2, "Ann"), (1, "ann"), (3, "anna"), (4, "ANN")] {

@@ -8,7 +8,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserSecret;
-use decury_cli::database::{DatabaseError, FilePlace, explain};
+use decury_files::database::{DatabaseError, FilePlace, explain};
+use decury_model::journal_record::{ExportFormat, ExportRequest};
+use decury_model::payload::sync::Listed;
+use decury_model::{Chat, JournalRecord, Restored, StoreReply, StoreTask};
 use rusqlite::{Connection, Error, MAIN_DB, params};
 
 use super::batch::{Batch, StoredChats};
@@ -19,9 +22,6 @@ use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
 use super::restoring::{list, restored, start, tidy};
 use super::row::{message_id, number, optional_number};
-use crate::model::journal_record::{ExportFormat, ExportRequest};
-use crate::model::payload::sync::Listed;
-use crate::model::{Chat, JournalRecord, Restored, StoreReply, StoreTask};
 
 /// The most bytes of one conversation's messages in memory, which is what one answer to `!h` can have.
 const MEMORY_HISTORY: u64 = 8 << 20;

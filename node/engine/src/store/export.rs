@@ -3,13 +3,13 @@
 use std::io::{self, BufWriter, ErrorKind};
 use std::path::Path;
 
-use decury_cli::platform::files::{rename_to_new, sync_content};
-use decury_cli::{private_file, typed_path};
+use decury_files::platform::{rename_to_new, sync_content};
+use decury_files::{private_file, typed_path};
+use decury_model::StoreReply;
+use decury_model::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
 
 use super::shiviz::ShivizLog;
 use super::transcript::Transcript;
-use crate::model::StoreReply;
-use crate::model::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
 
 /// A piece of a conversation.
 #[derive(Clone, Copy)]
@@ -76,14 +76,15 @@ fn write(
 mod tests {
     use std::fs;
 
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::user_files::ScratchDir;
 
     #[test]
     fn a_failed_export_leaves_nothing_and_replaces_nothing() {
         let scratch = ScratchDir::new();
         let old = scratch.write("old.log", 3);
-        let (chat, format) = (crate::model::Chat::Group("g".parse().unwrap()), ExportFormat::Shiviz);
+        let (chat, format) = (decury_model::Chat::Group("g".parse().unwrap()), ExportFormat::Shiviz);
         let request = |path: &Path| ExportRequest {
             chat,
             format,

@@ -1,8 +1,9 @@
 //! The format of the node's file, with the steps from earlier ones.
 
-use decury_cli::database::FileFormat;
+use decury_files::database::FileFormat;
 
-pub(crate) const FORMAT: FileFormat = FileFormat {
+/// The format of `node.db`, with the migrations from each earlier one.
+pub const FORMAT: FileFormat = FileFormat {
     schema: include_str!("formats/schema.sql"),
     steps: &[
         include_str!("formats/to-2.sql"),
@@ -35,11 +36,11 @@ mod tests {
 
     use decury::base::id::{GroupId, GroupName};
     use decury::order::Order;
-    use decury_cli::database::DatabaseError;
+    use decury_files::database::DatabaseError;
+    use decury_model::{Chat, Restored};
     use rusqlite::{Connection, Transaction};
 
     use super::*;
-    use crate::model::{Chat, Restored};
     use crate::store::tests::{PLENTY, StoreDir, history, id, name, texts};
 
     const FORMAT_1: &str = include_str!("formats/format-1.sql");

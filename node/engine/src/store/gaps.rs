@@ -1,12 +1,12 @@
 //! The messages that a line about a gap stands for. The line goes when they are all there.
 
 use decury::base::id::MessageId;
+use decury_model::rows::SystemLine;
 use rusqlite::{Error, params};
 
 use super::reading::Talk;
 use super::row::id_columns;
 use super::rows::line_column;
-use crate::model::rows::SystemLine;
 
 impl Talk<'_> {
     /// Notes that the messages up to `last` belong to a gap, as far as they are not known yet.

@@ -3,11 +3,12 @@
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
+use decury_model::journal_record::{ExportRequest, Exported, SearchQuery};
+use decury_model::sample;
+use decury_model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
+
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, answer, delivered, history, id, name, secret, write};
-use crate::model::journal_record::{ExportRequest, Exported, SearchQuery};
-use crate::model::sample;
-use crate::model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
 
 /// Returns the texts that a search finds.
 fn found(messages: &[(u64, &str, &str)], word: &str, last: usize) -> Vec<String> {
@@ -59,7 +60,7 @@ fn an_export_has_all_stored_messages_and_counts_the_dropped_ones() {
     let export = |group: &str, is_closing: bool| {
         let request = ExportRequest {
             chat: Chat::Group(name(group)),
-            format: crate::model::journal_record::ExportFormat::Shiviz,
+            format: decury_model::journal_record::ExportFormat::Shiviz,
             names: [].into(),
             hidden: Vec::new(),
             path: scratch.0.join(group),

@@ -1,9 +1,9 @@
 //! Keeps a lowered limit of the history from deleting messages before the user has been warned.
 
+use decury_model::journal_record::HistoryExcess;
 use rusqlite::{Connection, Error, OptionalExtension as _};
 
 use super::row::number;
-use crate::model::journal_record::HistoryExcess;
 
 /// The number of full private conversations that the file has room for. Everyone in reach can begin one.
 pub(super) const PRIVATE_CHATS_MAX: u64 = 16;

@@ -46,6 +46,6 @@ mod unsaved;
 mod worker;
 
 pub use database::Database;
-pub(crate) use format::FORMAT;
+pub use format::FORMAT;
 pub use limit::HistoryLimit;
 pub use thread::{STORE_FILE, Store, exchange_user};

@@ -1,9 +1,9 @@
 //! The table of files that users offer each other.
 
+use decury_model::{FileHash, FileOffer, FileReport, FileState};
 use rusqlite::{Connection, Error, Row, params};
 
 use super::row::{chat, chat_key, number, parsed};
-use crate::model::{FileHash, FileOffer, FileReport, FileState};
 
 /// The states in the order of their numbers in the table.
 const STATES: [FileState; 5] =

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use decury_cli::database::DatabaseError;
+use decury_files::database::DatabaseError;
+use decury_model::Chat;
 
 use super::database::Database;
 use super::format::FORMAT;
 use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, write};
-use crate::model::Chat;
 
 /// Returns the name and content of each file in a directory.
 fn files(scratch: &StoreDir) -> BTreeMap<String, Vec<u8>> {

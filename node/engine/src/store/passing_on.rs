@@ -3,14 +3,14 @@
 use decury::base::id::{MessageId, UserName};
 use decury::base::limits::{INSERTED_WITHIN, STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::StoredMessage;
+use decury_model::Backlog;
+use decury_model::rows::Receipt;
+use decury_model::times::Times;
 use decury_tracker::limits::LETTER_PART_MAX;
 use rusqlite::{Error, Row, params};
 
 use super::reading::Talk;
 use super::row::{BACKFILLED, author_proof, bytes, id_columns, message_id, number, optional_number, parsed};
-use crate::model::Backlog;
-use crate::model::rows::Receipt;
-use crate::model::times::Times;
 
 /// More messages than one note has room for.
 const LAST_WORDS_MAX: usize = 512;

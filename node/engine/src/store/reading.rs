@@ -4,17 +4,18 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::journal_record::{
+    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup, SearchQuery,
+};
+use decury_model::payload;
+use decury_model::payload::extra::Extra;
+use decury_model::rows::{Placement, Quote};
+use decury_model::{Amending, Chat, HistoryPart, MessageRef, fold};
 use rusqlite::types::FromSql;
 use rusqlite::{Connection, Error, OptionalExtension as _, Params, Row, params, params_from_iter};
 
 use super::place::{PLACE, Place, Stretch};
 use super::row::{BY_ID, COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_columns, message_id, parsed};
-use crate::model::journal_record::{
-    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup, SearchQuery,
-};
-use crate::model::payload::{self, extra::Extra};
-use crate::model::rows::{Placement, Quote};
-use crate::model::{Amending, Chat, HistoryPart, MessageRef, fold};
 
 /// The most bytes of text in one answer.
 const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{MessageId, UserName};
 use decury::base::limits::STORE_MESSAGES;
+use decury_model::Chat;
+use decury_model::rows::{ByAuthor, MessageRange, Receipt};
 use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;
 use super::row::{id_columns, message_id, parsed};
-use crate::model::Chat;
-use crate::model::rows::{ByAuthor, MessageRange, Receipt};
 
 const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ?1 AND incarnation = ?2 AND joined = ?3";
 

@@ -6,6 +6,16 @@ use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 use decury::base::limits::KNOWN_SENDERS_MAX;
 use decury::endpoint::Former;
 use decury::identity::{GroupKey, UserKey, UserSecret};
+use decury_model::choice::DatedChoice;
+use decury_model::conversation::Conversation;
+use decury_model::group_facts::StoredFacts;
+use decury_model::journal_record::{
+    KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage,
+    UnsentLine, UnshownMessages,
+};
+use decury_model::roster::{Roster, RosterEntry};
+use decury_model::times::Times;
+use decury_model::{Chat, Origin, Person, Restored, Ticket};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
@@ -17,16 +27,6 @@ use super::row::{
     pending_invitation,
 };
 use super::{limit, offered_files};
-use crate::model::choice::DatedChoice;
-use crate::model::conversation::Conversation;
-use crate::model::group_facts::StoredFacts;
-use crate::model::journal_record::{
-    KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage,
-    UnsentLine, UnshownMessages,
-};
-use crate::model::roster::{Roster, RosterEntry};
-use crate::model::times::Times;
-use crate::model::{Chat, Origin, Person, Restored, Ticket};
 
 /// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
 const CHOICES_MAX: i64 = 16_384;

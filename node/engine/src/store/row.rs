@@ -6,14 +6,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation, MemberId, MessageId};
 use decury::identity::AuthorProof;
+use decury_model::Chat;
+use decury_model::journal_record::HistoryEntry;
+use decury_model::payload::{self, private_codec};
 use rusqlite::types::Type;
 use rusqlite::{Error, Row};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-
-use crate::model::Chat;
-use crate::model::journal_record::HistoryEntry;
-use crate::model::payload::{self, private_codec};
 
 /// The number of bits for a message's number within its conversation.
 pub(super) const COUNT_BITS: u32 = 40;

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::journal_record::HistoryEntry;
+use decury_model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
+use decury_model::rows::{Key, Position, SystemLine, UNREAD_MAX};
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
 use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::number;
-use crate::model::journal_record::HistoryEntry;
-use crate::model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
-use crate::model::rows::{Key, Position, SystemLine, UNREAD_MAX};
 
 /// The rows, and the bytes of text, on each side of a position.
 const REACH_MAX: usize = 300;
@@ -218,12 +218,13 @@ impl Talk<'_> {
 
 #[cfg(test)]
 mod tests {
+    use decury_model::mentions::Me;
+    use decury_model::rows::{MessageRange, Receipt};
+    use decury_model::sample;
+    use decury_model::{Chat, JournalRecord, Names};
+
     use super::super::tests::{PLENTY, StoreDir, delivered, id, name, write};
     use super::*;
-    use crate::model::mentions::Me;
-    use crate::model::rows::{MessageRange, Receipt};
-    use crate::model::sample;
-    use crate::model::{Chat, JournalRecord, Names};
 
     fn count(db: &Connection, table: &str) -> i64 {
         db.query_row(&format!("SELECT count(*) FROM {table}"), [], |row| row.get(0)).unwrap()

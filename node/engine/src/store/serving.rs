@@ -7,6 +7,10 @@ use decury::base::id::MessageId;
 use decury::base::limits::HISTORY_MAX;
 use decury::base::list::List;
 use decury::endpoint::VectorClock;
+use decury_model::payload::sync::{Answer, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish};
+use decury_model::rows::{MessageRange, Receipt};
+use decury_model::sync::Serving;
+use decury_model::{Change, Chat};
 use rusqlite::{Error, OptionalExtension as _, Row, params};
 
 use super::comparing::PartHash;
@@ -14,10 +18,6 @@ use super::reading::Talk;
 use super::row::{
     COUNT_BITS, author_proof, bytes, id_columns, message_id, number, optional_number, parsed, time_column,
 };
-use crate::model::payload::sync::{Answer, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish};
-use crate::model::rows::{MessageRange, Receipt};
-use crate::model::sync::Serving;
-use crate::model::{Change, Chat};
 
 const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ? AND incarnation = ? AND joined = ?";
 

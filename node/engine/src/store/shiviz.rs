@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
 
 use decury::base::id::UserName;
-
-use crate::model::journal_record::HistoryEntry;
+use decury_model::journal_record::HistoryEntry;
 
 /// The expression with which ShiViz reads the log, and an empty line for no delimiter between executions.
 const HEADER: &str = "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n";
@@ -146,9 +145,9 @@ impl LoggedMessage {
 mod tests {
     use bytes::Bytes;
     use decury::base::id::{Incarnation, MemberId, MessageId};
+    use decury_model::Text;
 
     use super::*;
-    use crate::model::Text;
 
     fn entry(node: u64, count: u64, from: &str, clock: &str) -> HistoryEntry {
         HistoryEntry {

@@ -9,8 +9,8 @@ use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-use decury_cli::database::DatabaseError;
-use decury_cli::private_file;
+use decury_files::database::DatabaseError;
+use decury_files::private_file;
 use tempfile::TempDir;
 use thiserror::Error;
 
@@ -35,7 +35,7 @@ pub enum SnapshotError {
 }
 
 /// Returns a new directory in `place` with a checked copy of a store.
-pub(crate) fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError> {
+pub fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError> {
     let deadline = Instant::now() + COPY_WITHIN;
     loop {
         let unwritable = |error| SnapshotError::Copy(store.to_owned(), error);
@@ -53,7 +53,7 @@ pub(crate) fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError>
 }
 
 /// Opens a copy of a store, and closes it again. Another program's database may have the same number of its format.
-pub(crate) fn check(copy: &Path) -> Result<(), DatabaseError> {
+pub fn check(copy: &Path) -> Result<(), DatabaseError> {
     FORMAT.open(copy, |store| store.prepare("SELECT text FROM messages").map(drop)).map(drop)
 }
 

@@ -3,17 +3,17 @@
 use decury::base::id::{Incarnation, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
+use decury_model::journal_record::{ExportFormat, ExportRequest};
+use decury_model::payload::group_codec;
+use decury_model::payload::sync::{Answer, Listed, Query, Scope, Span, SyncNote, Wish};
+use decury_model::rows::SystemLine;
+use decury_model::sync::{Comparison, Difference, Serving, Theirs};
+use decury_model::times::Times;
+use decury_model::{Accepted, Chat, JournalRecord, Origin, StoreReply, StoreTask};
 use rusqlite::Connection;
 
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, texts, write};
-use crate::model::journal_record::{ExportFormat, ExportRequest};
-use crate::model::payload::group_codec;
-use crate::model::payload::sync::{Answer, Listed, Query, Scope, Span, SyncNote, Wish};
-use crate::model::rows::SystemLine;
-use crate::model::sync::{Comparison, Difference, Serving, Theirs};
-use crate::model::times::Times;
-use crate::model::{Accepted, Chat, JournalRecord, Origin, StoreReply, StoreTask};
 
 const ALL: Span = Span { from: 0, to: u64::MAX };
 

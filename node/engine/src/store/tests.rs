@@ -9,28 +9,27 @@ use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::{Former, StoredMessage};
 use decury::identity::{Author, GroupKey, MessageHash, UserSecret};
-use decury::io::Driver;
 use decury::order::Order;
+use decury_model::conversation::{Conversation, GroupIdentity};
+use decury_model::group_facts::StoredFacts;
+use decury_model::journal_record::{
+    HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
+    UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
+};
+use decury_model::payload::group_codec;
+use decury_model::roster::RosterEntry;
+use decury_model::times::Times;
+use decury_model::visit::{HostTag, Visit};
+use decury_model::{
+    Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
+    StoreTask, Ticket,
+};
+use decury_model::{Origin, sample};
+use decury_test_support::ScratchDir;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
 use super::Store;
 use super::database::Database;
-use crate::model::conversation::{Conversation, GroupIdentity};
-use crate::model::group_facts::StoredFacts;
-use crate::model::journal_record::{
-    HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
-    UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
-};
-use crate::model::payload::group_codec;
-use crate::model::roster::RosterEntry;
-use crate::model::times::Times;
-use crate::model::visit::{HostTag, Visit};
-use crate::model::{
-    Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
-    StoreTask, Ticket,
-};
-use crate::model::{Origin, sample};
-use crate::user_files::ScratchDir;
 
 pub(super) const PLENTY: u64 = 64 << 20;
 
@@ -144,7 +143,7 @@ fn unshown(
     at: u64,
     StoredMessage { id, from, clock, payload, proven, .. }: StoredMessage,
 ) -> UnshownMessages {
-    let text = crate::model::payload::text(chat, &payload);
+    let text = decury_model::payload::text(chat, &payload);
     let message = HistoryEntry { id, from, at, caught_up: false, clock, proven, text };
     UnshownMessages { chat, messages: vec![(message, Origin::CaughtUp)] }
 }
@@ -556,13 +555,13 @@ fn any_record(rng: &mut Rng) -> JournalRecord {
 
 #[test]
 fn a_thread_that_has_ended_is_noticed() {
-    let (driver, scratch) = (Driver::new().unwrap(), StoreDir::new());
+    let scratch = StoreDir::new();
     let opened = Store::open(
         Some(&scratch.file()),
         name("ann"),
         super::HistoryLimit::Enforced(PLENTY),
         &secret(7),
-        driver.waker(),
+        || {},
     );
     let (mut store, _) = opened.unwrap();
     let (alive, ended) = bounded(0);

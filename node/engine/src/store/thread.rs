@@ -9,14 +9,13 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
-use decury::io::Waker;
-use decury_cli::database::{DatabaseError, explain};
+use decury_files::database::{DatabaseError, explain};
+use decury_model::wake::LoopWaker;
+use decury_model::{Restored, StoreReply, StoreTask};
 
 use super::database::Database;
 use super::limit::HistoryLimit;
 use super::worker::{Worker, size};
-use crate::model::{Restored, StoreReply, StoreTask};
-use crate::wake::LoopWaker;
 
 /// The store's file in the data directory.
 pub const STORE_FILE: &str = "node.db";
@@ -60,13 +59,13 @@ impl Store {
     /// Opens a file, or creates it with the key `fresh`. Without a path, the records stay in memory.
     /// Also returns the state to start a session with.
     ///
-    /// `waker` wakes the main loop when there are answers.
+    /// `wake` wakes the main loop when there are answers.
     pub fn open(
         path: Option<&Path>,
         me: UserName,
         limit: HistoryLimit,
         fresh: &UserSecret,
-        waker: Waker,
+        wake: impl Fn() + Send + Sync + 'static,
     ) -> Result<(Store, Restored), DatabaseError> {
         let unusable =
             |why: String| DatabaseError::Unusable(path.unwrap_or(Path::new(":memory:")).to_owned(), why);
@@ -82,7 +81,7 @@ impl Store {
         let (tasks, receiver) = bounded(TASKS_MAX);
         let (sender, replies) = unbounded();
         let ((alive, ended), (hurry, hurried)) = (bounded(0), bounded(1));
-        let (queued, loop_waker) = (Arc::new(AtomicUsize::new(0)), LoopWaker::new(waker));
+        let (queued, loop_waker) = (Arc::new(AtomicUsize::new(0)), LoopWaker::new(wake));
         let is_closing = Arc::new(AtomicBool::new(false));
         let worker = Worker {
             is_closing: is_closing.clone(),

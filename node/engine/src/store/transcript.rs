@@ -3,12 +3,11 @@
 use std::io::{self, Write};
 
 use decury::base::id::UserName;
+use decury_model::Chat;
+use decury_model::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::{Value, json};
-
-use crate::model::Chat;
-use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
 
 /// A transcript that is being written.
 pub(super) struct Transcript<'a, W> {

@@ -1,14 +1,14 @@
 //! Answers requests while records cannot be saved. Screens show only such answers, so they must include those records.
 
 use decury::identity::UserSecret;
-use decury_cli::database::is_gone;
+use decury_files::database::is_gone;
+use decury_model::journal_record::{LookedUp, StoreTrouble};
+use decury_model::row_query::Row;
+use decury_model::rows::SystemLine;
+use decury_model::{StoreReply, StoreTask};
 use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
-use crate::model::journal_record::{LookedUp, StoreTrouble};
-use crate::model::row_query::Row;
-use crate::model::rows::SystemLine;
-use crate::model::{StoreReply, StoreTask};
 
 /// Takes the requests out of the waiting tasks, and returns their answers. Only the last one may be an export.
 pub(super) fn answer(database: &mut Database, waiting: &mut Vec<(u64, StoreTask)>) -> Vec<StoreReply> {
@@ -91,11 +91,12 @@ pub(super) fn trouble(error: &Error) -> StoreTrouble {
 
 #[cfg(test)]
 mod tests {
+    use decury_model::Chat;
+    use decury_model::row_query::RowQuery;
+    use decury_model::rows::{MessageRange, Position};
+
     use super::super::tests::{PLENTY, StoreDir, delivered, history, id, name, texts, write};
     use super::*;
-    use crate::model::Chat;
-    use crate::model::row_query::RowQuery;
-    use crate::model::rows::{MessageRange, Position};
 
     #[cfg(unix)]
     #[test]

@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
+use decury_model::wake::LoopWaker;
+use decury_model::{Chat, JournalRecord, StoreReply, StoreTask};
 
 use super::database::Database;
 use super::unsaved::{self, is_request, trouble};
-use crate::model::{Chat, JournalRecord, StoreReply, StoreTask};
-use crate::wake::LoopWaker;
 
 /// Largest number of tasks in one transaction.
 const BATCH: usize = 4_096;
@@ -203,12 +203,11 @@ pub(super) fn size(task: &StoreTask) -> usize {
 #[cfg(test)]
 mod tests {
     use crossbeam_channel::unbounded;
-    use decury::io::Driver;
+    use decury_model::rows::{MessageRange, Receipt, SystemLine};
+    use decury_model::sample;
 
     use super::super::tests::{StoreDir, delivered, history, id, texts};
     use super::*;
-    use crate::model::rows::{MessageRange, Receipt, SystemLine};
-    use crate::model::sample;
 
     #[test]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
@@ -220,7 +219,7 @@ mod tests {
             queued: Arc::default(),
             is_closing: Arc::default(),
             replies,
-            loop_waker: LoopWaker::new(Driver::new().unwrap().waker()),
+            loop_waker: LoopWaker::new(|| {}),
             waiting: Vec::new(),
             failed: None,
             hurried: unbounded().1,

@@ -4,14 +4,14 @@ use std::path::PathBuf;
 use std::{fs, io};
 
 use data_encoding::HEXLOWER;
-use decury_cli::private_file;
+use decury_files::private_file;
+use decury_model::FileHash;
 
 use super::content::modified_us;
-use crate::model::FileHash;
 use crate::session::CacheContents;
 
 /// Lists the complete files, and deletes the others. With a limit, a missing directory is created.
-pub(crate) fn open_cache(directory: PathBuf, limit: u64) -> io::Result<CacheContents> {
+pub fn open_cache(directory: PathBuf, limit: u64) -> io::Result<CacheContents> {
     let mut contents = CacheContents { directory, limit, ..CacheContents::default() };
     if limit == 0 && !contents.directory.exists() {
         return Ok(contents);

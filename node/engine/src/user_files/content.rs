@@ -4,9 +4,8 @@ use std::fs::{File, Metadata};
 use std::io::{self, Read as _};
 use std::time::SystemTime;
 
+use decury_model::FileHash;
 use ring::digest::{Context, SHA256};
-
-use crate::model::FileHash;
 
 /// Bytes to read at a time.
 const CHUNK: usize = 1024 * 1024;

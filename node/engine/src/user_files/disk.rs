@@ -8,11 +8,11 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Component, Path, PathBuf};
 
-use decury_cli::typed_path;
+use decury_files::{explain, typed_path};
+use decury_model::{FileOffer, file_name};
 
 use super::content::{digest, finished, modified_us};
 use super::part_file::{self, OpenedFile, PartFile};
-use crate::model::{FileOffer, file_name};
 use crate::session::{FileReply, FileTask, FoundFile};
 
 /// The files that are being written.
@@ -197,21 +197,12 @@ fn read(path: &Path, expected: (u64, u64), at: u64, len: usize) -> io::Result<Ve
     Ok(bytes)
 }
 
-/// Explains an error in the words that other programs use.
-pub(crate) fn explain(error: &io::Error) -> String {
-    match error.kind() {
-        io::ErrorKind::NotFound => "no such file or directory".to_owned(),
-        io::ErrorKind::PermissionDenied => "permission denied".to_owned(),
-        io::ErrorKind::StorageFull => "the disk is full".to_owned(),
-        _ => error.to_string(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use decury_model::FileHash;
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::model::FileHash;
-    use crate::user_files::ScratchDir;
 
     impl UserFileDisk {
         /// Executes any task, for tests without threads.

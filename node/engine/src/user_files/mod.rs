@@ -6,10 +6,7 @@
 mod cache_dir;
 mod content;
 mod disk;
-mod download_dir;
 mod part_file;
-#[cfg(test)]
-mod scratch_dir;
 mod uploads;
 
 use std::path::PathBuf;
@@ -17,17 +14,13 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
-use decury::io::Waker;
+use decury_model::wake::LoopWaker;
 
 use crate::session::{FileReply, FileTask};
-use crate::wake::LoopWaker;
-pub(crate) use cache_dir::open_cache;
-pub(crate) use disk::{UserFileDisk, explain};
+pub use cache_dir::open_cache;
+pub(crate) use disk::UserFileDisk;
 use disk::{Work, read_whole_file, reads_whole_file};
-pub(crate) use download_dir::download_dir;
-#[cfg(test)]
-pub(crate) use scratch_dir::{ScratchDir, is_same};
-pub(crate) use uploads::{PipedFile, UPLOADS, open_uploads};
+pub use uploads::{PipedFile, open_uploads};
 
 /// Whole files that are read at the same time.
 const READERS: usize = 4;
@@ -36,7 +29,7 @@ const READERS: usize = 4;
 ///
 /// The session limits how many tasks wait, so the queues need no limit of their own.
 #[derive(Debug)]
-pub(crate) struct UserFiles {
+pub struct UserFiles {
     whole_files: Sender<FileTask>,
     pieces: Sender<Work>,
     replies: Receiver<FileReply>,
@@ -44,11 +37,11 @@ pub(crate) struct UserFiles {
 }
 
 impl UserFiles {
-    /// Starts the threads. `waker` wakes the main loop when there are answers. Released files in `page_copies` are deleted.
-    pub(crate) fn start(waker: Waker, page_copies: PathBuf) -> io::Result<UserFiles> {
+    /// Starts the threads. `wake` wakes the main loop when there are answers. Released files in `page_copies` are deleted.
+    pub fn start(wake: impl Fn() + Send + Sync + 'static, page_copies: PathBuf) -> io::Result<UserFiles> {
         let ((whole_files, unread), (pieces, work)) = (unbounded::<FileTask>(), unbounded());
         let (sender, replies) = unbounded();
-        let loop_waker = LoopWaker::new(waker);
+        let loop_waker = LoopWaker::new(wake);
         let wakes = loop_waker.clone();
         let reply = move |reply: FileReply| {
             _ = sender.send(reply);
@@ -78,7 +71,8 @@ impl UserFiles {
         Ok(UserFiles { whole_files, pieces, replies, loop_waker })
     }
 
-    pub(crate) fn put(&self, task: FileTask) {
+    /// Passes a task to the thread that does it.
+    pub fn put(&self, task: FileTask) {
         let is_sent = match reads_whole_file(&task) {
             true => self.whole_files.send(task).is_ok(),
             false => self.pieces.send(Work::Task(task)).is_ok(),
@@ -88,12 +82,13 @@ impl UserFiles {
         }
     }
 
-    pub(crate) fn poll(&self) -> Option<FileReply> {
+    /// Returns the next answer.
+    pub fn poll(&self) -> Option<FileReply> {
         self.replies.try_recv().ok()
     }
 
     /// Whether the main loop may sleep, as far as files are concerned. New answers will wake it.
-    pub(crate) fn may_sleep(&self) -> bool {
+    pub fn may_sleep(&self) -> bool {
         self.loop_waker.arm();
         self.replies.is_empty()
     }

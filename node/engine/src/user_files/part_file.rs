@@ -8,12 +8,12 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use decury_cli::platform::files::{free_bytes, is_same_file, ordinary_name, rename_to_new, sync_content};
-use decury_cli::typed_path;
+use decury_files::platform::{free_bytes, is_same_file, ordinary_name, rename_to_new, sync_content};
+use decury_files::typed_path;
+use decury_model::{FileOffer, size};
 use ring::digest::{Context, SHA256};
 
 use super::content::{digest, finished, modified_us};
-use crate::model::{FileOffer, size};
 
 /// Programs that can write one file into one directory at the same time.
 const WRITERS_MAX: u32 = 64;
@@ -244,9 +244,10 @@ impl Place {
 
 #[cfg(test)]
 mod tests {
+    use decury_model::FileHash;
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::model::FileHash;
-    use crate::user_files::ScratchDir;
 
     fn opened(directory: &Path, offer: &FileOffer) -> Box<PartFile> {
         match PartFile::open(Some(directory.to_owned()), offer.clone()).unwrap() {

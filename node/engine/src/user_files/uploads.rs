@@ -7,18 +7,15 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use decury_cli::platform::files::sync_content;
-use decury_cli::private_file;
+use decury_files::platform::sync_content;
+use decury_files::private_file;
+use decury_model::{FileReport, FileState, UPLOADS, file_name};
 use tempfile::TempDir;
 
 use super::content::modified_us;
-use crate::model::{FileReport, FileState, file_name};
-
-/// The directory with these copies, in a data directory.
-pub(crate) const UPLOADS: &str = "uploads";
 
 /// Makes the stored files agree with the copies on the disk, and deletes the copies that none of them needs.
-pub(crate) fn open_uploads(uploads: &Path, files: &mut [FileReport]) {
+pub fn open_uploads(uploads: &Path, files: &mut [FileReport]) {
     for file in files.iter_mut() {
         find_copy(uploads, file);
         // The user may have moved to this computer. The file can then be fetched like one from another.
@@ -95,8 +92,9 @@ fn is_locked(path: &Path) -> bool {
 
 /// The content of a pipe, which is about to be offered. Dropping this deletes it.
 #[derive(Debug)]
-pub(crate) struct PipedFile {
-    pub(crate) path: PathBuf,
+pub struct PipedFile {
+    /// The copy on the disk.
+    pub path: PathBuf,
     /// Its lock tells a node that starts meanwhile to leave the file alone.
     _file: File,
     source: TempDir,
@@ -104,7 +102,7 @@ pub(crate) struct PipedFile {
 
 impl PipedFile {
     /// Reads a pipe to its end, into a file with this name.
-    pub(crate) fn save(uploads: &Path, name: &str, mut pipe: File) -> io::Result<PipedFile> {
+    pub fn save(uploads: &Path, name: &str, mut pipe: File) -> io::Result<PipedFile> {
         private_file::create_dir_all(uploads)?;
         let source = TempDir::with_prefix_in("pipe-", std::path::absolute(uploads)?)?;
         private_file::repair(source.path());
@@ -123,7 +121,7 @@ impl PipedFile {
     }
 
     /// Leaves the file to the node, which deletes it with its offer.
-    pub(crate) fn keep(self) {
+    pub fn keep(self) {
         _ = self.source.keep();
     }
 }
@@ -132,9 +130,10 @@ impl PipedFile {
 mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
+    use decury_model::{Chat, FileHash, FileOffer};
+    use decury_test_support::ScratchDir;
+
     use super::*;
-    use crate::model::{Chat, FileHash, FileOffer};
-    use crate::user_files::ScratchDir;
 
     fn create(path: &Path) {
         fs::create_dir_all(path.parent().unwrap()).unwrap();

@@ -6,7 +6,7 @@ use super::arguments::{Arguments, amend, manage};
 use super::naming::Naming;
 use super::suggest::suggestion;
 use super::words::{CommandError, shortened, user_name};
-use crate::model::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, PeopleCommand};
+use crate::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, PeopleCommand};
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
 
@@ -525,7 +525,7 @@ const fn later(names: &'static [&'static str], usage: &'static str, about: &'sta
 }
 
 /// Returns the names of the commands in this version.
-pub(super) fn names() -> impl Iterator<Item = &'static str> + Clone {
+pub fn names() -> impl Iterator<Item = &'static str> + Clone {
     COMMANDS.iter().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
 }
 
@@ -533,7 +533,7 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> + Clone {
 /// from.
 ///
 /// `place` is the argument's position, starting at 0.
-pub(super) fn choices(name: &str, place: usize) -> impl Iterator<Item = &'static str> {
+pub fn choices(name: &str, place: usize) -> impl Iterator<Item = &'static str> {
     let spec = find(name).filter(|spec| spec.parse.is_some());
     let word = spec.and_then(|spec| spec.usage.split_whitespace().nth(place + 1)).unwrap_or_default();
     word.trim_matches(['[', ']']).split('|')
@@ -577,7 +577,6 @@ pub(super) fn is_known(name: &str) -> bool {
 }
 
 /// Whether the command with this name chooses who reads a text or the next lines.
-#[cfg(feature = "io")]
 pub(super) fn chooses_readers(name: &str) -> bool {
     find(name).is_some_and(|spec| ["j", "w", "p", "text"].contains(&spec.names[0]))
 }

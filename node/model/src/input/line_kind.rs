@@ -7,7 +7,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::command_table;
 use super::words::is_quote;
-use crate::model::is_invisible;
+use crate::is_invisible;
 
 /// The number of characters that show which command a line is.
 const HEAD_CHARS: usize = 80;
@@ -51,7 +51,7 @@ pub(super) fn kind(line: &str) -> LineKind<'_> {
 }
 
 /// Whether a line may be meant to make another group current, however it is damaged.
-pub(super) fn may_change_group(line: &str) -> bool {
+pub fn may_change_group(line: &str) -> bool {
     let changes = |line: &str| match head(line).strip_prefix(['!', '/']) {
         Some(rest) => command_table::may_change_group(rest),
         None => false,
@@ -60,8 +60,7 @@ pub(super) fn may_change_group(line: &str) -> bool {
 }
 
 /// Whether a line is a command that chooses who reads something, perhaps with stray characters.
-#[cfg(feature = "io")]
-pub(super) fn chooses_readers(line: &str) -> bool {
+pub fn chooses_readers(line: &str) -> bool {
     match head(line).strip_prefix(['!', '/']) {
         Some(rest) => command_table::chooses_readers(first_word(rest)),
         // Only `>> USER: text` is a command without a sign.

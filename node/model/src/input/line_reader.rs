@@ -8,7 +8,7 @@ use decury::base::limits::MESSAGE_MAX;
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
-use crate::model::Invitation;
+use crate::Invitation;
 
 /// The longest line in bytes: the longest message, and room for a command before it.
 const LINE_MAX: usize = MESSAGE_MAX + 256;
@@ -158,10 +158,10 @@ fn is_ascii_with_one_zero(bytes: &[u8]) -> bool {
 mod tests {
     use decury::base::id::Incarnation;
     use decury::order::Order;
+    use decury_test_support::seeded;
     use proptest::prelude::*;
 
     use super::*;
-    use crate::model::sample::seeded;
 
     /// Gives out its bytes in pieces of this size.
     struct Pieces(Cursor<Vec<u8>>, usize);

@@ -5,17 +5,25 @@
 //! such as an invitation, is refused. An invalid line becomes [`Command::Refuse`], so that its answer keeps its place
 //! among the others.
 
+mod arguments;
+pub mod command_table;
+pub mod line_kind;
+pub mod line_reader;
+pub mod naming;
+pub mod suggest;
+pub mod typed;
+mod words;
+
 use decury::base::id::MessageId;
 
-use super::arguments::{self, too_long};
-use super::command_table;
-use super::line_kind::{self, LineKind};
-use super::line_reader::InputText;
-use super::naming::Naming;
-use super::words::{CommandError, is_secret_option};
-use crate::model::{
+use crate::{
     BadInvitation, Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sanitise,
 };
+use arguments::too_long;
+use line_kind::LineKind;
+use line_reader::InputText;
+use naming::Naming;
+use words::{CommandError, is_secret_option};
 
 /// The length in bytes from which a damaged invitation in a sentence counts as one, with its prefix.
 const DAMAGED_MIN: usize = 24;
@@ -106,7 +114,6 @@ pub(super) fn message_in(chat: Chat, reply_to: Option<MessageRef>, text: bytes::
 }
 
 /// Refuses a text in which a later line is a command that chooses other readers.
-#[cfg(feature = "io")]
 pub fn held_command(text: &str) -> Option<Command> {
     text.lines().skip(1).any(line_kind::chooses_readers).then(|| Command::Refuse {
         code: ErrorCode::LooksLikeCommand,
@@ -149,7 +156,7 @@ fn parse_text(line: &str, naming: Naming<'_>) -> Option<Command> {
 /// Refuses a text that is an invitation, or has one in it that may hold a group's key or a tracker's token.
 ///
 /// No group stays current if the line may be meant to accept it, or if its rest may follow in the next line.
-pub(super) fn held_invitation(text: &str) -> Option<Command> {
+pub fn held_invitation(text: &str) -> Option<Command> {
     let is_accepting =
         |word: &str| word.is_empty() || ACCEPTING.iter().any(|known| known.eq_ignore_ascii_case(word));
     let is_bare = |beside: &str| beside.split(|c: char| !c.is_alphanumeric()).all(is_accepting);

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, MessageId, UserName};
 
 use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word};
-use crate::model::{Alerts, Arrival, Chat, ErrorCode, Names, Restored, SessionEvent};
+use crate::{Alerts, Arrival, Chat, ErrorCode, Names, Restored, SessionEvent};
 
 /// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
 const TYPED_MAX: usize = 400;

@@ -37,8 +37,7 @@ pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> 
 }
 
 /// Returns a hint for a message that was probably meant as a command.
-#[cfg(feature = "io")]
-pub(super) fn meant(message: &str) -> Option<&'static str> {
+pub fn meant(message: &str) -> Option<&'static str> {
     match message.trim().to_ascii_lowercase().as_str() {
         "help" | "?" => Some("(to see the commands, type !help)"),
         "quit" | "exit" | "logout" | ":q" => Some("(to quit, type !q)"),

@@ -3,11 +3,11 @@ use decury::base::id::Incarnation;
 use decury::base::limits::MESSAGE_MAX;
 use decury::identity::GroupKey;
 use decury::order::Order;
+use decury_test_support::seeded;
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::sample::seeded;
-use crate::model::{Alerts, FaultChange, HistoryPart};
+use crate::{Alerts, FaultChange, HistoryPart};
 
 fn parsed(line: &str) -> Command {
     parse(InputText::Whole(line.as_bytes())).unwrap()
@@ -71,7 +71,7 @@ fn an_invitation_can_take_the_place_of_a_group() {
 
 #[test]
 fn an_invitation_can_name_its_receiver_and_a_code_for_phones_https() {
-    use crate::model::{DoorRequest, Encryption, Management, PeopleCommand};
+    use crate::{DoorRequest, Encryption, Management, PeopleCommand};
     let manage = |group: Option<&str>, what| {
         Command::People(PeopleCommand::Manage(group.map(|name| name.parse().unwrap()), what))
     };
@@ -101,7 +101,7 @@ fn a_name_that_is_no_handle_becomes_the_title() {
         ("!j Mum & Dad", "Mum & Dad", None),
         ("!j \"keep safe\"", "keep safe", None),
     ] {
-        let (group, title) = crate::model::Title::as_name(title).unwrap();
+        let (group, title) = crate::Title::as_name(title).unwrap();
         assert_eq!(
             parsed(line),
             Command::Titled(title.clone(), Box::new(Command::Join { group, order })),
@@ -565,11 +565,7 @@ fn a_path_stays_as_it_was_typed() {
         );
         assert_eq!(
             parsed(&format!("!export shiviz {path}")),
-            Command::Export {
-                chat: None,
-                format: crate::model::journal_record::ExportFormat::Shiviz,
-                path: sent
-            }
+            Command::Export { chat: None, format: crate::journal_record::ExportFormat::Shiviz, path: sent }
         );
     }
 }

@@ -3,25 +3,27 @@
 use bytes::Bytes;
 use decury::base::id::MessageId;
 
-use super::input;
-use crate::model::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response};
+use crate::input;
+use crate::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response};
 
 /// An entry of one or more lines.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Typed<'a> {
-    pub(crate) text: &'a str,
+pub struct Typed<'a> {
+    /// The lines.
+    pub text: &'a str,
     /// The open conversation.
-    pub(crate) chat: Option<Chat>,
-    pub(crate) reply_to: Option<MessageId>,
+    pub chat: Option<Chat>,
+    /// The message that a text answers.
+    pub reply_to: Option<MessageId>,
     /// Whether the entry begins with a paste.
-    pub(crate) is_pasted: bool,
+    pub is_pasted: bool,
     /// Whether the user has said that it is text, whatever it looks like.
-    pub(crate) is_text: bool,
+    pub is_text: bool,
 }
 
 impl Typed<'_> {
     /// Returns the entry's command. An empty entry has none.
-    pub(crate) fn command(self, names: &Names) -> Option<Command> {
+    pub fn command(self, names: &Names) -> Option<Command> {
         let Typed { text, chat, reply_to, is_pasted, is_text } = self;
         let Some(chat) = chat else {
             return Some(match input::parse_typed(text, names)? {
@@ -63,7 +65,7 @@ fn is_unchanged_text(command: &Command, chat: Chat, typed: &str, is_pasted: bool
 }
 
 /// Returns the text that a command sends to this conversation, if it does.
-pub(crate) fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
+pub fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
     match command {
         Command::Send { group, text } | Command::Reply { group, text, .. } => {
             (group.map(Chat::Group) == Some(chat)).then_some(text)

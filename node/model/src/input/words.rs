@@ -3,7 +3,7 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 
-use crate::model::{Chat, DisplayName, ErrorCode, fold, is_invisible};
+use crate::{Chat, DisplayName, ErrorCode, fold, is_invisible};
 
 /// The error for an invalid line: a code, and a sentence for the user.
 pub(super) type CommandError = (ErrorCode, String);

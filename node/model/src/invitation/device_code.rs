@@ -15,7 +15,7 @@ pub(super) const VERSION: u8 = 4;
 
 /// What only the holder of a code knows.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PairingSecret(pub(crate) [u8; 16]);
+pub struct PairingSecret(pub [u8; 16]);
 
 impl fmt::Debug for PairingSecret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -32,16 +32,13 @@ pub struct DeviceCode {
     pub name: UserName,
     /// Its addresses, the most useful first.
     pub addresses: List<SocketAddr, ADDRESSES>,
-    pub(crate) secret: PairingSecret,
+    /// The secret that the new computer must show.
+    pub secret: PairingSecret,
 }
 
 impl DeviceCode {
-    pub(crate) fn new(
-        node: Incarnation,
-        name: UserName,
-        own: &[SocketAddr],
-        secret: PairingSecret,
-    ) -> DeviceCode {
+    /// Creates a code with as many of the addresses as fit.
+    pub fn new(node: Incarnation, name: UserName, own: &[SocketAddr], secret: PairingSecret) -> DeviceCode {
         let mut code = DeviceCode { node, name, addresses: most_useful(own), secret };
         while code.to_string().len() > INVITATION_MAX {
             code.addresses = code.addresses.iter().take(code.addresses.len() - 1).copied().collect();

@@ -1,9 +1,9 @@
 use decury::base::limits::NAME_MAX;
 use decury::base::rng::Rng;
+use decury_test_support::seeded;
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::sample::seeded;
 
 const INVITER: Incarnation = Incarnation(u64::MAX);
 

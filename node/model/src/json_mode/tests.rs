@@ -10,8 +10,8 @@ use decury::order::Order;
 use decury_tracker::protocol::figures::{Figures, Percentiles, Tally};
 
 use super::*;
-use crate::model::roster::AwayMember;
-use crate::model::{ErrorCode, FileHash, FileOffer, Notice, Obstacle, Text, sample};
+use crate::roster::AwayMember;
+use crate::{ErrorCode, FileHash, FileOffer, Notice, Obstacle, Text, sample};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 

@@ -8,12 +8,12 @@ pub(super) fn is_in_word(c: char) -> bool {
 }
 
 /// Whether a character is a Latin letter or a digit, and so would continue a user's name.
-pub(in crate::model) fn is_latin(c: char) -> bool {
+pub(crate) fn is_latin(c: char) -> bool {
     c.is_alphanumeric() && matches!(c, '0'..='\u{2af}' | '\u{1e00}'..='\u{1eff}')
 }
 
 /// Whether a character is a letter of a script that puts no space between a word and the next word or particle.
-pub(in crate::model) fn is_unspaced(c: char) -> bool {
+pub(crate) fn is_unspaced(c: char) -> bool {
     let is_han = matches!(c, '\u{3005}' | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{323af}');
     let is_katakana =
         matches!(c, '\u{30a1}'..='\u{30fa}' | '\u{30fc}'..='\u{30ff}' | '\u{ff66}'..='\u{ff9f}');

@@ -8,10 +8,10 @@ use decury::base::id::UserName;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
-use crate::model::Chat;
-use crate::model::account_notice::name_taken;
-use crate::model::person::Names;
-use crate::model::sync::SyncProgress;
+use crate::Chat;
+use crate::account_notice::name_taken;
+use crate::person::Names;
+use crate::sync::SyncProgress;
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

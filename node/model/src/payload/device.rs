@@ -12,20 +12,20 @@ use serde::{Deserialize, Serialize};
 
 use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
-use crate::model::PairingSecret;
-use crate::model::choice::DatedChoice;
-use crate::model::conversation::Conversation;
-use crate::model::rows::MessageRange;
-use crate::model::subscription::{SUBSCRIPTIONS_MAX, Subscription};
+use crate::PairingSecret;
+use crate::choice::DatedChoice;
+use crate::conversation::Conversation;
+use crate::rows::MessageRange;
+use crate::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 
 /// The number of choices in one note.
-pub(crate) const CHOICES_MAX: usize = 128;
+pub const CHOICES_MAX: usize = 128;
 const TRACKERS_MAX: usize = 8;
 /// Begins the name of a node that only asks for a key.
-pub(crate) const REQUEST_PREFIX: &str = "new-computer-";
+pub const REQUEST_PREFIX: &str = "new-computer-";
 
 /// Whether this is the name of such a node, and so of no person.
-pub(crate) fn is_key_request(name: UserName) -> bool {
+pub fn is_key_request(name: UserName) -> bool {
     name.as_str().starts_with(REQUEST_PREFIX)
 }
 
@@ -86,9 +86,9 @@ impl fmt::Debug for Welcome {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
     /// Its time of day at its start. The node that has started first takes the user's place in views.
-    pub(crate) started: u64,
+    pub started: u64,
     /// Each group with the other users in its view.
-    pub(crate) groups: List<(GroupId, List<UserKey, MEMBERS_MAX>), GROUPS_MAX>,
+    pub groups: List<(GroupId, List<UserKey, MEMBERS_MAX>), GROUPS_MAX>,
 }
 
 impl DeviceNote {

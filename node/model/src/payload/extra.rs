@@ -6,9 +6,9 @@
 use bytes::Bytes;
 use decury::base::id::MessageId;
 
-use crate::model::amendment::{Amendment, Change};
-use crate::model::short_text::Title;
-use crate::model::text::Text;
+use crate::amendment::{Amendment, Change};
+use crate::short_text::Title;
+use crate::text::Text;
 
 const SEPARATOR: u8 = 0x1d;
 /// The longest part behind the separator.
@@ -110,7 +110,7 @@ mod tests {
     use decury::base::rng::Rng;
 
     use super::*;
-    use crate::model::RESPONSE_MAX;
+    use crate::RESPONSE_MAX;
 
     fn all() -> Vec<Extra> {
         let target = format!("ffffffffffffffff.{}-{}", u32::MAX, u64::MAX).parse().unwrap();

@@ -8,9 +8,9 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use decury::chat;
 
 use super::extra::Extra;
-use crate::model::file_offer::{FileNote, FileOffer};
-use crate::model::subscription::Subscription;
-use crate::model::text::Text;
+use crate::file_offer::{FileNote, FileOffer};
+use crate::subscription::Subscription;
+use crate::text::Text;
 
 /// The offer of a file. The kinds before it are those of [`chat`].
 const FILE: u8 = 2;
@@ -22,22 +22,22 @@ const EXTRA: u8 = 4;
 const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a text.
-pub(crate) fn encode(text: &[u8]) -> Bytes {
+pub fn encode(text: &[u8]) -> Bytes {
     chat::text(text).into()
 }
 
 /// Encodes the offer of a file.
-pub(crate) fn encode_offer(offer: &FileOffer, note: &FileNote) -> Bytes {
+pub fn encode_offer(offer: &FileOffer, note: &FileNote) -> Bytes {
     with_kind(FILE, &offer.encode(note))
 }
 
 /// Encodes the user's subscription, or its end.
-pub(crate) fn encode_subscription(subscription: Option<Subscription>) -> Bytes {
+pub fn encode_subscription(subscription: Option<Subscription>) -> Bytes {
     with_kind(SUBSCRIPTION, &subscription.as_ref().map(Subscription::encode).unwrap_or_default())
 }
 
 /// Returns the author's subscription or its end, if the message is one.
-pub(crate) fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
+pub fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
     match payload {
         [SUBSCRIPTION] => Some(None),
         [SUBSCRIPTION, subscription @ ..] => Subscription::decode(subscription).map(Some),
@@ -46,17 +46,17 @@ pub(crate) fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
 }
 
 /// Encodes a content that release 0.1.0 does not know.
-pub(crate) fn encode_extra(extra: &Extra) -> Bytes {
+pub fn encode_extra(extra: &Extra) -> Bytes {
     with_kind(EXTRA, &extra.encode())
 }
 
 /// Whether a message is a line of the conversation, unlike an amendment or a title.
-pub(crate) fn is_line(payload: &Bytes) -> bool {
+pub fn is_line(payload: &Bytes) -> bool {
     !extra(payload).is_some_and(|extra| extra.is_hidden())
 }
 
 /// Returns such a content, if the message has one.
-pub(crate) fn extra(payload: &Bytes) -> Option<Extra> {
+pub fn extra(payload: &Bytes) -> Option<Extra> {
     payload.first().filter(|kind| **kind == EXTRA).and_then(|_| Extra::decode(&payload.slice(1..)))
 }
 
@@ -65,12 +65,12 @@ fn with_kind(kind: u8, content: &[u8]) -> Bytes {
 }
 
 /// Encodes a text that answers another message.
-pub(crate) fn encode_reply(to: MessageId, text: &[u8]) -> Bytes {
+pub fn encode_reply(to: MessageId, text: &[u8]) -> Bytes {
     chat::reply(to, text).into()
 }
 
 /// Returns the text of a message, or in place of another kind, what it takes to see it.
-pub(crate) fn decode(payload: &Bytes) -> Text {
+pub fn decode(payload: &Bytes) -> Text {
     if let Some(line) = chat::read(payload) {
         let text = Text::new(payload.slice_ref(line.bytes));
         return line.reply_to.into_iter().fold(text, Text::answering);
@@ -93,7 +93,7 @@ mod tests {
     use decury::identity::UserKey;
 
     use super::*;
-    use crate::model::Ticket;
+    use crate::Ticket;
 
     #[test]
     fn a_subscription_survives() {

@@ -5,19 +5,22 @@ use decury::base::id::GroupName;
 use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
-use crate::model::rows::MessageRange;
+use crate::rows::MessageRange;
 
 /// The first byte. No datagram about a file or an absent member begins with it.
-pub(crate) const HOLDING: u8 = 0xfe;
+pub const HOLDING: u8 = 0xfe;
 /// The number of ranges that always fit into a datagram.
 pub const RANGES_MAX: usize = 28;
 
 /// A member's report, or the author's echo of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Holding {
-    pub(crate) group: GroupName,
-    pub(crate) is_echo: bool,
-    pub(crate) ranges: List<MessageRange, RANGES_MAX>,
+    /// The group of the messages.
+    pub group: GroupName,
+    /// Whether this is the author's echo.
+    pub is_echo: bool,
+    /// The messages that the member has.
+    pub ranges: List<MessageRange, RANGES_MAX>,
 }
 
 impl Holding {

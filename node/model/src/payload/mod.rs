@@ -13,7 +13,7 @@
 
 pub mod device;
 pub mod extra;
-pub(crate) mod group_codec;
+pub mod group_codec;
 pub mod holding;
 pub mod note;
 pub mod parcel;
@@ -53,7 +53,7 @@ mod kind {
 const NO_GROUP: Ticket = Ticket([0; 32]);
 
 /// Returns the letter with an encoded [`Note`] or [`CarrierNote`]. A release that does not know it drops it in silence.
-pub(crate) fn note_letter(note: &[u8]) -> Vec<u8> {
+pub fn note_letter(note: &[u8]) -> Vec<u8> {
     private_codec::encode_group_letter(NO_GROUP, &[], note)
 }
 
@@ -109,7 +109,7 @@ impl Payload {
 }
 
 /// Returns the text of a message, without its time of writing.
-pub(crate) fn text(chat: Chat, payload: &Bytes) -> Text {
+pub fn text(chat: Chat, payload: &Bytes) -> Text {
     match chat {
         Chat::Group(_) => group_codec::decode(payload),
         Chat::User(_) => private_codec::content(payload.clone()),
@@ -117,13 +117,12 @@ pub(crate) fn text(chat: Chat, payload: &Bytes) -> Text {
 }
 
 /// Returns the content of a message that is no line of its conversation, such as a reaction.
-pub(crate) fn hidden(chat: Chat, payload: &Bytes) -> Option<Extra> {
+pub fn hidden(chat: Chat, payload: &Bytes) -> Option<Extra> {
     extra(chat, payload).filter(Extra::is_hidden)
 }
 
 /// Whether a payload only takes the place of an erased text.
-#[cfg(feature = "io")]
-pub(crate) fn is_erased(chat: Chat, payload: &Bytes) -> bool {
+pub fn is_erased(chat: Chat, payload: &Bytes) -> bool {
     matches!(extra(chat, payload), Some(Extra::Withdrawn | Extra::Void))
 }
 
@@ -132,11 +131,12 @@ fn extra(chat: Chat, payload: &Bytes) -> Option<Extra> {
 }
 
 /// Encodes a value behind the byte that names its kind.
-pub(crate) fn encode_kind(kind: u8, value: &impl Serialize) -> Bytes {
+pub fn encode_kind(kind: u8, value: &impl Serialize) -> Bytes {
     // Encoding into memory cannot fail.
     postcard::to_extend(value, vec![kind]).unwrap_or_default().into()
 }
 
-pub(crate) fn decode_kind<T: DeserializeOwned>(kind: u8, payload: &[u8]) -> Option<T> {
+/// Decodes a payload, if its first byte is this kind.
+pub fn decode_kind<T: DeserializeOwned>(kind: u8, payload: &[u8]) -> Option<T> {
     postcard::from_bytes(payload.strip_prefix(&[kind])?).ok()
 }

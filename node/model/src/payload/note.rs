@@ -8,9 +8,9 @@ use decury::identity::KeyChange;
 use serde::{Deserialize, Serialize};
 
 use super::kind::NOTE;
-use crate::model::conversation::Continuation;
-use crate::model::group_facts::{Details, EARLIER_MAX, GroupFacts};
-use crate::model::short_text::DisplayName;
+use crate::conversation::Continuation;
+use crate::group_facts::{Details, EARLIER_MAX, GroupFacts};
+use crate::short_text::DisplayName;
 
 /// The present id of a group, and its earlier ones. The receiver may not know of the last keys.
 pub type GroupIds = List<GroupId, { EARLIER_MAX + 1 }>;
@@ -75,9 +75,9 @@ mod tests {
     use decury::identity::{UserKey, UserSecret};
 
     use super::*;
-    use crate::model::charter::{Charter, Decision, ROSTER_MAX, Removal};
-    use crate::model::payload::stamp::Stamp;
-    use crate::model::visit::{HostTag, Visit};
+    use crate::charter::{Charter, Decision, ROSTER_MAX, Removal};
+    use crate::payload::stamp::Stamp;
+    use crate::visit::{HostTag, Visit};
 
     /// Returns the largest facts with this many removals.
     fn facts(removals: u8) -> Note {

@@ -21,12 +21,14 @@ pub type ParcelId = [u8; 16];
 /// A letter that only its receiver can open.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Parcel {
-    pub(crate) from: UserKey,
+    /// The sender.
+    pub from: UserKey,
     /// The sender's login name, to which the seal is bound.
-    pub(crate) name: UserName,
-    pub(crate) to: UserKey,
+    pub name: UserName,
+    /// The receiver.
+    pub to: UserKey,
     /// The letter, and then the parcel's id.
-    pub(crate) sealed: Bytes,
+    pub sealed: Bytes,
 }
 
 /// What the seal of a [`Parcel`] hides.
@@ -63,11 +65,13 @@ pub enum CarrierNote {
 }
 
 impl Parcel {
-    pub(crate) fn id(&self) -> ParcelId {
+    /// Returns the id, which follows the letter.
+    pub fn id(&self) -> ParcelId {
         self.sealed.last_chunk().copied().unwrap_or_default()
     }
 
-    pub(crate) fn letter(&self) -> &[u8] {
+    /// Returns the sealed letter.
+    pub fn letter(&self) -> &[u8] {
         &self.sealed[..self.sealed.len().saturating_sub(size_of::<ParcelId>())]
     }
 }

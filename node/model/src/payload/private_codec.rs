@@ -9,13 +9,13 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
 use super::extra::Extra;
 use super::kind::{GROUP_MAIL, MESSAGE};
-use crate::model::subscription::Ticket;
-use crate::model::text::Text;
+use crate::subscription::Ticket;
+use crate::text::Text;
 
 /// Messages before those of a group's letter, the last one of each sender.
-pub(crate) const BEFORE_MAX: usize = 16;
+pub const BEFORE_MAX: usize = 16;
 /// The largest size of what precedes the messages in a group's letter.
-pub(crate) const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * MessageId::BYTES;
+pub const GROUP_LETTER_HEAD: usize = 2 + 32 + BEFORE_MAX * MessageId::BYTES;
 
 /// The lowest number of a message that is a time, in microseconds since 1970. This is in 2001.
 const TIMES_FROM: u64 = 1_000_000_000_000_000;
@@ -26,7 +26,7 @@ const AFTER: &[u8] = b"after:";
 const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
 /// Encodes a message's payload.
-pub(crate) fn encode(id: MessageId, text: &[u8]) -> Bytes {
+pub fn encode(id: MessageId, text: &[u8]) -> Bytes {
     [&[MESSAGE][..], &id.to_bytes(), text].concat().into()
 }
 
@@ -42,7 +42,7 @@ pub fn text(id: MessageId, bytes: Bytes) -> Text {
 }
 
 /// Returns the time of writing, unless release 0.1.0 has sent the message.
-pub(crate) fn written_at(id: MessageId) -> Option<u64> {
+pub fn written_at(id: MessageId) -> Option<u64> {
     Some(id.count).filter(|count| *count >= TIMES_FROM)
 }
 
@@ -54,18 +54,18 @@ pub(crate) fn content(bytes: Bytes) -> Text {
 /// Returns the bytes before the seal of a private letter. They name the unconfirmed message before it, or its own one.
 ///
 /// That may change between two attempts to post the letter. Outside the seal, the parts of both attempts still fit.
-pub(crate) fn envelope(after: MessageId) -> Vec<u8> {
+pub fn envelope(after: MessageId) -> Vec<u8> {
     [AFTER, &after.to_bytes()].concat()
 }
 
 /// Splits a letter into the message that its envelope names, if it has one, and the sealed bytes.
-pub(crate) fn split_envelope(letter: &[u8]) -> (Option<MessageId>, &[u8]) {
+pub fn split_envelope(letter: &[u8]) -> (Option<MessageId>, &[u8]) {
     let parts = letter.strip_prefix(AFTER).and_then(|rest| rest.split_at_checked(MessageId::BYTES));
     parts.map_or((None, letter), |(id, sealed)| (MessageId::from_bytes(id), sealed))
 }
 
 /// Encodes a letter with messages of a group, and the last ones `before` them.
-pub(crate) fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], messages: &[u8]) -> Vec<u8> {
+pub fn encode_group_letter(Ticket(ticket): Ticket, before: &[MessageId], messages: &[u8]) -> Vec<u8> {
     let before = &before[before.len().saturating_sub(BEFORE_MAX)..];
     let count = u8::try_from(before.len()).unwrap_or_default();
     let ids: Vec<u8> = before.iter().flat_map(|id| id.to_bytes()).collect();

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 
-use crate::model::short_text::DisplayName;
+use crate::short_text::DisplayName;
 
 /// Ends the display name on a label, and announces a sort time.
 const SORT_TIME_FIELD: [u8; 2] = [0, b's'];
@@ -35,17 +35,17 @@ impl Stamp {
     }
 
     /// Decodes only the time.
-    pub(crate) fn micros(bytes: &[u8]) -> Option<u64> {
+    pub fn micros(bytes: &[u8]) -> Option<u64> {
         bytes.first_chunk().copied().map(u64::from_le_bytes)
     }
 
     /// Returns a message's label with the name of an encoded stamp.
-    pub(crate) fn label(stamp: &[u8], written: u64, sort_time: u64) -> Bytes {
+    pub fn label(stamp: &[u8], written: u64, sort_time: u64) -> Bytes {
         [&written.to_le_bytes(), split(stamp).0, &SORT_TIME_FIELD, &sort_time.to_le_bytes()].concat().into()
     }
 
     /// Decodes a label's sort time. Those of release 0.2.0 have none.
-    pub(crate) fn sort_time(label: &[u8]) -> Option<u64> {
+    pub fn sort_time(label: &[u8]) -> Option<u64> {
         Stamp::micros(split(label).1.strip_prefix(&SORT_TIME_FIELD)?)
     }
 }

@@ -9,25 +9,27 @@ use serde::{Deserialize, Serialize};
 
 use super::kind::SYNC;
 use super::{decode_kind, encode_kind};
-use crate::model::roster::{ROSTER_ENTRIES, RosterEntry};
-use crate::model::times;
+use crate::roster::{ROSTER_ENTRIES, RosterEntry};
+use crate::times;
 
-/// The number of parts in an answer, and the most messages that a query may want in each.
+/// The number of parts in an answer.
 pub const PARTS_MAX: usize = 64;
-pub(crate) const PART_SIZE_MAX: u32 = 4_096;
+/// The most messages that a query may want in each part.
+pub const PART_SIZE_MAX: u32 = 4_096;
 /// The number of messages in a list.
 pub const LISTED_MAX: usize = 4_096;
 /// The number of messages that one query asks for.
 pub const ASKED_MAX: usize = 1_024;
 /// The most bytes of messages after which an answer begins no further run.
-pub(crate) const PAGE_BYTES: u32 = 128 << 10;
+pub const PAGE_BYTES: u32 = 128 << 10;
 /// The number of messages under one signature that travel together.
 pub const RUN_MAX: usize = 2_048;
 /// The most bytes that those may have.
 pub const RUN_BYTES: usize = 256 << 10;
-/// The bytes of an encoded answer, and of each piece in which it travels.
+/// The bytes of an encoded answer.
 pub const ANSWER_BYTES: usize = 512 << 10;
-pub(crate) const PIECE_BYTES: usize = 16 << 10;
+/// The bytes of each piece in which an answer travels.
+pub const PIECE_BYTES: usize = 16 << 10;
 
 /// A conversation as both nodes name it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,7 +46,7 @@ pub enum Scope {
 
 impl Scope {
     /// Whether both nodes belong to one user.
-    pub(crate) fn is_own(self) -> bool {
+    pub fn is_own(self) -> bool {
         matches!(self, Scope::OwnGroup(_) | Scope::OwnPrivate(..))
     }
 }
@@ -53,17 +55,19 @@ impl Scope {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct News {
     /// The lowest sort time.
-    pub(crate) from: u64,
+    pub from: u64,
     /// Whether all of it has just been written, so that it should be fetched at once.
-    pub(crate) is_live: bool,
+    pub is_live: bool,
 }
 
 impl News {
-    pub(crate) fn since(from: u64) -> News {
+    /// Returns the news that messages from this sort time on have changed.
+    pub fn since(from: u64) -> News {
         News { from, is_live: false }
     }
 
-    pub(crate) fn and(self, other: News) -> News {
+    /// Returns news that covers both.
+    pub fn and(self, other: News) -> News {
         News { from: self.from.min(other.from), is_live: self.is_live && other.is_live }
     }
 }
@@ -84,16 +88,20 @@ pub enum SyncNote {
 /// The sort times from `from` up to, but without, `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Span {
-    pub(crate) from: u64,
-    pub(crate) to: u64,
+    /// The first sort time.
+    pub from: u64,
+    /// The first sort time after the span.
+    pub to: u64,
 }
 
 impl Span {
-    pub(crate) fn is_empty(self) -> bool {
+    /// Whether it contains no time.
+    pub fn is_empty(self) -> bool {
         self.from >= self.to
     }
 
-    pub(crate) fn contains(self, time: u64) -> bool {
+    /// Whether it contains this time.
+    pub fn contains(self, time: u64) -> bool {
         (self.from..self.to).contains(&time)
     }
 }
@@ -183,9 +191,12 @@ pub enum Answer {
 /// The messages from a sort time up to the next part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
-    pub(crate) from: u64,
-    pub(crate) count: u32,
-    pub(crate) hash: [u8; 16],
+    /// The first sort time.
+    pub from: u64,
+    /// The number of messages.
+    pub count: u32,
+    /// A hash that differs if the messages do.
+    pub hash: [u8; 16],
 }
 
 /// A message without its content.
@@ -215,60 +226,66 @@ impl Listed {
 /// Successive messages of one sender.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Run {
-    pub(crate) sender: MemberId,
+    /// The sender's membership.
+    pub sender: MemberId,
     /// The count of the first one.
-    pub(crate) first: u64,
-    pub(crate) name: UserName,
+    pub first: u64,
+    /// The sender's login name.
+    pub name: UserName,
     /// The key by which the source knows that name, unless the proof has it.
-    pub(crate) key: Option<UserKey>,
+    pub key: Option<UserKey>,
     /// The signature under the last one.
-    pub(crate) proof: Option<AuthorProof>,
+    pub proof: Option<AuthorProof>,
     /// Whether the source has them all as proven. Only the user's own nodes believe that.
-    pub(crate) is_proven: bool,
-    pub(crate) rows: List<RunRow, RUN_MAX>,
+    pub is_proven: bool,
+    /// The messages.
+    pub rows: List<RunRow, RUN_MAX>,
 }
 
 /// A message in a [`Run`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunRow {
-    pub(crate) sort_time: u64,
-    pub(crate) written: Option<u64>,
-    pub(crate) clock: List<(UserName, u64), MEMBERS_MAX>,
-    pub(crate) payload: Bytes,
+    /// Its place in the conversation.
+    pub sort_time: u64,
+    /// When its author wrote it, in microseconds since 1970.
+    pub written: Option<u64>,
+    /// Its vector clock.
+    pub clock: List<(UserName, u64), MEMBERS_MAX>,
+    /// Its content.
+    pub payload: Bytes,
 }
 
 impl RunRow {
     /// Returns an upper bound of the encoded size.
-    #[cfg(feature = "io")]
-    pub(crate) fn weight(&self) -> usize {
+    pub fn weight(&self) -> usize {
         25 + self.payload.len() + self.clock.iter().map(|(name, _)| 11 + name.as_str().len()).sum::<usize>()
     }
 }
 
 impl Run {
-    #[cfg(feature = "io")]
-    pub(crate) fn new(sender: MemberId, first: u64, name: UserName) -> Run {
+    /// Creates a run without messages.
+    pub fn new(sender: MemberId, first: u64, name: UserName) -> Run {
         Run { sender, first, name, key: None, proof: None, is_proven: true, rows: List::new() }
     }
 
     /// Returns an upper bound of the encoded size.
-    #[cfg(feature = "io")]
-    pub(crate) fn weight(&self) -> usize {
+    pub fn weight(&self) -> usize {
         130 + self.name.as_str().len() + self.rows.iter().map(RunRow::weight).sum::<usize>()
     }
 
-    pub(crate) fn ids(&self) -> impl Iterator<Item = MessageId> + use<> {
+    /// Returns the ids of the messages.
+    pub fn ids(&self) -> impl Iterator<Item = MessageId> + use<> {
         let sender = self.sender;
         (self.first..=u64::MAX).take(self.rows.len()).map(move |count| MessageId { sender, count })
     }
 
     /// Returns the author's key, as far as the source says.
-    pub(crate) fn author(&self) -> Option<UserKey> {
+    pub fn author(&self) -> Option<UserKey> {
         self.proof.map(|proof| proof.author).or(self.key)
     }
 
     /// Whether the proof is for exactly these messages, in a group with one of these ids.
-    pub(crate) fn is_signed(&self, lineage: &[GroupId]) -> bool {
+    pub fn is_signed(&self, lineage: &[GroupId]) -> bool {
         let Some(proof) = self.proof.filter(|proof| usize::from(proof.messages) == self.rows.len()) else {
             return false;
         };

@@ -10,9 +10,9 @@ use decury::identity::UserKey;
 use super::device::{DeviceNote, Status, Welcome};
 use super::parcel::{CarrierNote, Parcel, ParcelContent};
 use super::sync::{Answer, Listed, News, Query, Run, RunRow, Scope, SyncNote, Wish};
-use crate::model::choice::{Choice, DatedChoice};
-use crate::model::{BadInvitation, INVITATION_MAX, Invitation};
-use crate::model::{DeviceCode, PairingSecret};
+use crate::choice::{Choice, DatedChoice};
+use crate::{BadInvitation, INVITATION_MAX, Invitation};
+use crate::{DeviceCode, PairingSecret};
 
 const KEY: UserKey = UserKey([7; 32]);
 

@@ -13,12 +13,12 @@ use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
     NearbyGroup, Person, Route, Scene, Transfer, Window, lines,
 };
-use crate::model::markup::{self, Style};
-use crate::model::mentions::Me;
-use crate::model::roster::AwayMember;
-use crate::model::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::model::rows::{Key, Receipt, Unread};
-use crate::model::{AlertRules, Chat, FileOffer, FileReport, MemberSummary, Names, Text};
+use crate::markup::{self, Style};
+use crate::mentions::Me;
+use crate::roster::AwayMember;
+use crate::row_query::{MessageRow, Row, RowAnswer, Rows};
+use crate::rows::{Key, Receipt, Unread};
+use crate::{AlertRules, Chat, FileOffer, FileReport, MemberSummary, Names, Text};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -26,32 +26,44 @@ const HELD_RUNS: usize = 3;
 
 /// What the session knows at this moment.
 #[derive(Debug)]
-pub(crate) struct Present {
-    pub(crate) me: UserName,
+pub struct Present {
+    /// The user.
+    pub me: UserName,
     /// A visitor learns nothing about its host's disk or network.
-    pub(crate) is_visitor: bool,
-    pub(crate) names: Names,
+    pub is_visitor: bool,
+    /// The display names of known users.
+    pub names: Names,
     /// The same with strangers nearby, for the list of people. Stored lines must not change when a stranger goes.
-    pub(crate) listed_names: Names,
-    pub(crate) alerts: AlertRules,
-    pub(crate) blocked: Vec<UserName>,
-    pub(crate) verified: BTreeSet<UserName>,
+    pub listed_names: Names,
+    /// The user's choices of notifications.
+    pub alerts: AlertRules,
+    /// The users whose messages are hidden.
+    pub blocked: Vec<UserName>,
+    /// The users with whom a code was compared.
+    pub verified: BTreeSet<UserName>,
     /// The marked names that those users may have had before their keys were accepted.
-    pub(crate) former_names: BTreeSet<UserName>,
-    pub(crate) groups: BTreeMap<GroupName, Membership>,
-    pub(crate) members: BTreeMap<GroupName, Vec<MemberSummary>>,
-    pub(crate) away: BTreeMap<GroupName, Vec<AwayMember>>,
-    pub(crate) held: BTreeMap<GroupName, Vec<HeldMessage>>,
+    pub former_names: BTreeSet<UserName>,
+    /// The user's state in each group.
+    pub groups: BTreeMap<GroupName, Membership>,
+    /// The members in each group's view.
+    pub members: BTreeMap<GroupName, Vec<MemberSummary>>,
+    /// The members who are expected back in each group.
+    pub away: BTreeMap<GroupName, Vec<AwayMember>>,
+    /// The messages that each group holds back.
+    pub held: BTreeMap<GroupName, Vec<HeldMessage>>,
     /// The members that lack the followed messages.
-    pub(crate) lacking: Vec<(MessageId, UserName, Receipt)>,
+    pub lacking: Vec<(MessageId, UserName, Receipt)>,
 }
 
 /// A message of the user that is not stored yet.
 #[derive(Clone, Debug)]
-pub(crate) struct Pending {
-    pub(crate) chat: Chat,
-    pub(crate) key: Key,
-    pub(crate) text: Text,
+pub struct Pending {
+    /// Its conversation.
+    pub chat: Chat,
+    /// Its key until it has an id.
+    pub key: Key,
+    /// Its text.
+    pub text: Text,
 }
 
 pub(super) struct Drawing<'a> {

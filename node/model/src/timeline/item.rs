@@ -6,9 +6,9 @@ use decury::base::id::UserName;
 use serde::Serialize;
 use ts_rs::TS;
 
-use crate::model::markup::Style;
-use crate::model::rows::{Key, Quote, Receipt};
-use crate::model::{Chat, Emoji, FileState};
+use crate::markup::Style;
+use crate::rows::{Key, Quote, Receipt};
+use crate::{Chat, Emoji, FileState};
 
 /// One entry of a conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]

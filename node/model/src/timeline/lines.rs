@@ -4,11 +4,11 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
-use crate::model::rows::SystemLine;
-use crate::model::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent};
+use crate::rows::SystemLine;
+use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent};
 
 /// Returns the line to store for an event.
-pub(crate) fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
+pub fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
     let (group, line) = match *event {
         SessionEvent::Titled { group, from: Some(from), ref title } => {
             (Some(group), SystemLine::Titled(from, title.clone()))
@@ -26,7 +26,7 @@ pub(crate) fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, Syst
 }
 
 /// Whether a notice stays in its conversation, so that a screen need not show it in passing.
-pub(crate) fn is_kept(notice: &Notice) -> bool {
+pub fn is_kept(notice: &Notice) -> bool {
     use PeopleNotice::{Admin, Expelled, NewKey, NotCarriedOver, Removed, Secured, Visitor};
     match notice {
         Notice::People(notice) => {
@@ -66,13 +66,13 @@ pub(super) fn content(line: &SystemLine, names: &Names, blocked: &[UserName]) ->
 }
 
 /// Says who can read along in a group that the user enters.
-pub(crate) fn access(group: GroupName, is_open: bool) -> String {
+pub fn access(group: GroupName, is_open: bool) -> String {
     let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
     format!("#{group} is {access}; new members see recent messages")
 }
 
 /// Says why messages of one author wait, all for the same.
-pub(crate) fn held(run: &[HeldMessage], names: &Names) -> String {
+pub fn held(run: &[HeldMessage], names: &Names) -> String {
     let Some(first) = run.first() else { return String::new() };
     let cause = match first.waits_for {
         WaitsFor::Message(of, MissingNumber::Count(count)) => format!("{}'s message {count}", names.of(of)),

@@ -17,11 +17,11 @@
 mod diff;
 mod drawing;
 mod item;
-pub(crate) mod lines;
+pub mod lines;
 mod overview;
 mod reported;
 mod seen;
-pub(crate) mod standing;
+pub mod standing;
 mod subscription;
 #[cfg(test)]
 mod tests;
@@ -32,16 +32,16 @@ use std::time::Duration;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 
-pub(crate) use drawing::{Pending, Present};
+pub use drawing::{Pending, Present};
 pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing};
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
-use crate::model::journal_record::StoreTrouble;
-use crate::model::mentions::Me;
-use crate::model::row_query::{Row, RowAnswer, RowQuery, Rows};
-use crate::model::rows::{Key, Position, SystemLine, Unread};
-use crate::model::{Chat, FileReport, JournalRecord, Notice, SessionEvent, Title};
+use crate::journal_record::StoreTrouble;
+use crate::mentions::Me;
+use crate::row_query::{Row, RowAnswer, RowQuery, Rows};
+use crate::rows::{Key, Position, SystemLine, Unread};
+use crate::{Chat, FileReport, JournalRecord, Notice, SessionEvent, Title};
 use drawing::Drawing;
 use reported::Reported;
 use seen::Seen;
@@ -59,7 +59,7 @@ const VISIBLE_MAX: usize = 600;
 
 /// The screens of one session, and what they show.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Timeline {
+pub struct Timeline {
     screens: BTreeMap<ScreenId, Screen>,
     updates: VecDeque<(ScreenId, Update)>,
     reported: Reported,
@@ -97,11 +97,13 @@ struct Screen {
 }
 
 impl Timeline {
-    pub(crate) fn new(files: &[FileReport]) -> Timeline {
+    /// Creates a timeline that knows these files from former runs.
+    pub fn new(files: &[FileReport]) -> Timeline {
         Timeline { reported: Reported::new(files), ..Timeline::default() }
     }
 
-    pub(crate) fn handle_request(&mut self, id: ScreenId, request: Request) {
+    /// Handles a screen's request.
+    pub fn handle_request(&mut self, id: ScreenId, request: Request) {
         self.is_stale = true;
         let screen = self.screens.entry(id).or_default();
         match request {
@@ -145,7 +147,8 @@ impl Timeline {
         }
     }
 
-    pub(crate) fn handle_event(&mut self, event: &SessionEvent) {
+    /// Notes an event of the session.
+    pub fn handle_event(&mut self, event: &SessionEvent) {
         self.is_stale = true;
         self.reported.apply(event);
         match *event {
@@ -166,7 +169,8 @@ impl Timeline {
         }
     }
 
-    pub(crate) fn handle_record(&mut self, record: &JournalRecord) {
+    /// Notes a record on its way to the store.
+    pub fn handle_record(&mut self, record: &JournalRecord) {
         // A file that is no longer on offer makes room without an event.
         if let JournalRecord::FileForgotten { number } = *record {
             self.is_stale = true;
@@ -178,33 +182,35 @@ impl Timeline {
         }
     }
 
-    pub(crate) fn has_screens(&self) -> bool {
+    /// Whether any screen is open.
+    pub fn has_screens(&self) -> bool {
         !self.screens.is_empty()
     }
 
     /// Notes a command, which may change the present without an event.
-    pub(crate) fn handle_command(&mut self) {
+    pub fn handle_command(&mut self) {
         self.is_stale = true;
     }
 
     /// Returns the members that the screens list as cut off.
-    pub(crate) fn absent(&self, group: GroupName) -> &[UserName] {
+    pub fn absent(&self, group: GroupName) -> &[UserName] {
         self.reported.groups.get(&group).map_or(&[], |group| &group.absent)
     }
 
-    pub(crate) fn title(&self, group: GroupName) -> Option<&Title> {
+    /// Returns a group's title, if it has one.
+    pub fn title(&self, group: GroupName) -> Option<&Title> {
         self.reported.groups.get(&group)?.title.as_ref()
     }
 
     /// Whether the user looks at a conversation on some screen.
-    pub(crate) fn is_watched(&self, chat: Chat) -> bool {
+    pub fn is_watched(&self, chat: Chat) -> bool {
         let mut open =
             self.screens.values().filter(|screen| screen.position.is_some_and(|it| it.chat == chat));
         open.any(|screen| screen.is_watching || screen.visible.is_some())
     }
 
     /// Whether the user is looking at any conversation.
-    pub(crate) fn is_any_watched(&self) -> bool {
+    pub fn is_any_watched(&self) -> bool {
         self.screens
             .values()
             .filter_map(|screen| screen.position)
@@ -212,12 +218,12 @@ impl Timeline {
     }
 
     /// Whether the user has seen a message that the store still counts as unread.
-    pub(crate) fn is_seen(&self, chat: Chat, id: MessageId) -> bool {
+    pub fn is_seen(&self, chat: Chat, id: MessageId) -> bool {
         self.seen.contains(chat, id)
     }
 
     /// Returns a message that the user has read.
-    pub(crate) fn poll_read(&mut self) -> Option<(Chat, MessageId)> {
+    pub fn poll_read(&mut self) -> Option<(Chat, MessageId)> {
         let mut watching = self.screens.values().filter(|screen| screen.is_watching && screen.wants_update);
         let Some((chat, id)) = watching.find_map(|screen| screen.unread) else {
             return self.seen.advance(&mut self.stored.unread);
@@ -229,12 +235,13 @@ impl Timeline {
         Some((chat, id))
     }
 
-    pub(crate) fn poll_update(&mut self) -> Option<(ScreenId, Update)> {
+    /// Returns the next update, with the screen that it is for.
+    pub fn poll_update(&mut self) -> Option<(ScreenId, Update)> {
         self.updates.pop_front()
     }
 
     /// Returns when the next refresh is due. Without events, the pauses grow, unless a group holds a message.
-    pub(crate) fn due(&self, holds_message: impl Fn() -> bool) -> Option<Instant> {
+    pub fn due(&self, holds_message: impl Fn() -> bool) -> Option<Instant> {
         if self.asked_at.is_some() || !self.screens.values().any(|screen| screen.wants_update) {
             return None;
         }
@@ -250,7 +257,7 @@ impl Timeline {
     }
 
     /// Begins a refresh. Returns what the store must answer before [`Timeline::draw`] ends it.
-    pub(crate) fn refresh(
+    pub fn refresh(
         &mut self,
         now: Instant,
         me: Me,
@@ -279,7 +286,8 @@ impl Timeline {
         Some(RowQuery { positions, counted, me, hidden })
     }
 
-    pub(crate) fn handle_rows(&mut self, answer: Result<RowAnswer, StoreTrouble>) {
+    /// Handles the store's answer to the last query.
+    pub fn handle_rows(&mut self, answer: Result<RowAnswer, StoreTrouble>) {
         match answer {
             Ok(RowAnswer { windows, unread, latest }) => {
                 for (&chat, messages) in &unread {
@@ -303,7 +311,7 @@ impl Timeline {
     }
 
     /// Returns the shown messages that may still be on their way to others.
-    pub(crate) fn followed(&self) -> Vec<(Chat, MessageId)> {
+    pub fn followed(&self) -> Vec<(Chat, MessageId)> {
         let mut followed = Vec::new();
         for (position, window) in self.stored.windows.iter().filter(|(_, window)| window.has_end) {
             followed.extend(window.ids().rev().take(FOLLOWED).map(|id| (position.chat, id)));
@@ -312,7 +320,7 @@ impl Timeline {
     }
 
     /// Ends a refresh with an update for each screen that wants one and differs.
-    pub(crate) fn draw(&mut self, now: Instant, present: &Present) {
+    pub fn draw(&mut self, now: Instant, present: &Present) {
         let taken = self.asked_at.take().map_or(PAUSE, |at| now.since(at));
         self.rest = Some((now, taken.clamp(PAUSE, PAUSE_MAX)));
         self.reported.note_time(now, &present.held);

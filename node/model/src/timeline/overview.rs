@@ -5,8 +5,8 @@ use decury::order::Order;
 use serde::Serialize;
 use ts_rs::TS;
 
-use crate::model::rows::{Quote, Unread};
-use crate::model::{Alerts, Chat, Title, as_text};
+use crate::rows::{Quote, Unread};
+use crate::{Alerts, Chat, Title, as_text};
 
 /// A conversation in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]

@@ -10,7 +10,7 @@ use decury::endpoint::{Cause, HeldMessage};
 
 use super::overview::{Group, Membership};
 use super::standing::StandingNotices;
-use crate::model::{FileReport, GroupSummary, Notice, PeopleNotice, SessionEvent};
+use crate::{FileReport, GroupSummary, Notice, PeopleNotice, SessionEvent};
 
 /// The time without news after which the speed of a transfer to another user is unknown.
 const STALLED_AFTER: Duration = Duration::from_secs(5);

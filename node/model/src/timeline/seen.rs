@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::MessageId;
 
-use crate::model::Chat;
-use crate::model::row_query::UnreadMessage;
-use crate::model::rows::{Key, Unread};
+use crate::Chat;
+use crate::row_query::UnreadMessage;
+use crate::rows::{Key, Unread};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Seen(BTreeMap<Chat, BTreeSet<MessageId>>);

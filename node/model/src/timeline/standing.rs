@@ -3,16 +3,14 @@
 use decury::base::id::UserName;
 
 use super::overview::Standing;
-use crate::model::{
-    Chat, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent,
-};
+use crate::{Chat, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
 
 /// The notices that still hold, the oldest first.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct StandingNotices {
+pub struct StandingNotices {
     notices: Vec<StandingNotice>,
     /// The number of the last one.
     last: u64,
@@ -21,7 +19,6 @@ pub(crate) struct StandingNotices {
 #[derive(Clone, Debug)]
 struct StandingNotice {
     number: u64,
-    #[cfg_attr(not(feature = "io"), expect(dead_code, reason = "only pages get the time"))]
     at: u64,
     notice: Notice,
     /// Whether a code was compared for the name whose key has changed.
@@ -30,7 +27,7 @@ struct StandingNotice {
 
 impl StandingNotices {
     /// Notes an event. Returns the numbers of the notices that it ends. `is_member` knows the names in all views.
-    pub(crate) fn apply(
+    pub fn apply(
         &mut self,
         at: u64,
         event: &SessionEvent,
@@ -59,7 +56,7 @@ impl StandingNotices {
     }
 
     /// Returns the number of a notice, if it stands.
-    pub(crate) fn number_of(&self, notice: &Notice) -> Option<u64> {
+    pub fn number_of(&self, notice: &Notice) -> Option<u64> {
         self.notices.iter().find(|standing| standing.notice == *notice).map(|standing| standing.number)
     }
 
@@ -91,14 +88,13 @@ impl StandingNotices {
     }
 
     /// Returns the events that have reported the notices.
-    #[cfg(feature = "io")]
-    pub(crate) fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
+    pub fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
         self.notices.iter().map(|one| (one.at, SessionEvent::Notice { re: None, notice: one.notice.clone() }))
     }
 }
 
 /// Whether a notice reports a state whose end an event shows.
-pub(crate) fn lasts(notice: &Notice) -> bool {
+pub fn lasts(notice: &Notice) -> bool {
     matches!(
         notice,
         Notice::KeyChanged { .. }

@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use decury::io::SystemClock;
 use decury_cli::platform::{signals, terminal};
+use decury_model::input::suggest::meant;
+use decury_model::{Chat, Command, ErrorCode, InputLine};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
 use rustyline::error::ReadlineError;
@@ -25,11 +27,9 @@ use super::line_history::{LINES_MAX, LineHistory};
 use super::rows::RowEnd;
 use super::screen::{Caller, Screen};
 use super::terminal_modes::Modes;
-use crate::model::{Chat, Command, ErrorCode, InputLine};
-use crate::ui::complete::{Completion, complete};
-use crate::ui::model::{Model, SharedModel};
-use crate::ui::suggest::meant;
-use crate::ui::threads::Requests;
+use crate::complete::{Completion, complete};
+use crate::model::{Model, SharedModel};
+use crate::threads::Requests;
 
 /// The longest wait before the first prompt, until the node is ready and, with a tracker, in its current group.
 const START_WITHIN: Duration = Duration::from_secs(3);

@@ -2,10 +2,10 @@
 //!
 //! Pasted lines are text. If they look like an invitation, or like commands that choose other readers, the editor asks.
 
-use crate::model::{Chat, Command, ErrorCode, Invitation, Names};
-use crate::ui::input::{self, as_text, held_invitation};
-use crate::ui::line_kind;
-use crate::ui::line_reader::InputText;
+use decury_model::input::line_kind;
+use decury_model::input::line_reader::InputText;
+use decury_model::input::{self, as_text, held_invitation};
+use decury_model::{Chat, Command, ErrorCode, Invitation, Names};
 
 /// How to read an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,8 +12,8 @@ use rustyline::{
 use super::paste::PasteTimer;
 use super::screen::Screen;
 use super::terminal_modes::Modes;
-use crate::ui::complete::{Completion, complete};
-use crate::ui::model::SharedModel;
+use crate::complete::{Completion, complete};
+use crate::model::SharedModel;
 
 /// The number of candidates that Tab shows at once.
 const OFFERS: usize = 60;

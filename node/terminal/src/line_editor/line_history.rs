@@ -4,9 +4,8 @@ use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::PathBuf;
 
-use decury_cli::private_file;
-
-use crate::model::sanitise;
+use decury_files::private_file;
+use decury_model::sanitise;
 
 /// Largest number of lines to keep.
 pub const LINES_MAX: usize = 1_000;

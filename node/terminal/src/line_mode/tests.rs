@@ -6,15 +6,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MemberId, MessageId, ViewId};
 use decury::endpoint::Cause;
+use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
 use decury::endpoint::{VectorClock, ViewInfo, ViewMember};
 use decury::identity::UserKey;
+use decury_model::journal_record::FoundMessage;
+use decury_model::{Alerts, Notice, Program};
+use decury_model::{ErrorCode, Text, sample};
+use decury_model::{GroupSummary, MemberSummary};
 
 use super::*;
-use crate::model::journal_record::FoundMessage;
-use crate::model::{Alerts, Notice, Program};
-use crate::model::{ErrorCode, Text, sample};
-use crate::model::{GroupSummary, MemberSummary};
-use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 
@@ -468,10 +468,10 @@ fn a_right_to_left_text_keeps_its_direction_at_a_terminal_and_is_unchanged_in_a_
 
 #[test]
 fn the_name_of_a_file_has_no_markup_and_mentions_no_one() {
-    let offer = crate::model::FileOffer {
+    let offer = decury_model::FileOffer {
         name: "_draft_ for ann `1`.txt".to_owned(),
         bytes: 1,
-        hash: crate::model::FileHash([0; 32]),
+        hash: decury_model::FileHash([0; 32]),
     };
     let event = sample::delivery(
         decury::Message { payload: offer.encode(&Default::default()), ..sample::message("bob", "") },

@@ -1,18 +1,18 @@
 //! Carries out what the user has chosen or typed.
 
 use decury::base::id::MessageId;
+use decury_model::input::suggest::meant;
+use decury_model::input::typed::{Typed, text_for};
+use decury_model::rows::Key;
+use decury_model::timeline::Membership;
+use decury_model::{Chat, Command, ErrorCode, Names, Text};
 
 use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
 use super::requests::Asked;
 use super::viewport::Viewport;
 use super::{App, Output, Purpose, menus};
-use crate::model::rows::Key;
-use crate::model::{Chat, Command, ErrorCode, Names, Text};
-use crate::timeline::Membership;
-use crate::ui::suggest::meant;
-use crate::ui::terminal::line_history::LINE_MAX;
-use crate::ui::typed::{Typed, text_for};
+use crate::line_editor::line_history::LINE_MAX;
 
 impl App {
     pub(super) fn act(&mut self, action: Action) {

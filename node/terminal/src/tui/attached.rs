@@ -4,34 +4,40 @@ use std::collections::BTreeSet;
 use std::io;
 
 use decury::base::id::GroupName;
+use decury_model::timeline::{Request, Update};
+use decury_model::{Command, InputLine, SessionEvent};
 
 use super::keyboard::Keyboard;
 use super::picture::Picture;
 use super::{App, Output, display};
-use crate::model::{Command, InputLine, SessionEvent};
-use crate::timeline::{Request, Update};
-use crate::ui::model::Model;
+use crate::model::Model;
 
 /// The most columns and rows that are drawn.
 const SIZE_MAX: (u16, u16) = (1_000, 500);
 
 /// What the screen asks of the node and of the terminal.
 #[derive(Debug)]
-pub(crate) enum Effect {
+pub enum Effect {
+    /// A line for the session.
     Line(InputLine),
+    /// A request to the timeline.
     Timeline(Request),
     /// A line to recall later.
     Typed(String),
+    /// Bytes for the terminal.
     Write(Vec<u8>),
+    /// The user has pressed Ctrl-Z.
     Suspend,
     /// The user leaves the screen, and the node runs on.
     Leave,
 }
 
+/// The terminal UI of a client of the local socket.
 #[derive(Debug)]
-pub(crate) struct AttachedScreen {
+pub struct AttachedScreen {
     app: App,
-    pub(crate) keyboard: Keyboard,
+    /// Turns the client's bytes into keys.
+    pub keyboard: Keyboard,
     size: (u16, u16),
     update: Option<Update>,
     /// What the terminal shows, if that is known.
@@ -40,20 +46,21 @@ pub(crate) struct AttachedScreen {
 }
 
 impl AttachedScreen {
-    pub(crate) fn new(mut app: App, size: (u16, u16)) -> AttachedScreen {
+    /// Creates a screen with this number of columns and rows.
+    pub fn new(mut app: App, size: (u16, u16)) -> AttachedScreen {
         app.is_attached = true;
         let keyboard = Keyboard::default();
         AttachedScreen { app, keyboard, size, update: None, picture: None, is_suspended: false }
     }
 
     /// Takes over what follows from the events that this screen has not seen.
-    pub(crate) fn catch_up(&mut self, model: &Model, join_links: &BTreeSet<GroupName>) {
+    pub fn catch_up(&mut self, model: &Model, join_links: &BTreeSet<GroupName>) {
         self.app.state.model.clone_from(model);
         self.app.set_join_links(join_links.clone());
     }
 
     /// Runs the commands of the options, and shows a note about the others.
-    pub(crate) fn begin(&mut self, at: u64, commands: Vec<Command>, note: Option<String>) {
+    pub fn begin(&mut self, at: u64, commands: Vec<Command>, note: Option<String>) {
         for command in commands {
             self.app.submit(command);
         }
@@ -63,22 +70,24 @@ impl AttachedScreen {
     }
 
     /// Handles that the terminal has this size and no picture, also after a suspension.
-    pub(crate) fn handle_size(&mut self, size: (u16, u16)) {
+    pub fn handle_size(&mut self, size: (u16, u16)) {
         self.size = size;
         self.picture = None;
         self.app.has_focus |= std::mem::take(&mut self.is_suspended);
     }
 
-    pub(crate) fn handle_event(&mut self, at: u64, event: &SessionEvent) {
+    /// Handles an event of the session.
+    pub fn handle_event(&mut self, at: u64, event: &SessionEvent) {
         self.app.handle_event(at, event);
     }
 
-    pub(crate) fn handle_update(&mut self, update: Update) {
+    /// Notes an update of the timeline, for the next picture.
+    pub fn handle_update(&mut self, update: Update) {
         self.update = Some(update);
     }
 
     /// Applies the keys so far, and draws at this time of day.
-    pub(crate) fn draw(&mut self, at: u64) -> io::Result<Vec<Effect>> {
+    pub fn draw(&mut self, at: u64) -> io::Result<Vec<Effect>> {
         self.app.state.now = at;
         while let Some(event) = self.keyboard.poll_event() {
             self.app.handle_input(event);
@@ -119,7 +128,7 @@ impl AttachedScreen {
     }
 
     /// Returns the drafts to recall, and the lines that must outlast the screen.
-    pub(crate) fn end(&mut self) -> (Vec<String>, Vec<String>) {
+    pub fn end(&mut self) -> (Vec<String>, Vec<String>) {
         self.app.begin_quitting();
         let typed = |output| if let Output::Typed(line) = output { Some(line) } else { None };
         let drafts = self.app.outputs.drain(..).filter_map(typed).collect();

@@ -31,7 +31,7 @@ pub(super) fn copy_request(text: &str) -> String {
 }
 
 /// Returns the terminal's columns and rows, or the usual ones if it does not know them.
-pub(crate) fn size() -> (u16, u16) {
+pub fn size() -> (u16, u16) {
     let size = ratatui::crossterm::terminal::size().ok();
     size.filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or_else(terminal::size)
 }
@@ -66,7 +66,7 @@ impl Display {
     }
 
     /// Sets the terminal up, also after a shell has changed it.
-    pub(crate) fn enter(&self) -> io::Result<()> {
+    pub fn enter(&self) -> io::Result<()> {
         let Some(mut shown) = self.lock() else { return Ok(()) };
         shown.picture = None;
         disable_raw_mode().and_then(|()| enable_raw_mode())?;
@@ -78,7 +78,7 @@ impl Display {
     }
 
     /// Restores the terminal until [`Display::enter`].
-    pub(crate) fn leave(&self) {
+    pub fn leave(&self) {
         self.lock().iter_mut().for_each(|shown| shown.restore());
     }
 
@@ -117,7 +117,8 @@ impl Display {
         self.lock().iter_mut().for_each(|shown| shown.picture = None);
     }
 
-    pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<()> {
+    /// Writes bytes to the terminal, unless the screen is closed.
+    pub fn write(&self, bytes: &[u8]) -> io::Result<()> {
         self.lock().map_or(Ok(()), |mut shown| shown.write(bytes))
     }
 

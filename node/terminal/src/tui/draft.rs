@@ -2,14 +2,14 @@
 
 use std::collections::VecDeque;
 
+use decury_model::sanitise;
 use rustyline::line_buffer::{ChangeListener, DeleteListener, Direction, LineBuffer};
 use rustyline::{At, Word};
 use termina::event::{KeyCode, KeyEvent, Modifiers};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::wrap::{cell, width};
-use crate::model::sanitise;
-use crate::ui::terminal::line_history::LINES_MAX;
+use crate::line_editor::line_history::LINES_MAX;
 
 /// The longest draft in bytes: a message, and the command before it.
 const BYTES_MAX: usize = 66 * 1024;

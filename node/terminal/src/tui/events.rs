@@ -1,16 +1,16 @@
 //! Shows what the timeline does not have: the answers to the user's commands, errors, and news.
 
 use decury::base::id::UserName;
+use decury_model::mentions::rings;
+use decury_model::timeline::{lines, standing};
+use decury_model::{
+    Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent, UpkeepNotice,
+};
 
 use super::overlay::{Action, Kind, Menu, Overlay, Question};
 use super::requests::Asked;
 use super::{App, Output, menus};
-use crate::model::mentions::rings;
-use crate::model::{
-    Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent, UpkeepNotice,
-};
-use crate::timeline::{lines, standing};
-use crate::ui::status_lines::entrance;
+use crate::status_lines::entrance;
 
 impl App {
     /// Handles an event that happened at `at` (microseconds since 1970).

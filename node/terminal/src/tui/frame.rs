@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::UserName;
+use decury_model::Chat;
+use decury_model::rows::Key;
+use decury_model::timeline::{Membership, Route};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Margin, Position, Rect};
 use ratatui::style::{Color, Style, Stylize as _};
@@ -14,9 +17,6 @@ use super::overlay::{Action, Areas};
 use super::state::counted;
 use super::wrap::{colour_of, cut, width, wrap};
 use super::{App, Purpose, SIZE_MIN, order};
-use crate::model::Chat;
-use crate::model::rows::Key;
-use crate::timeline::{Membership, Route};
 
 /// The columns from which the list of conversations is shown, and that of the members.
 const LIST_FROM: u16 = 70;

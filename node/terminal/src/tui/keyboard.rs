@@ -12,7 +12,7 @@ use termina::{Event, Parser};
 use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::draft::PASTE_MAX;
-use crate::ui::terminal::paste::{BURST_GAP, PasteTimer};
+use crate::line_editor::paste::{BURST_GAP, PasteTimer};
 
 const START_MARK: &[u8; 6] = b"\x1b[200~";
 const END_MARK: &[u8; 6] = b"\x1b[201~";

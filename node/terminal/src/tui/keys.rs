@@ -1,5 +1,8 @@
 //! What each key, paste and click does.
 
+use decury_model::rows::Key;
+use decury_model::sanitise;
+use decury_model::timeline::Conversation;
 use ratatui::layout::Position;
 use termina::event::{Event, KeyCode, KeyEvent, Modifiers, MouseButton, MouseEvent, MouseEventKind};
 use unicode_segmentation::UnicodeSegmentation as _;
@@ -7,10 +10,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 use super::overlay::{Action, Kind, Overlay};
 use super::viewport::id_of;
 use super::{App, Output};
-use crate::model::rows::Key;
-use crate::model::sanitise;
-use crate::timeline::Conversation;
-use crate::ui::complete::{Completion, complete, complete_path};
+use crate::complete::{Completion, complete, complete_path};
 
 const CTRL: Modifiers = Modifiers::CONTROL;
 const ALT: Modifiers = Modifiers::ALT;

@@ -6,6 +6,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use decury::base::id::MessageId;
+use decury_model::rows::{Key, Quote};
+use decury_model::timeline::{Content, Delivery, File, Flag, Item, Message, Transfer};
+use decury_model::{Chat, FileState, size};
 use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Stylize as _};
@@ -16,11 +19,8 @@ use super::picture::Link;
 use super::state::State;
 use super::viewport::{Anchor, Viewport, id_of};
 use super::wrap::{cell, colour_of, cut, rule, styled, width, wrap};
-use crate::model::rows::{Key, Quote};
-use crate::model::{Chat, FileState, size};
-use crate::timeline::{Content, Delivery, File, Flag, Item, Message, Transfer};
-use crate::ui::file_lines::{progress, waiting_for};
-use crate::ui::status_lines::marks;
+use crate::file_lines::{progress, waiting_for};
+use crate::status_lines::marks;
 
 /// The columns of the time, and of the marks of delivery.
 const TIME: usize = 6;

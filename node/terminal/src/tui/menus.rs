@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury_model::journal_record::FoundMessage;
+use decury_model::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
+use decury_model::{Alerts, Chat, FileState, fold};
 
 use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
 use super::state::{State, counted};
-use crate::model::journal_record::FoundMessage;
-use crate::model::{Alerts, Chat, FileState, fold};
-use crate::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
-use crate::ui::lists::receipt_line;
+use crate::lists::receipt_line;
 
 const EMOJI: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "👎"];
 

@@ -7,7 +7,7 @@
 //! joins them. `attached` does that for the terminal of another process.
 
 mod actions;
-pub(crate) mod attached;
+pub mod attached;
 pub mod display;
 mod draft;
 mod events;
@@ -22,7 +22,7 @@ mod overlay;
 mod picture;
 mod requests;
 mod state;
-pub(crate) mod threads;
+pub mod threads;
 mod upkeep;
 mod viewport;
 mod wrap;
@@ -33,15 +33,15 @@ use std::path::{Path, PathBuf};
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
+use decury_model::rows::{Key, Position};
+use decury_model::timeline::{Request, Scene, Update};
+use decury_model::{Chat, InputLine};
 use jiff::tz::TimeZone;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::model::Model;
 use super::status_lines::{LineSettings, StatusLines};
-use crate::model::rows::{Key, Position};
-use crate::model::{Chat, InputLine};
-use crate::timeline::{Request, Scene, Update};
 use draft::Draft;
 use notices::Notices;
 use overlay::{Areas, Kind, Menu, Overlay, Question};
@@ -51,20 +51,22 @@ use state::State;
 use viewport::{Opening, Viewport};
 
 /// The smallest window, in columns and rows.
-pub(crate) const SIZE_MIN: (u16, u16) = (40, 10);
+pub const SIZE_MIN: (u16, u16) = (40, 10);
 const RECEIVERS_MAX: usize = 2_000;
 
 /// What the screen needs from its surroundings.
 #[derive(Clone, Debug)]
-pub(crate) struct Settings {
-    pub(crate) lines: LineSettings,
-    pub(crate) zone: TimeZone,
+pub struct Settings {
+    /// The settings that it shares with line mode.
+    pub lines: LineSettings,
+    /// The zone in which it shows times.
+    pub zone: TimeZone,
     /// The working directory of the user's terminal.
-    pub(crate) directory: PathBuf,
+    pub directory: PathBuf,
     /// Returns the names in a folder, as seen from that directory, for completion.
-    pub(crate) list: fn(&Path, &str) -> Vec<String>,
+    pub list: fn(&Path, &str) -> Vec<String>,
     /// Returns the folder for fetched files.
-    pub(crate) downloads: fn() -> io::Result<PathBuf>,
+    pub downloads: fn() -> io::Result<PathBuf>,
 }
 
 /// What the screen asks of the node and of the terminal.
@@ -98,7 +100,7 @@ enum Purpose {
 
 /// The state of the screen.
 #[derive(Debug)]
-pub(crate) struct App {
+pub struct App {
     state: State,
     /// What the timeline was last told.
     position: Option<Position>,
@@ -134,7 +136,7 @@ pub(crate) struct App {
 
 impl App {
     /// Creates the screen of a node that begins in `open`. `typed` has the lines of former runs.
-    pub(crate) fn new(settings: Settings, open: Option<Chat>, typed: Vec<String>) -> App {
+    pub fn new(settings: Settings, open: Option<Chat>, typed: Vec<String>) -> App {
         let Settings { lines, zone, directory, list, downloads } = settings;
         App {
             state: State {
@@ -278,11 +280,12 @@ impl App {
     }
 
     /// Takes nothing for read until the user turns to this terminal, which may not report that a browser covers it.
-    pub(crate) fn start_behind_browser(&mut self) {
+    pub fn start_behind_browser(&mut self) {
         self.has_focus = false;
     }
 
-    pub(crate) fn set_join_links(&mut self, groups: BTreeSet<GroupName>) {
+    /// Sets the groups that visitors can ask to join.
+    pub fn set_join_links(&mut self, groups: BTreeSet<GroupName>) {
         self.state.join_links = groups;
     }
 

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use decury_model::timeline::Standing;
 use ratatui::style::Stylize as _;
 use ratatui::text::Line;
 
 use super::state::State;
 use super::wrap::{rule, wrap};
-use crate::timeline::Standing;
 
 const NEWS_MAX: usize = 200;
 /// The microseconds after which news leaves the banner, and after which a user who types has seen it.

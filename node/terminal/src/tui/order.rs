@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::rows::Receipt;
+use decury_model::timeline::{Delivery, Flag, Group, Message};
 use ratatui::style::Stylize as _;
 use ratatui::text::{Line, Span};
 
@@ -10,8 +12,6 @@ use super::log::plain;
 use super::state::State;
 use super::viewport::id_of;
 use super::wrap::{colour_of, cut, width, wrap};
-use crate::model::rows::Receipt;
-use crate::timeline::{Delivery, Flag, Group, Message};
 
 const LEGEND: &str = "● wrote  ▶ got it  ○ holds it back  · on its way";
 const FIFO: &str = "In this group, messages do not show what their author had read.";

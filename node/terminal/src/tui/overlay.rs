@@ -3,6 +3,9 @@
 use std::path::PathBuf;
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::qr_code;
+use decury_model::rows::Key;
+use decury_model::{Chat, PassPhrase};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Position, Rect};
 use ratatui::style::{Color, Stylize as _};
@@ -11,9 +14,6 @@ use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
 
 use super::picture::Link;
 use super::wrap::{cut, width, wrap};
-use crate::model::rows::Key;
-use crate::model::{Chat, PassPhrase};
-use crate::ui::qr_code;
 
 /// The columns of the text beside a QR code.
 const BESIDE_MIN: usize = 22;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::model::{Chat, Command, InputLine};
+use decury_model::{Chat, Command, InputLine};
 
 /// The purpose of a line. One that has none here is a command of the user, whose answers are shown.
 #[derive(Debug, PartialEq, Eq)]

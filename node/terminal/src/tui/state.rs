@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
+use decury_model::Chat;
+use decury_model::rows::{UNREAD_MAX, Unread};
+use decury_model::timeline::{Conversation, Group, Membership, Person, Scene, Standing};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
 use super::viewport::Viewport;
-use crate::model::Chat;
-use crate::model::rows::{UNREAD_MAX, Unread};
-use crate::timeline::{Conversation, Group, Membership, Person, Scene, Standing};
-use crate::ui::model::Model;
+use crate::model::Model;
 
 #[derive(Debug)]
 pub(super) struct State {

@@ -11,31 +11,32 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, never, sele
 use decury::base::time;
 use decury::io::{SystemClock, Waker};
 use decury_cli::platform::{signals, terminal};
+use decury_model::FrontEnd;
+use decury_model::SessionEvent;
+use decury_model::timeline::{Request, Update};
 use termina::Event;
 
 use super::display::{self, Display};
 use super::keyboard::Keyboard;
 use super::{App, Output};
-use crate::model::SessionEvent;
-use crate::timeline::{Request, Update};
-use crate::ui::FrontEnd;
-use crate::ui::terminal::line_history::LineHistory;
-use crate::ui::threads::{InputThread, OutputThread, Requests};
+use crate::line_editor::line_history::LineHistory;
+use crate::threads::{InputThread, OutputThread, Requests};
 
 /// The least time between two pictures for events.
-pub(crate) const FRAME: Duration = Duration::from_millis(33);
-pub(crate) const TICK: Duration = Duration::from_secs(1);
+pub const FRAME: Duration = Duration::from_millis(33);
+/// The longest time between two pictures.
+pub const TICK: Duration = Duration::from_secs(1);
 /// How long a signal to stop may take to arrive. Without a shell that could continue the process, it never does.
-pub(crate) const STOPS_WITHIN: Duration = Duration::from_millis(500);
+pub const STOPS_WITHIN: Duration = Duration::from_millis(500);
 /// The number of keys that are read ahead.
 const KEYS_MAX: usize = 4_096;
 /// The bytes of one read from the terminal, and the number of reads that wait to be decoded.
-pub(crate) const READ_BYTES: usize = 16 * 1024;
+pub const READ_BYTES: usize = 16 * 1024;
 const READS_MAX: usize = 256;
 
 /// The running screen.
 #[derive(Clone, Debug)]
-pub(crate) struct FullScreen {
+pub struct FullScreen {
     app: Arc<Mutex<App>>,
     display: Arc<Display>,
     changed: Sender<()>,
@@ -46,7 +47,7 @@ pub(crate) struct FullScreen {
 
 impl FullScreen {
     /// Takes the terminal over, and starts the threads.
-    pub(crate) fn start(
+    pub fn start(
         app: App,
         typed: LineHistory,
         waker: Waker,
@@ -81,25 +82,25 @@ impl FullScreen {
     }
 
     /// Shows a line of the program itself. Returns false if the screen has ended.
-    pub(crate) fn note(&self, line: &str) -> bool {
+    pub fn note(&self, line: &str) -> bool {
         self.app().notices.add(unix_micros(), line.to_owned());
         _ = self.changed.try_send(());
         !self.display.has_ended()
     }
 
     /// Returns the screen's next request to the timeline.
-    pub(crate) fn take_request(&self) -> Option<Request> {
+    pub fn take_request(&self) -> Option<Request> {
         self.requests.try_recv().ok()
     }
 
     /// Hands the screen an update of the timeline.
-    pub(crate) fn update(&self, update: Update) {
+    pub fn update(&self, update: Update) {
         _ = self.updates.send(update);
         _ = self.changed.try_send(());
     }
 
     /// Restores the terminal.
-    pub(crate) fn end(&self) {
+    pub fn end(&self) {
         self.display.end();
     }
 
@@ -108,7 +109,8 @@ impl FullScreen {
     }
 }
 
-pub(crate) fn unix_micros() -> u64 {
+/// Returns the time of day in microseconds since 1970.
+pub fn unix_micros() -> u64 {
     jiff::Timestamp::now().as_microsecond().try_into().unwrap_or(0)
 }
 

@@ -1,10 +1,10 @@
 //! The menu about the user's computers, key and backups, and the questions that it leads to.
 
-use decury_cli::typed_path;
+use decury_files::typed_path;
+use decury_model::{Command, PassPhrase, Upkeep};
 
 use super::App;
 use super::overlay::{Action, Kind, Menu, Question};
-use crate::model::{Command, PassPhrase, Upkeep};
 
 pub(super) fn menu() -> Menu {
     let new_key = "Replace your key? Do that if a computer was lost or stolen. Your other computers get nothing more until you \

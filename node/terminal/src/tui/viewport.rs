@@ -1,10 +1,9 @@
 //! The user's place in the open conversation, and the window of the timeline that it needs.
 
 use decury::base::id::MessageId;
-
-use crate::model::Chat;
-use crate::model::rows::{Key, Position};
-use crate::timeline::{Item, Message, Scene, Window};
+use decury_model::Chat;
+use decury_model::rows::{Key, Position};
+use decury_model::timeline::{Item, Message, Scene, Window};
 
 /// The items to ask for on each side of the user's place, and how few make the screen ask again.
 const REACH: usize = 200;

@@ -1,14 +1,14 @@
 //! Fits styled text into rows of a terminal.
 
 use decury::base::id::UserName;
+use decury_model::markup;
+use decury_model::timeline::Message;
 use ratatui::buffer::CellWidth as _;
 use ratatui::style::{Color, Style, Stylize as _};
 use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use crate::model::markup;
-use crate::timeline::Message;
-use crate::ui::colour;
+use crate::colour;
 
 /// The longest character with its accents, in bytes. Terminals draw more of them over other rows.
 const GRAPHEME_MAX: usize = 64;

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use crate::web::site::Site;
+use crate::site::Site;
 
 static FILES: &[(&str, &[u8])] = &[
     ("index.html", include_bytes!("page/index.html")),

@@ -7,14 +7,14 @@ mod files;
 
 use std::net::SocketAddr;
 
+use decury_playground::Playground;
 use decury_tracker::stream_machine::StreamId;
 
 use super::access::Access;
 use super::small_server::{Service, SmallServer};
-use crate::playground::Playground;
 
 /// Returns the server of the lesson's page.
-pub(crate) fn server(bound: SocketAddr) -> SmallServer<Playground> {
+pub fn server(bound: SocketAddr) -> SmallServer<Playground> {
     SmallServer::with(Playground::default(), Access::new(bound, None, &[0; 32], false), &files::SITE)
 }
 

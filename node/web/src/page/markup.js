@@ -1,4 +1,4 @@
-// Shows markup. The node has found the parts of each message, with the parser of the terminal (node/src/ui/markup.rs).
+// Shows markup. The node has found the parts of each message, with the parser of the terminal (node/terminal/src/markup.rs).
 
 import { make } from './dom.js';
 

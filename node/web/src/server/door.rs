@@ -2,17 +2,17 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
+use decury_model::{
+    Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold,
+};
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::{Connection, HOST, PageServer, SeatId, write};
-use crate::model::{
-    Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold,
-};
-use crate::web::page_json;
-use crate::web::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
+use crate::page_json;
+use crate::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
 
 /// The only message that a socket at the door may send.
 #[derive(Deserialize)]
@@ -22,7 +22,7 @@ struct Knock {
 
 impl PageServer {
     /// Executes a command of the host. For an address, the server must listen in the network already.
-    pub(in crate::web) fn handle_request(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
+    pub(crate) fn handle_request(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
         let done = match request {
             DoorRequest::Visitors(group, way) => return self.set_entrance(re, Some(group), way),
             DoorRequest::Link(way) => return self.set_entrance(re, None, way),
@@ -66,11 +66,11 @@ impl PageServer {
         }
     }
 
-    pub(in crate::web) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
+    pub(crate) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
         self.report(SessionEvent::Error { re, code, id: None, text });
     }
 
-    pub(in crate::web) fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {
+    pub(crate) fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {
         self.report(SessionEvent::Notice { re, notice: Notice::People(notice) });
     }
 

@@ -6,12 +6,12 @@ use decury::base::time::Instant;
 use decury_tracker::stream_machine::StreamId;
 
 use super::{ADMIT_WITHIN, Connection, HOST, PageServer, SeatId, write};
-use crate::web::files::SITE;
-use crate::web::page_socket::PageSocket;
-use crate::web::reception::Entry;
-use crate::web::request::{self, HttpAnswer};
-use crate::web::response::{CONTINUE, HttpResponse};
-use crate::web::transfer::{Resource, Transfer};
+use crate::files::SITE;
+use crate::page_socket::PageSocket;
+use crate::reception::Entry;
+use crate::request::{self, HttpAnswer};
+use crate::response::{CONTINUE, HttpResponse};
+use crate::transfer::{Resource, Transfer};
 
 /// Time for the next request, and for further bytes of an upload.
 pub(super) const KEEP_ALIVE: Duration = Duration::from_secs(30);

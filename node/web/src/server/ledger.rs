@@ -5,9 +5,10 @@
 
 use std::collections::VecDeque;
 
+use decury_model::line_number::LineNumber;
+
 use super::PAGES_MAX;
-use crate::model::line_number::LineNumber;
-use crate::web::page_lines::LineId;
+use crate::page_lines::LineId;
 
 pub(super) const ENTRIES_MAX: usize = 4_096;
 /// A longer answer to a query is not kept, and the query runs again.

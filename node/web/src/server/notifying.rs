@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use decury_model::Notification;
 use serde_json::json;
 
 use super::{Connection, PageServer, SeatId};
-use crate::model::Notification;
-use crate::web::page_json;
+use crate::page_json;
 
 impl PageServer {
     /// Whether a page of this user shows notifications, perhaps `only_here` on this computer.
-    pub(in crate::web) fn notifies(&self, seat: SeatId, only_here: bool) -> bool {
+    pub(crate) fn notifies(&self, seat: SeatId, only_here: bool) -> bool {
         self.connections.values().any(|connection| match connection {
             Connection::Page(page) => {
                 page.seat == seat && page.notifies.is_some() && (page.is_local || !only_here)
@@ -19,7 +19,7 @@ impl PageServer {
         })
     }
 
-    pub(in crate::web) fn handle_notification(&mut self, seat: SeatId, notification: &Notification) {
+    pub(crate) fn handle_notification(&mut self, seat: SeatId, notification: &Notification) {
         let Notification { chat, title, body, .. } = notification;
         let line = page_json::line_of(
             &json!({ "event": "notification", "chat": chat, "title": title, "body": body }),

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crate::model::line_number::LineNumber;
-use crate::model::{FileReport, FileState, SessionEvent};
-use crate::web::snapshot::Snapshot;
+use decury_model::line_number::LineNumber;
+use decury_model::{FileReport, FileState, SessionEvent};
+
+use crate::snapshot::Snapshot;
 
 /// The largest file that a visitor sends or gets.
 const FILE_MAX: u64 = 256 << 20;

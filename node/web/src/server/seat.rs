@@ -5,24 +5,24 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::{GroupName, UserName};
+use decury_model::line_number::LineNumber;
+use decury_model::timeline::{Request, ScreenId};
+use decury_model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
 use serde_json::Value;
 
 use super::Page;
 use super::ledger::{Attempt, Ledger};
 use super::quota::Quota;
-use crate::model::line_number::LineNumber;
-use crate::model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
-use crate::timeline::{Request, ScreenId};
-use crate::web::files::SITE;
-use crate::web::page_files::{ABSENT, PageFileTask, PageUploads};
-use crate::web::page_lines::{self, LineId, PagePlaces};
-use crate::web::routing::OWN_LINE;
-use crate::web::snapshot::Snapshot;
-use crate::web::transfer::{Action, Resource, Transfer};
-use crate::web::{page_json, visitor_rules};
+use crate::files::SITE;
+use crate::page_files::{ABSENT, PageFileTask, PageUploads};
+use crate::page_lines::{self, LineId, PagePlaces};
+use crate::routing::OWN_LINE;
+use crate::snapshot::Snapshot;
+use crate::transfer::{Action, Resource, Transfer};
+use crate::{page_json, visitor_rules};
 
 /// The size of a visitor's stored messages in each conversation, and so of an export.
-pub(crate) const VISITOR_HISTORY: u64 = 16 << 20;
+pub const VISITOR_HISTORY: u64 = 16 << 20;
 
 /// The name of a visitor, or [`HOST`].
 pub(crate) type SeatId = Option<UserName>;

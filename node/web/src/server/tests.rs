@@ -6,20 +6,20 @@ mod state;
 mod typed;
 mod visitors;
 
+use std::path::PathBuf;
+
 use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
 use decury::identity::UserSecret;
 use decury::order::Order;
+use decury_model::{Chat, Command, sample};
 use serde_json::Value;
 use tungstenite::protocol::Role;
 
-use std::path::PathBuf;
-
 use super::*;
-use crate::model::{Chat, Command, sample};
-use crate::web::files::SITE;
-use crate::web::page_socket::PAGE_MESSAGE_MAX;
-use crate::web::request::REQUEST_MAX;
+use crate::files::SITE;
+use crate::page_socket::PAGE_MESSAGE_MAX;
+use crate::request::REQUEST_MAX;
 
 const HOST: &str = "127.0.0.1:8000";
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };

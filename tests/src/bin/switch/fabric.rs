@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::fault::Fate;
-use decury_node::model::FaultRule;
+use decury_model::FaultRule;
 
 /// Largest number of frames under way. Further frames are lost, as in a switch whose buffers are full.
 const FRAMES_MAX: usize = 1 << 16;

@@ -8,10 +8,10 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, ViewId};
 use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
-use decury_node::model::{InputLine, Notice, SessionEvent};
-use decury_node::session::Session;
-use decury_node::ui::input::parse;
-use decury_node::ui::line_reader::InputText;
+use decury_engine::session::Session;
+use decury_model::input::line_reader::InputText;
+use decury_model::input::parse;
+use decury_model::{InputLine, Notice, SessionEvent};
 
 use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
 use crate::sim::household::WITHOUT_SYNC;

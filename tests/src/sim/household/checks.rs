@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
-use decury_node::model::journal_record::HistoryEntry;
-use decury_node::model::rows::Receipt;
-use decury_node::model::{Chat, Restored};
+use decury_model::journal_record::HistoryEntry;
+use decury_model::rows::Receipt;
+use decury_model::{Chat, Restored};
 
 use super::Verdict;
 use super::diary::{Diary, marker, serial};

@@ -7,10 +7,8 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, UserName, ViewId};
 use decury::base::limits::STORE_MESSAGES;
 use decury::identity::UserKey;
-use decury_node::model::{
-    Arrival, Change, Chat, KeyNotice, Notice, Origin, PeopleNotice, SessionEvent, Text,
-    journal_record::HistoryEntry,
-};
+use decury_model::journal_record::HistoryEntry;
+use decury_model::{Arrival, Change, Chat, KeyNotice, Notice, Origin, PeopleNotice, SessionEvent, Text};
 
 use super::Verdict;
 use super::notifications::Desktop;

@@ -15,13 +15,13 @@ use decury::endpoint::{Endpoint, Protection};
 use decury::group::HistoryBounds;
 use decury::identity::NodeKeys;
 use decury::machine::{Machine, Wakeup};
+use decury_engine::session::{Session, SessionConfig, TrackerChoice};
+use decury_model::input::line_reader::InputText;
+use decury_model::input::parse;
+use decury_model::journal_record::SENDERS_MAX;
+use decury_model::{InputLine, JournalRecord, StoreTask};
 use decury_node::cli::DecuryArgs;
-use decury_node::model::journal_record::SENDERS_MAX;
-use decury_node::model::{InputLine, JournalRecord, StoreTask};
 use decury_node::runtime::config_of_options;
-use decury_node::session::{Session, SessionConfig, TrackerChoice};
-use decury_node::ui::input::parse;
-use decury_node::ui::line_reader::InputText;
 use decury_tracker::stream_machine::StreamMachine;
 
 use super::Verdict;

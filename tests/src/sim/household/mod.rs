@@ -21,7 +21,7 @@ use decury::base::rng::Rng;
 use decury::base::version::Capabilities;
 use decury::fault::{Fault, Ratio};
 use decury::wire::{BATCHES, CARDS, LONG_HISTORY, RECEIPTS};
-use decury_node::model::Chat;
+use decury_model::Chat;
 
 use super::checks::Violation;
 use super::host::Habits;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{MessageId, UserName};
-use decury_node::model::{Chat, Notification, Text};
+use decury_model::{Chat, Notification, Text};
 
 use super::Verdict;
 use crate::sim::node_disk::NodeDisk;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use decury::base::id::MessageId;
-use decury_node::model::Chat;
+use decury_model::Chat;
 
 use super::diary::marker;
 use super::setup::FOUNDER;

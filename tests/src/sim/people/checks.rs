@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::StoredMessage;
-use decury_node::model::payload::extra::Extra;
-use decury_node::model::{Amendment, Change, Chat, Restored};
+use decury_model::payload::extra::Extra;
+use decury_model::{Amendment, Change, Chat, Restored};
 
 use super::journal::{Journal, Revision, extra, marker, serial};
 use super::{ADMIN, Broken, FOUNDER, Setup, host_of, name};

@@ -12,13 +12,14 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
-use decury_node::model::{
+use decury_engine::session::{Session, SessionConfig};
+use decury_model::input::line_reader::InputText;
+use decury_model::input::parse;
+use decury_model::journal_record::LookedUp;
+use decury_model::{
     Accepted, Arrival, Chat, HostName, InputLine, JournalRecord, Notice, Origin, PeopleNotice, SessionEvent,
-    StoreReply, StoreTask, journal_record::LookedUp,
+    StoreReply, StoreTask,
 };
-use decury_node::session::{Session, SessionConfig};
-use decury_node::ui::input::parse;
-use decury_node::ui::line_reader::InputText;
 use decury_tracker::stream_machine::StreamMachine;
 
 use super::journal::{Journal, Removal, Revision, StoredCopy, serial};

@@ -8,9 +8,9 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName, ViewId};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
-use decury_node::model::charter::Charter;
-use decury_node::model::payload::extra::Extra;
-use decury_node::model::{Change, Chat, Invitation, Text};
+use decury_model::charter::Charter;
+use decury_model::payload::extra::Extra;
+use decury_model::{Change, Chat, Invitation, Text};
 
 use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name, secret};
 use crate::sim::HostId;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use decury::base::id::MessageId;
 use decury::fault::{Fault, Ratio};
-use decury_node::model::Chat;
+use decury_model::Chat;
 
 use super::journal::marker;
 use super::{ADMIN, FOUNDER, PeopleRun, name};

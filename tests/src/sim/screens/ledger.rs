@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
-use decury_node::model::rows::{Key, Receipt};
-use decury_node::model::{Chat, JournalRecord, StoreTask};
-use decury_node::timeline::{Content, Delivery, Scene};
+use decury_model::rows::{Key, Receipt};
+use decury_model::timeline::{Content, Delivery, Scene};
+use decury_model::{Chat, JournalRecord, StoreTask};
 
 use super::Verdict;
 

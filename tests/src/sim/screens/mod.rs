@@ -12,10 +12,10 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury_node::model::StoreTask;
-use decury_node::model::rows::Position;
-use decury_node::session::{Session, SessionConfig};
-use decury_node::timeline::{Request, Scene, ScreenId};
+use decury_engine::session::{Session, SessionConfig};
+use decury_model::StoreTask;
+use decury_model::rows::Position;
+use decury_model::timeline::{Request, Scene, ScreenId};
 
 use super::checks::Violation;
 use super::node_disk::NodeDisk;

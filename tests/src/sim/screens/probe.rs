@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
-use decury_node::model::rows::{Key, Position, Receipt, Unread};
-use decury_node::model::{Chat, Restored, StoreTask};
-use decury_node::session::{Session, SessionConfig};
-use decury_node::timeline::{Content, Item, Request, Scene, ScreenId};
+use decury_engine::session::{Session, SessionConfig};
+use decury_model::rows::{Key, Position, Receipt, Unread};
+use decury_model::timeline::{Content, Item, Request, Scene, ScreenId};
+use decury_model::{Chat, Restored, StoreTask};
 
 use super::{Ledger, Screen, Verdict};
 use crate::sim::node_disk::NodeDisk;

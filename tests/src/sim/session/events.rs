@@ -3,7 +3,8 @@
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId};
 use decury::endpoint::ViewInfo;
-use decury_node::model::{Arrival, Chat, LiveDelivery, Notice, SessionEvent, journal_record::HistoryEntry};
+use decury_model::journal_record::HistoryEntry;
+use decury_model::{Arrival, Chat, LiveDelivery, Notice, SessionEvent};
 
 use super::{SessionHost, TRY_AGAIN, TypedLine};
 use crate::sim::host_event::{Delivery, HostEvent, Noticed, ViewDifference};

@@ -17,10 +17,10 @@ use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
-use decury_node::model;
-use decury_node::model::journal_record::{SENDERS_MAX, StoredGroup};
-use decury_node::model::{Chat, HostName, InputLine, JournalRecord, Origin, StoreTask};
-use decury_node::session::{Ending, Session, SessionConfig};
+use decury_engine::session::{Ending, Session, SessionConfig};
+use decury_model as model;
+use decury_model::journal_record::{SENDERS_MAX, StoredGroup};
+use decury_model::{Chat, HostName, InputLine, JournalRecord, Origin, StoreTask};
 use decury_tracker::stream_machine::StreamMachine;
 
 use crate::sim::checks::Violation;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use decury_node::model::Invitation;
+use decury_model::Invitation;
 
 use super::{V0_2, address, covers, fingerprint};
 use crate::harness::{RunningTracker, TestWorld};

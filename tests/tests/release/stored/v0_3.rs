@@ -5,7 +5,7 @@ use std::net::UdpSocket;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use decury_node::model::DeviceCode;
+use decury_model::DeviceCode;
 use serde_json::Value;
 
 use super::whole::{WITH_PAGE, assert_whole, restore_backup};

@@ -1,11 +1,11 @@
 //! Deletes the user's account at the tracker.
 
 use decury::base::id::UserName;
+use decury_model::{AccountNotice, ErrorCode};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::model::{AccountNotice, ErrorCode};
 use crate::session::context::{Asker, Core, Part};
-use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The deletion of the user's account.
 #[derive(Clone, Debug, Default)]

@@ -5,11 +5,11 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::time::Instant;
+use decury_model::account_notice::name_taken;
+use decury_model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::tracker_token;
-use crate::model::account_notice::name_taken;
-use crate::model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
 use crate::session::context::{Core, Ending, SessionPhase};
 
 /// Time for a sign-in over a slow link, from the tracker's first bytes.

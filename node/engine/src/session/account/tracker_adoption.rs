@@ -3,7 +3,8 @@
 //! That happens only if the user has chosen no tracker and is in no group yet. So an invitation cannot take a node away
 //! from the tracker of its groups.
 
-use crate::model::{Invitation, JournalRecord, Restored};
+use decury_model::{Invitation, JournalRecord, Restored};
+
 use crate::session::context::{Core, TrackerChoice};
 
 /// The state of the adoption in this run.

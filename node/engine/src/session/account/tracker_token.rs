@@ -1,8 +1,8 @@
 //! Keeps the tokens of the closed trackers that invitations name, and explains why such a tracker refuses the user.
 
+use decury_model::{ErrorCode, Invitation, JournalRecord};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::model::{ErrorCode, Invitation, JournalRecord};
 use crate::session::context::{Core, TrackerChoice};
 
 /// Keeps the token of an invitation, for this run and later ones. It is shown only at the invitation's address.

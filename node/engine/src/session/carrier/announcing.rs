@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 
 use decury::base::id::UserName;
 use decury::identity::UserKey;
+use decury_model::payload::note::Note;
+use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_tracker::client::QuestionFailure;
 
 use super::{Carrier, node_of};
-use crate::model::payload::note::Note;
-use crate::model::payload::parcel::{ParcelContent, ParcelId};
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
 

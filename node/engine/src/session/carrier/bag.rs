@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 
 use decury::base::id::Incarnation;
 use decury::identity::UserKey;
+use decury_model::JournalRecord;
+use decury_model::payload::parcel::{Parcel, ParcelId};
 use thiserror::Error;
 
-use crate::model::JournalRecord;
-use crate::model::payload::parcel::{Parcel, ParcelId};
 use crate::session::context::Core;
 
 /// The quota of one sender.

@@ -12,12 +12,12 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
+use decury_model::payload::note::Note;
+use decury_model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId};
+use decury_model::rows::Receipt;
+use decury_model::{Chat, Origin};
 use thiserror::Error;
 
-use crate::model::payload::note::Note;
-use crate::model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId};
-use crate::model::rows::Receipt;
-use crate::model::{Chat, Origin};
 use crate::session::context::{Core, Effect, Part};
 use announcing::ANNOUNCEMENT;
 use bag::{Bag, NotCarried, SENDER_PARCELS};

@@ -8,10 +8,9 @@ use decury::base::id::UserName;
 use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
 use decury::identity::UserKey;
+use decury_model::{AlertRules, FaultRule, HostName};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
-
-use crate::model::{AlertRules, FaultRule, HostName};
 
 /// A session's configuration.
 #[derive(Clone, Debug)]

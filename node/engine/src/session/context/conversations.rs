@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::GroupName;
+use decury_model::charter::Charter;
+use decury_model::conversation::{Conversation, GroupIdentity};
+use decury_model::group_facts::{GroupFacts, StoredFacts};
+use decury_model::invitation::SECRET_NAME_MAX;
+use decury_model::{Chat, JournalRecord, MembershipNotice};
 
 use super::Core;
-use crate::model::charter::Charter;
-use crate::model::conversation::{Conversation, GroupIdentity};
-use crate::model::group_facts::{GroupFacts, StoredFacts};
-use crate::model::invitation::SECRET_NAME_MAX;
-use crate::model::{Chat, JournalRecord, MembershipNotice};
 
 /// The group to which each stored history belongs.
 #[derive(Clone, Debug)]

@@ -8,14 +8,14 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
+use decury_model::invitation_line;
+use decury_model::journal_record::HistoryEntry;
+use decury_model::payload::{self, group_codec, private_codec};
+use decury_model::times::Times;
+use decury_model::{Accepted, Arrival, Chat, JournalRecord, Origin, Restored, SessionEvent};
 
 use super::Core;
 use super::duplicates::DuplicateFilter;
-use crate::model::invitation_line;
-use crate::model::journal_record::HistoryEntry;
-use crate::model::payload::{self, group_codec, private_codec};
-use crate::model::times::Times;
-use crate::model::{Accepted, Arrival, Chat, JournalRecord, Origin, Restored, SessionEvent};
 
 /// What the entrance remembers of earlier messages.
 #[derive(Clone, Debug)]

@@ -10,8 +10,7 @@
 use std::collections::VecDeque;
 
 use decury::base::id::MessageId;
-
-use crate::model::{Accepted, JournalRecord, StoreTask, payload};
+use decury_model::{Accepted, JournalRecord, StoreTask, payload};
 
 /// The state of the store as the session knows it, and the tasks on their way there.
 #[derive(Clone, Debug, Default)]

@@ -6,8 +6,7 @@ use decury::base::id::UserName;
 use decury::base::recent::Recent;
 use decury::endpoint::Endpoint;
 use decury::identity::UserKey;
-
-use crate::model::journal_record::{KNOWN_USERS_MAX, KnownUser};
+use decury_model::journal_record::{KNOWN_USERS_MAX, KnownUser};
 
 /// The known users, and the keys that others have shown under their names.
 #[derive(Clone, Debug)]

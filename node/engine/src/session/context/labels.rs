@@ -11,12 +11,12 @@ use decury::base::id::{GroupName, MemberId, UserName};
 use decury::base::limits::{GROUPS_MAX, INSERTED_WITHIN, MEMBERS_MAX};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
+use decury_model::payload::private_codec;
+use decury_model::payload::stamp::Stamp;
+use decury_model::times::{self, Times};
+use decury_model::{Chat, LiveDelivery, Notice, Origin, Restored};
 
 use super::Core;
-use crate::model::payload::private_codec;
-use crate::model::payload::stamp::Stamp;
-use crate::model::times::{self, Times};
-use crate::model::{Chat, LiveDelivery, Notice, Origin, Restored};
 
 /// How far a member's clock may be ahead before the user is told.
 const AHEAD_MAX: Duration = Duration::from_secs(3_600);

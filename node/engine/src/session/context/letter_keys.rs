@@ -3,8 +3,7 @@
 use decury::base::id::{GroupId, UserName};
 use decury::identity::{UserKey, UserSecret};
 use decury::noise::{open_letter, seal_letter};
-
-use crate::model::{Subscription, Ticket};
+use decury_model::{Subscription, Ticket};
 
 /// The keys for letters in both directions.
 #[derive(Clone, Debug)]

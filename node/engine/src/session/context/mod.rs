@@ -42,17 +42,17 @@ use decury::endpoint::{
 };
 use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
+use decury_model::invitation::most_useful;
+use decury_model::payload::group_codec;
+use decury_model::rows::{MessageRange, Receipt};
+use decury_model::timeline::{Timeline, lines};
+use decury_model::times::Times;
+use decury_model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, SessionEvent};
+use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 
-use crate::model::invitation::most_useful;
-use crate::model::payload::group_codec;
-use crate::model::rows::{MessageRange, Receipt};
-use crate::model::times::Times;
-use crate::model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, SessionEvent};
-use crate::timeline::{Timeline, lines};
 pub use config::{SessionConfig, TrackerChoice};
-use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use figures::RunStatistics;
 pub(crate) use group_states::{GroupState, JoinIntent, Leave, select};
 use journal::Journal;

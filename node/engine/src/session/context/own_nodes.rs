@@ -6,9 +6,9 @@ use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::wire::{IDENTITIES, SYNC};
+use decury_model::payload::device::{Status, is_key_request};
 
 use super::Core;
-use crate::model::payload::device::{Status, is_key_request};
 
 /// The other nodes of this user.
 #[derive(Clone, Debug, Default)]

@@ -6,15 +6,15 @@ use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury::order::Order;
+use decury_model::obstacle::AbsenceCause;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::note::Note;
+use decury_model::payload::parcel::{ParcelContent, ParcelId};
+use decury_model::retirement::Retirement;
+use decury_model::{Chat, FileNote, FileOffer};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 use super::Core;
-use crate::model::obstacle::AbsenceCause;
-use crate::model::payload::extra::Extra;
-use crate::model::payload::note::Note;
-use crate::model::payload::parcel::{ParcelContent, ParcelId};
-use crate::model::retirement::Retirement;
-use crate::model::{Chat, FileNote, FileOffer};
-use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// A part with deadlines or pending work. The session calls each method on all such parts.
 pub(crate) trait Part {

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
-
-use super::{Core, Effect, Recall};
-use crate::model::journal_record::KNOWN_USERS_MAX;
-use crate::model::payload::stamp::Stamp;
-use crate::model::{
+use decury_model::journal_record::KNOWN_USERS_MAX;
+use decury_model::payload::stamp::Stamp;
+use decury_model::{
     Arrival, Chat, DisplayName, ErrorCode, JournalRecord, Names, PeopleNotice, Person, SessionEvent, looks,
 };
+
+use super::{Core, Effect, Recall};
 
 /// The change of the time of day, in microseconds, from which peers get a new card.
 const STEP: u64 = 50_000;

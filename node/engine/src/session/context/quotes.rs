@@ -1,10 +1,10 @@
 //! Lets the events of replies wait for the messages that they answer, for a front end that only has events.
 
 use decury::base::id::MessageId;
+use decury_model::rows::{Key, Quote};
+use decury_model::{Arrival, Chat, Origin, SessionEvent, StoreTask};
 
 use super::Core;
-use crate::model::rows::{Key, Quote};
-use crate::model::{Arrival, Chat, Origin, SessionEvent, StoreTask};
 
 impl Core {
     pub(super) fn ask_for_quote(&mut self, event: &SessionEvent) {

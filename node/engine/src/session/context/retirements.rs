@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::{KeyChange, UserKey};
+use decury_model::retirement::Retirement;
+use decury_model::times::Times;
+use decury_model::{Chat, JournalRecord};
 use thiserror::Error;
 
 use super::{Core, Effect};
-use crate::model::retirement::Retirement;
-use crate::model::times::Times;
-use crate::model::{Chat, JournalRecord};
 
 /// The number of statements for one key. The second one already shows the conflict.
 const CLAIMS_MAX: usize = 2;

@@ -11,12 +11,12 @@ use decury::base::time::Instant;
 use decury::endpoint::{Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
+use decury_model::journal_record::StoredGroup;
+use decury_model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
+use decury_model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
 
 use super::sort_times::SortTimes;
 use super::{Core, Effect};
-use crate::model::journal_record::StoredGroup;
-use crate::model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
-use crate::model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
 
 /// The interval at which the store learns who is still here, in case this node crashes.
 const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);

@@ -9,12 +9,12 @@ use decury::base::id::{GroupId, GroupName};
 use decury::endpoint::Protection;
 use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
+use decury_model::charter::Charter;
+use decury_model::payload::note::GroupIds;
+use decury_model::{JournalRecord, Subscription};
 
 use super::config::SessionConfig;
 use super::{Core, Effect};
-use crate::model::charter::Charter;
-use crate::model::payload::note::GroupIds;
-use crate::model::{JournalRecord, Subscription};
 
 /// The secret groups that this node is in, joining, or returning to.
 #[derive(Clone, Debug)]

@@ -2,9 +2,9 @@
 
 use decury::base::id::GroupName;
 use decury::order::Order;
+use decury_model::{ErrorCode, Notice};
 
 use super::Core;
-use crate::model::{ErrorCode, Notice};
 
 /// The code and the text with which a line is refused.
 pub(crate) type Refusal = (ErrorCode, String);

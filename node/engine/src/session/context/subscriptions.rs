@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
+use decury_model::roster::RosterEntry;
+use decury_model::{AccountNotice, JournalRecord, Subscription, Ticket};
 
 use super::Core;
-use crate::model::roster::RosterEntry;
-use crate::model::{AccountNotice, JournalRecord, Subscription, Ticket};
 
 impl Core {
     /// Returns a user's subscription, which may be that of this node's user.

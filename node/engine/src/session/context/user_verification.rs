@@ -6,10 +6,10 @@
 
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::{Certificate, UserKey};
+use decury_model::journal_record::KnownUser;
+use decury_model::{ErrorCode, JournalRecord, Notice, PeopleNotice};
 
 use super::Core;
-use crate::model::journal_record::KnownUser;
-use crate::model::{ErrorCode, JournalRecord, Notice, PeopleNotice};
 
 impl Core {
     /// Notices other users who appear under known names.

@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, UserName};
+use decury_model::payload::stamp::Stamp;
+use decury_model::visit::HostTag;
 
 use super::Core;
-use crate::model::payload::stamp::Stamp;
-use crate::model::visit::HostTag;
 
 impl Core {
     /// Encodes this node's card. A visitor's names the host.

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use decury::base::id::GroupName;
 use decury::identity::UserKey;
+use decury_model::choice::{Choice, DatedChoice};
+use decury_model::journal_record::KnownUser;
+use decury_model::{JournalRecord, Person, Restored};
 
-use crate::model::choice::{Choice, DatedChoice};
-use crate::model::journal_record::KnownUser;
-use crate::model::{JournalRecord, Person, Restored};
 use crate::session::context::Core;
 
 /// The decisions by subject.

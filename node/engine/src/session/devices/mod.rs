@@ -14,12 +14,12 @@ use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
+use decury_model::choice::{Choice, DatedChoice};
+use decury_model::payload::device::{CHOICES_MAX, DeviceNote, GroupChoice, Status};
+use decury_model::rows::Receipt;
+use decury_model::subscription::SUBSCRIPTIONS_MAX;
+use decury_model::{Chat, DeviceNotice, JournalRecord, Restored};
 
-use crate::model::choice::{Choice, DatedChoice};
-use crate::model::payload::device::{CHOICES_MAX, DeviceNote, GroupChoice, Status};
-use crate::model::rows::Receipt;
-use crate::model::subscription::SUBSCRIPTIONS_MAX;
-use crate::model::{Chat, DeviceNotice, JournalRecord, Restored};
 use crate::session::context::{Core, Effect, OwnNode, Part};
 use choices::Choices;
 pub(crate) use pairing::Pairing;

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
+use decury_model::payload::device::{DeviceNote, Welcome};
+use decury_model::{DeviceCode, DeviceCommand, DeviceNotice, ErrorCode, HostName, PairingSecret};
 use decury_tracker::protocol::token::TrackerToken;
 
-use crate::model::payload::device::{DeviceNote, Welcome};
-use crate::model::{DeviceCode, DeviceCommand, DeviceNotice, ErrorCode, HostName, PairingSecret};
 use crate::session::context::Core;
 
 /// The time for which a code works.

@@ -8,11 +8,11 @@ use decury::base::time::Instant;
 use decury::endpoint::{Config, Correspondent, Endpoint, Event};
 use decury::identity::SecretRng;
 use decury::machine::{Machine as _, Wakeup};
+use decury_model::DeviceCode;
+use decury_model::payload::device::{DeviceNote, REQUEST_PREFIX, Welcome};
 use thiserror::Error;
 
 use super::pairing::VALID_FOR;
-use crate::model::DeviceCode;
-use crate::model::payload::device::{DeviceNote, REQUEST_PREFIX, Welcome};
 
 /// The time in which the other computer must answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
+use decury_model::charter::Charter;
+use decury_model::group_facts::{EARLIER_MAX, GroupFacts};
+use decury_model::payload::note::Note;
 use decury_tracker::client::QuestionFailure;
 
 use super::roster::SECOND;
 use super::{Facts, KnownGroup, reader};
-use crate::model::charter::Charter;
-use crate::model::group_facts::{EARLIER_MAX, GroupFacts};
-use crate::model::payload::note::Note;
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
 

@@ -2,9 +2,9 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
+use decury_model::PeopleNotice;
 
 use super::{Facts, KnownGroup};
-use crate::model::PeopleNotice;
 use crate::session::context::{Core, Effect};
 
 impl KnownGroup {

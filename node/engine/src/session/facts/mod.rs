@@ -16,10 +16,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::{GroupKey, UserKey};
+use decury_model::charter::Charter;
+use decury_model::group_facts::StoredFacts;
+use decury_model::{JournalRecord, Restored, Title};
 
-use crate::model::charter::Charter;
-use crate::model::group_facts::StoredFacts;
-use crate::model::{JournalRecord, Restored, Title};
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use exchange::ReceivedFacts;
 pub(crate) use removal::Request;

@@ -3,14 +3,14 @@
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
+use decury_model::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
+use decury_model::group_facts::GroupFacts;
+use decury_model::invitation_line;
+use decury_model::payload::note::Note;
+use decury_model::payload::parcel::ParcelContent;
+use decury_model::{ErrorCode, KeyNotice, PeopleNotice};
 
 use super::{Facts, KnownGroup, reader};
-use crate::model::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
-use crate::model::group_facts::GroupFacts;
-use crate::model::invitation_line;
-use crate::model::payload::note::Note;
-use crate::model::payload::parcel::ParcelContent;
-use crate::model::{ErrorCode, KeyNotice, PeopleNotice};
 use crate::session::context::{Core, Effect, Recall, Refusal};
 use crate::session::mail::Outbox;
 

@@ -4,10 +4,10 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
+use decury_model::KeyNotice;
+use decury_model::charter::{Charter, Decision};
 
 use super::{Facts, KnownGroup, Request};
-use crate::model::KeyNotice;
-use crate::model::charter::{Charter, Decision};
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
 

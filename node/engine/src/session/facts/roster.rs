@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
+use decury_model::charter::{Charter, ROSTER_MAX};
+use decury_model::group_facts::GroupFacts;
+use decury_model::visit::{HostTag, Visit};
+use decury_model::{MembershipNotice, PeopleNotice};
 
 use super::KnownGroup;
-use crate::model::charter::{Charter, ROSTER_MAX};
-use crate::model::group_facts::GroupFacts;
-use crate::model::visit::{HostTag, Visit};
-use crate::model::{MembershipNotice, PeopleNotice};
 use crate::session::context::Core;
 
 /// The microseconds in a second. The facts of a group travel with seconds.

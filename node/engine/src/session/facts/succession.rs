@@ -9,15 +9,15 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
+use decury_model::charter::{Charter, Decision, ROSTER_MAX};
+use decury_model::conversation::Continuation;
+use decury_model::invitation::SECRET_NAME_MAX;
+use decury_model::payload::note::Note;
+use decury_model::visit::HostTag;
+use decury_model::{ErrorCode, MembershipNotice, PeopleNotice};
 
 use super::removal::invite;
 use super::{Facts, KnownGroup, Request};
-use crate::model::charter::{Charter, Decision, ROSTER_MAX};
-use crate::model::conversation::Continuation;
-use crate::model::invitation::SECRET_NAME_MAX;
-use crate::model::payload::note::Note;
-use crate::model::visit::HostTag;
-use crate::model::{ErrorCode, MembershipNotice, PeopleNotice};
 use crate::session::context::{Core, Effect, Refusal};
 
 impl KnownGroup {

@@ -5,11 +5,11 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::GROUPS_MAX;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::{self, group_codec};
+use decury_model::{Chat, SessionEvent, Title};
 
 use super::{Facts, KnownGroup};
-use crate::model::payload::extra::Extra;
-use crate::model::payload::{self, group_codec};
-use crate::model::{Chat, SessionEvent, Title};
 use crate::session::context::Core;
 
 /// How far a title's version may be ahead of this node's clock: a century. No member can then keep others from setting one.

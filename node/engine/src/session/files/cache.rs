@@ -7,11 +7,11 @@ use std::path::PathBuf;
 
 use decury::base::id::Incarnation;
 use decury::base::time::Instant;
+use decury_model::{FileHash, FileOffer, FileReport, FileState};
 
 use super::incoming::IncomingFile;
 use super::known_files::KnownFiles;
 use super::task::{FileReply, FileTask};
-use crate::model::{FileHash, FileOffer, FileReport, FileState};
 use crate::session::context::Core;
 
 /// The size of the largest file that is fetched unasked.

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use decury::base::time::Instant;
+use decury_model::FileOffer;
 
 use super::pace::Pace;
 use super::packet::{PIECE, PieceRequest, REQUEST_PIECES};
-use crate::model::FileOffer;
 
 /// Bytes to pass to the disk at a time.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -225,8 +225,9 @@ impl Download {
 
 #[cfg(test)]
 mod tests {
+    use decury_model::FileHash;
+
     use super::*;
-    use crate::model::FileHash;
 
     const MS: Duration = Duration::from_millis(1);
 

@@ -5,12 +5,12 @@ use std::time::Duration;
 use decury::base::id::Incarnation;
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
+use decury_model::{Chat, FileReport};
 
 use super::download::Download;
 use super::packet::FilePacket;
 use super::speed::SpeedMeter;
 use super::task::FileTask;
-use crate::model::{Chat, FileReport};
 use crate::session::context::Core;
 
 /// Interval at which a download without a source looks for one.

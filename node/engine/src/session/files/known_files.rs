@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{Incarnation, UserName};
 use decury::endpoint::ViewMember;
+use decury_model::{Chat, FileHash, FileOffer, FileReport, FileState};
 
 use super::FILES_MAX;
 use super::packet::OfferTag;
-use crate::model::{Chat, FileHash, FileOffer, FileReport, FileState};
 use crate::session::context::Core;
 
 /// The files by number.

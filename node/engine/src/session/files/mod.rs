@@ -25,11 +25,11 @@ use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
-
-use crate::model::{
+use decury_model::{
     Arrival, Chat, ErrorCode, FileHash, FileNote, FileOffer, FileReport, FileState, JournalRecord, Notice,
     Origin, Original, SessionEvent,
 };
+
 use crate::session::context::{Core, Effect, Part};
 pub use cache::CacheContents;
 use cache::FileCache;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, UserName};
+use decury_model::{FileReport, FileState};
 
 use super::packet::{FilePacket, PIECE, PieceRequest};
 use super::speed::SpeedMeter;
-use crate::model::{FileReport, FileState};
 use crate::session::context::Core;
 
 /// Requests that may wait for the disk. Further ones are dropped and come again.

@@ -1,10 +1,9 @@
 //! The datagrams that nodes exchange about files.
 
 use bytes::Bytes;
+use decury_model::{Chat, FileHash, FileReport};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
-
-use crate::model::{Chat, FileHash, FileReport};
 
 /// Bytes of one piece of a file.
 pub(super) const PIECE: usize = 1_100;
@@ -84,13 +83,6 @@ impl PieceRequest {
     }
 }
 
-impl FileHash {
-    /// Returns the name of the file in its pieces.
-    pub(super) fn short(self) -> u64 {
-        self.0.iter().take(8).fold(0, |name, &byte| name << 8 | u64::from(byte))
-    }
-}
-
 impl FilePacket<'_> {
     pub(super) fn encode(&self) -> Bytes {
         // Encoding into memory cannot fail.
@@ -124,7 +116,7 @@ mod tests {
 
     #[test]
     fn a_node_that_knows_no_tags_reads_a_tagged_packet() {
-        let offer = crate::model::FileOffer { name: "a".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
+        let offer = decury_model::FileOffer { name: "a".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
         let file = FileReport::new(1, "ann".parse().unwrap(), Chat::User("bob".parse().unwrap()), offer);
         let want = FilePacket::Want(PieceRequest::new(file.offer.hash, 0, 1));
         let encoded = want.encode_for(&file);

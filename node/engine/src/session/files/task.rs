@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use decury::base::id::Incarnation;
+use decury_model::FileOffer;
 
 use super::packet::PieceRequest;
-use crate::model::FileOffer;
 
 /// A task.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,8 +4,9 @@
 
 use std::path::PathBuf;
 
+use decury_model::{Chat, FileNote};
+
 use super::task::FoundFile;
-use crate::model::{Chat, FileNote};
 
 /// The disk's answer about a file.
 pub(super) type Description = (PathBuf, Result<FoundFile, String>);

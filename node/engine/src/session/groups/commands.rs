@@ -2,9 +2,9 @@
 
 use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
+use decury_model::{Chat, ErrorCode, Invitation, Notice};
 
 use super::Groups;
-use crate::model::{Chat, ErrorCode, Invitation, Notice};
 use crate::session::context::{Core, GroupState, JoinIntent};
 
 impl Groups {

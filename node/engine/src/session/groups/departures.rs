@@ -8,11 +8,11 @@ use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
+use decury_model::payload::note::{GroupIds, Note};
+use decury_model::roster::RosterEntry;
+use decury_model::times::Times;
+use decury_model::{MembershipNotice, StoreTask};
 
-use crate::model::payload::note::{GroupIds, Note};
-use crate::model::roster::RosterEntry;
-use crate::model::times::Times;
-use crate::model::{MembershipNotice, StoreTask};
 use crate::session::context::{Core, Effect, Part, select};
 
 /// The time for naming a successor.

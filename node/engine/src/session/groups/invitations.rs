@@ -6,9 +6,9 @@
 use decury::base::id::GroupName;
 use decury::endpoint::ViewInfo;
 use decury::order::Order;
+use decury_model::{Invitation, JournalRecord, Notice};
 
 use super::Groups;
-use crate::model::{Invitation, JournalRecord, Notice};
 use crate::session::context::{Core, GroupState, JoinIntent, Leave};
 
 impl Groups {

@@ -18,15 +18,15 @@ use decury::base::member::NodeContact;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
 use decury::order::Order;
 use decury::wire::membership;
+use decury_model::rows::SystemLine;
+use decury_model::timeline::lines;
+use decury_model::{ErrorCode, JournalRecord, SessionEvent};
+use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
 use super::Groups;
 use super::aside::{ASIDE_FOR, is_elsewhere};
-use crate::model::rows::SystemLine;
-use crate::model::{ErrorCode, JournalRecord, SessionEvent};
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Refusal, select};
-use crate::timeline::lines;
-use decury_tracker::client::QuestionFailure;
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
 const REFRESH_AFTER: Duration = Duration::from_secs(3);

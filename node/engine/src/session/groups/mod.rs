@@ -16,11 +16,11 @@ use decury::base::time::Instant;
 use decury::endpoint::{Cause, SendError, ViewInfo};
 use decury::machine::Wakeup;
 use decury::order::Order;
+use decury_model::timeline::Membership;
+use decury_model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent};
 use decury_tracker::protocol::messages::GroupReport;
 
-use crate::model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent};
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
-use crate::timeline::Membership;
 pub(crate) use join::node_contact;
 
 /// This node's groups.

@@ -2,10 +2,10 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, ViewInfo};
+use decury_model::JournalRecord;
+use decury_model::rows::SystemLine;
 
 use super::Groups;
-use crate::model::JournalRecord;
-use crate::model::rows::SystemLine;
 use crate::session::context::Core;
 
 impl Groups {

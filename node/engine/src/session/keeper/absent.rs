@@ -8,13 +8,13 @@ use decury::base::limits::STORE_MESSAGES;
 use decury::base::time::Instant;
 use decury::endpoint::Spread;
 use decury::noise::LETTER_OVERHEAD;
+use decury_model::payload::private_codec::GROUP_LETTER_HEAD;
+use decury_model::rows::MessageRange;
+use decury_tracker::client::{LIVENESS_EVERY, has_answered};
 use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::messages::FoundUser;
 
 use super::report::STORED_MAX;
-use crate::model::payload::private_codec::GROUP_LETTER_HEAD;
-use crate::model::rows::MessageRange;
-use decury_tracker::client::{LIVENESS_EVERY, has_answered};
 
 /// Time that each member gives those before it to store a message.
 const TURN: Duration = Duration::from_secs(5);

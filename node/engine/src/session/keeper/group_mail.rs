@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName, MessageId};
 use decury::endpoint::StoredMessage;
+use decury_model::payload::private_codec::GroupContent;
+use decury_model::{AccountNotice, Restored, Ticket};
 
-use crate::model::payload::private_codec::GroupContent;
-use crate::model::{AccountNotice, Restored, Ticket};
 use crate::session::context::Core;
 use crate::session::mail::{GroupLetter, Inbox};
 

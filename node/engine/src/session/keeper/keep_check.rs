@@ -8,10 +8,10 @@ use std::net::SocketAddr;
 
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
-
-use crate::model::ErrorCode;
-use crate::session::context::{Answer, Asker, Core, Effect};
+use decury_model::ErrorCode;
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
+
+use crate::session::context::{Answer, Asker, Core, Effect};
 
 /// The reason why nothing would be stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -6,12 +6,12 @@ use std::time::Duration;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
+use decury_model::JournalRecord;
+use decury_model::rows::MessageRange;
 
 use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;
 use super::report::KeeperReport;
-use crate::model::JournalRecord;
-use crate::model::rows::MessageRange;
 use crate::session::context::Core;
 
 /// Messages that a member who has crashed may lack, although they were sent before the others noticed it.

@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 
 use decury::base::id::MessageId;
+use decury_model::payload::private_codec::BEFORE_MAX;
 
 use super::absent::KeptMessage;
-use crate::model::payload::private_codec::BEFORE_MAX;
 
 /// The last message of each of the last senders.
 #[derive(Clone, Debug, Default)]

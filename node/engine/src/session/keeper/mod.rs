@@ -18,19 +18,19 @@ use std::time::Duration;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage, ViewInfo};
 use decury::machine::Wakeup;
+use decury_model::journal_record::StoreTrouble;
+use decury_model::payload::{group_codec, private_codec};
+use decury_model::roster::RosterEntry;
+use decury_model::rows::MessageRange;
+use decury_model::subscription::SUBSCRIPTIONS_MAX;
+use decury_model::times::Times;
+use decury_model::{Backlog, ErrorCode, Origin, Restored, SessionEvent, StoreTask, Subscription};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::model::journal_record::StoreTrouble;
-use crate::model::payload::{group_codec, private_codec};
-use crate::model::roster::RosterEntry;
-use crate::model::rows::MessageRange;
-use crate::model::subscription::SUBSCRIPTIONS_MAX;
-use crate::model::times::Times;
-use crate::model::{Backlog, ErrorCode, Origin, Restored, SessionEvent, StoreTask, Subscription};
 use crate::session::context::{Answer, Asker, Core, Label, Part};
 use crate::session::mail::Outbox;
 use absent::{AGAIN_AFTER, AbsentMember, KeeperStage, KeptMessage, LetterContent};
-use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use kept_group::{KeptGroup, report};
 use report::KeeperReport;
 

@@ -3,11 +3,10 @@
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::list::List;
+use decury_model::Subscription;
+use decury_model::payload::{decode_kind, encode_kind};
+use decury_model::rows::MessageRange;
 use serde::{Deserialize, Serialize};
-
-use crate::model::Subscription;
-use crate::model::payload::{decode_kind, encode_kind};
-use crate::model::rows::MessageRange;
 
 /// The first byte of a report. No datagram about a file begins with it.
 pub(crate) const REPORT: u8 = 0xff;
@@ -39,9 +38,9 @@ mod tests {
     use decury::base::id::{Incarnation, MemberId};
     use decury::base::limits::{APP_DATAGRAM_MAX, NAME_MAX};
     use decury::identity::UserKey;
+    use decury_model::Ticket;
 
     use super::*;
-    use crate::model::Ticket;
 
     #[test]
     fn the_largest_report_fits_a_datagram() {

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
+use decury_model::payload::note::Note;
+use decury_model::retirement::Retirement;
+use decury_model::{ErrorCode, KeyNotice};
 
-use crate::model::payload::note::Note;
-use crate::model::retirement::Retirement;
-use crate::model::{ErrorCode, KeyNotice};
 use crate::session::context::{Core, Effect, Part, Refusal};
 pub(crate) use renewal::Renewal;
 

@@ -1,9 +1,9 @@
 //! `!newkey`: stores a new key for the user, and reads the state with which the session then starts afresh.
 
 use decury::identity::{KeyChange, UserSecret};
+use decury_model::retirement::Retirement;
+use decury_model::{ErrorCode, JournalRecord, StoreTask};
 
-use crate::model::retirement::Retirement;
-use crate::model::{ErrorCode, JournalRecord, StoreTask};
 use crate::session::context::{Core, Part};
 
 /// The replacement of the user's key.

@@ -11,19 +11,19 @@ use std::time::Duration;
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::payload::Payload;
+use decury_model::payload::note::Note;
+use decury_model::payload::parcel::{CarrierNote, ParcelContent};
+use decury_model::payload::private_codec::{self, GroupContent};
+use decury_model::{AccountNotice, Notice, Origin, SessionEvent};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::limits::{
     LETTER_PART_MAX, LETTER_PARTS_MAX, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
 };
 use decury_tracker::protocol::mail::{MailContent, MailItem};
 
 use super::pass::{MailPass, WholeLetter};
-use crate::model::payload::Payload;
-use crate::model::payload::note::Note;
-use crate::model::payload::parcel::{CarrierNote, ParcelContent};
-use crate::model::payload::private_codec::{self, GroupContent};
-use crate::model::{AccountNotice, Notice, Origin, SessionEvent};
 use crate::session::context::{Answer, Asker, Core, Effect, Part};
-use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// Time after which the mailbox is read again if a question about it has failed.
 const AGAIN_AFTER: Duration = Duration::from_secs(1);

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, VecDeque};
 
 use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 use decury::identity::UserKey;
+use decury_model::payload::note::Note;
+use decury_model::payload::note_letter;
+use decury_model::payload::parcel::{CarrierNote, Parcel, ParcelId};
+use decury_tracker::client::{QuestionFailure, TrackerQuestion};
 use decury_tracker::limits::LETTER_PART_MAX;
 use decury_tracker::protocol::mail::LetterPart;
 
-use crate::model::payload::note::Note;
-use crate::model::payload::note_letter;
-use crate::model::payload::parcel::{CarrierNote, Parcel, ParcelId};
 use crate::session::context::{Answer, Asker, Core, Effect, Label};
-use decury_tracker::client::{QuestionFailure, TrackerQuestion};
 
 /// The letters on their way to the tracker: for each receiver, at most one that is private and one for each group,
 /// and as many with notes.

@@ -15,8 +15,8 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::fault::Fate;
 use decury::machine::Wakeup;
+use decury_model::{ErrorCode, FaultChange, FaultRule, FaultSource, SessionEvent};
 
-use crate::model::{ErrorCode, FaultChange, FaultRule, FaultSource, SessionEvent};
 use crate::session::context::{Core, Part};
 
 /// Largest number of rules in force at the same time.

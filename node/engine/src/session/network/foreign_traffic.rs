@@ -6,8 +6,8 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury::base::version::OtherVersion;
 use decury::endpoint::ForeignDatagram;
+use decury_model::Notice;
 
-use crate::model::Notice;
 use crate::session::context::Core;
 
 /// Shortest time between two reports.

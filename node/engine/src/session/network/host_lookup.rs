@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 use decury::base::time::Instant;
 use decury::gossip::{HostLookups, LookupNews};
 use decury::machine::Wakeup;
+use decury_model::{HostName, Notice};
 
-use crate::model::{HostName, Notice};
 use crate::session::context::{Core, Part, SessionConfig};
 
 /// All host names, and what they stand for.

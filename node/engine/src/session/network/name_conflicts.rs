@@ -6,8 +6,8 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::Notice;
 
-use crate::model::Notice;
 use crate::session::context::{Core, Part};
 
 /// Extra time after the suspicion time. After that, neither node can be a former incarnation of the other.

@@ -8,8 +8,8 @@ use decury::base::id::Incarnation;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury::wire::gossip::LanAnnouncement;
+use decury_model::{GroupSummary, Notice, SessionEvent};
 
-use crate::model::{GroupSummary, Notice, SessionEvent};
 use crate::session::context::{Core, Part};
 
 /// Time in which changes are collected for one list.

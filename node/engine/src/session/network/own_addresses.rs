@@ -3,8 +3,8 @@
 use std::net::{IpAddr, SocketAddr};
 
 use decury::base::address::Addresses;
+use decury_model::{JournalRecord, Notice};
 
-use crate::model::{JournalRecord, Notice};
 use crate::session::context::Core;
 
 /// The part of this node's addresses that only others can tell.

@@ -7,8 +7,8 @@ use std::time::Duration;
 use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::{ErrorCode, HostName, Notice};
 
-use crate::model::{ErrorCode, HostName, Notice};
 use crate::session::context::{Core, Part};
 
 /// Time after which the user learns that a named peer, or the local network, has not answered.

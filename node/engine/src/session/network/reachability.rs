@@ -18,12 +18,12 @@ use decury::base::limits::PEERS_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, Reached};
 use decury::machine::Wakeup;
+use decury_model::obstacle::AbsenceCause;
+use decury_model::{MemberSummary, Notice, Obstacle};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
 use decury_tracker::protocol::messages::{FoundUser, TrackerContact};
 
-use crate::model::obstacle::AbsenceCause;
-use crate::model::{MemberSummary, Notice, Obstacle};
 use crate::session::context::{Answer, Asker, Core, Effect, Part, Whereabouts};
-use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
 
 /// Additional time after the suspicion time until the user is informed.
 const GRACE: Duration = Duration::from_millis(250);

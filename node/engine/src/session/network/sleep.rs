@@ -11,8 +11,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::Cause;
 use decury::machine::Wakeup;
+use decury_model::Notice;
 
-use crate::model::Notice;
 use crate::session::context::{Core, Part};
 
 /// The shortest pause that counts. A busy machine can cause shorter ones.

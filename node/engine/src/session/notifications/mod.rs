@@ -12,10 +12,10 @@ use decury::base::id::{GroupName, MessageId};
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::journal_record::HistoryEntry;
+use decury_model::mentions::{Me, is_wanted};
+use decury_model::{Arrival, Chat, DeviceNotice, Notice, Notification, SessionEvent, StoreTask};
 
-use crate::model::journal_record::HistoryEntry;
-use crate::model::mentions::{Me, is_wanted};
-use crate::model::{Arrival, Chat, DeviceNotice, Notice, Notification, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 use questions::Questions;
 

@@ -1,9 +1,9 @@
 //! Decides which notices notify the user: those that wait for an answer while no screen shows them.
 
 use decury::base::time::Instant;
+use decury_model::{Alerts, Chat, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice};
 
 use super::{PAUSE, place};
-use crate::model::{Alerts, Chat, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice};
 use crate::session::context::Core;
 
 #[derive(Clone, Debug, Default)]

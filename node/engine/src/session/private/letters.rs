@@ -6,17 +6,17 @@
 
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserKey;
+use decury_model::payload::note::Note;
+use decury_model::payload::private_codec;
+use decury_model::rows::Receipt;
+use decury_model::{AccountNotice, ErrorCode, KeyNotice, Notice, SessionEvent};
+use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::PrivateMessages;
 use super::queue::QueueStage;
-use crate::model::payload::note::Note;
-use crate::model::payload::private_codec;
-use crate::model::rows::Receipt;
-use crate::model::{AccountNotice, ErrorCode, KeyNotice, Notice, SessionEvent};
 use crate::session::context::{Core, Effect, Label};
 use crate::session::mail::Outbox;
-use decury_tracker::client::QuestionFailure;
 
 impl PrivateMessages {
     /// Puts all messages to a user on this node's disk, and reports them as sent. Returns whether any was not.

@@ -35,21 +35,22 @@ use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError, StoredMessage};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
-use decury_tracker::protocol::messages::TrackerRefusal;
-
-use crate::model::invitation_line;
-use crate::model::journal_record::{UnconfirmedMessage, UnsentLine};
-use crate::model::obstacle::AbsenceCause;
-use crate::model::payload::{self, extra::Extra, private_codec};
-use crate::model::rows::Receipt;
-use crate::model::times::Times;
-use crate::model::{
+use decury_model::invitation_line;
+use decury_model::journal_record::{UnconfirmedMessage, UnsentLine};
+use decury_model::obstacle::AbsenceCause;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::{self, private_codec};
+use decury_model::rows::Receipt;
+use decury_model::times::Times;
+use decury_model::{
     AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,
     SessionEvent,
 };
+use decury_tracker::client::QuestionFailure;
+use decury_tracker::protocol::messages::TrackerRefusal;
+
 use crate::session::context::{Core, Effect, Part, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
-use decury_tracker::client::QuestionFailure;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 
 /// Time after which the endpoint is tried again if it had no room and has not reported any since.

@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 
-use crate::model::journal_record::{Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble};
-use crate::model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
+use decury_model::journal_record::{Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble};
+use decury_model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
+
 use crate::session::context::{Core, Part};
 
 /// The number of history requests under way. At this limit, the session accepts no input.

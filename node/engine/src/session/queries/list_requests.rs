@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{KnownGroup, MemberStatus, Reached};
+use decury_model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
+use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
 
-use crate::model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
 use crate::session::context::{Answer, Asker, Core, Part};
-use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 /// The questions that a tracker is being asked, by the number of the request.
 #[derive(Clone, Debug, Default)]

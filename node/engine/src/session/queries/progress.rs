@@ -7,9 +7,9 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::Spread;
 use decury::machine::Wakeup;
+use decury_model::rows::Receipt;
+use decury_model::{Arrival, Chat, Notice, Origin, SessionEvent, StoreTask};
 
-use crate::model::rows::Receipt;
-use crate::model::{Arrival, Chat, Notice, Origin, SessionEvent, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
 

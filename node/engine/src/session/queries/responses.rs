@@ -2,10 +2,11 @@
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
+use decury_model::journal_record::{LookedUp, Lookup, StoreTrouble};
+use decury_model::payload::extra::Extra;
+use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
+
 use super::history_query::unreadable;
-use crate::model::journal_record::{LookedUp, Lookup, StoreTrouble};
-use crate::model::payload::extra::Extra;
-use crate::model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
 use crate::session::context::{Core, Effect, Part, Refusal};
 
 /// The response whose message the store is looking for.

@@ -13,9 +13,9 @@ use std::time::Duration;
 use decury::base::id::MessageId;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::journal_record::{UNSHOWN_MAX, UnshownMessages};
+use decury_model::{Arrival, Chat, JournalRecord, Notice, SessionEvent};
 
-use crate::model::journal_record::{UNSHOWN_MAX, UnshownMessages};
-use crate::model::{Arrival, Chat, JournalRecord, Notice, SessionEvent};
 use crate::session::context::{Core, Part};
 
 /// Time after which the store learns what is shown: one record for each conversation, however many messages came.

@@ -11,11 +11,11 @@ use decury::endpoint::{ReceivedDatagram, StoredMessage};
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury::wire::RECEIPTS;
+use decury_model::payload::holding::{Holding, RANGES_MAX};
+use decury_model::payload::parcel::ParcelContent;
+use decury_model::rows::{ByAuthor, MessageRange, Receipt};
+use decury_model::{Chat, StoreTask};
 
-use crate::model::payload::holding::{Holding, RANGES_MAX};
-use crate::model::payload::parcel::ParcelContent;
-use crate::model::rows::{ByAuthor, MessageRange, Receipt};
-use crate::model::{Chat, StoreTask};
 use crate::session::context::{Core, Effect, Part};
 
 /// The time in which views and earlier messages gather for one report, and the first pause before a repetition.

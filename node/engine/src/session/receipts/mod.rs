@@ -11,9 +11,9 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::machine::Wakeup;
+use decury_model::rows::{MessageRange, Receipt};
+use decury_model::{Chat, Notice};
 
-use crate::model::rows::{MessageRange, Receipt};
-use crate::model::{Chat, Notice};
 use crate::session::context::{Core, Effect, Part};
 use crate::session::keeper::Keeper;
 

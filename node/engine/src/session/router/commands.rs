@@ -5,37 +5,20 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
-
-use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
-use crate::model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
-use crate::model::payload::group_codec;
-use crate::model::{
+use decury_model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
+use decury_model::payload::group_codec;
+use decury_model::{
     Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, Response,
     SessionEvent, StoreTask,
 };
+
+use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;
 use crate::session::context::{Effect, Part};
 use crate::session::queries::list_requests::UserSearch;
 
 /// The number of messages that a search returns.
 const SEARCH_MAX: usize = 50;
-
-impl Command {
-    /// Whether the lines after this one are meant for another group than those before it.
-    pub fn changes_group(&self) -> bool {
-        self.destination().is_some() || matches!(self, Command::RefuseJoin { .. })
-    }
-
-    /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
-    pub(super) fn keyed_group(&self) -> Option<GroupName> {
-        match self {
-            Command::CreateSecret { group, .. } => Some(*group),
-            Command::Accept { invitation } => Some(invitation.group),
-            Command::Titled(_, command) => command.keyed_group(),
-            _ => None,
-        }
-    }
-}
 
 impl Session {
     /// Executes a command. At least one event with the line's number answers it.

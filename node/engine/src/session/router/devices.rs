@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, Incarnation};
 use decury::identity::GroupKey;
 use decury::order::Order;
+use decury_model::Chat;
+use decury_model::choice::{Choice, DatedChoice};
+use decury_model::conversation::{Conversation, GroupIdentity};
+use decury_model::payload::device::{DeviceNote, GroupChoice};
+use decury_model::rows::Receipt;
 
 use super::waiting_lines::GroupAction;
-use crate::model::Chat;
-use crate::model::choice::{Choice, DatedChoice};
-use crate::model::conversation::{Conversation, GroupIdentity};
-use crate::model::payload::device::{DeviceNote, GroupChoice};
-use crate::model::rows::Receipt;
 use crate::session::Session;
 use crate::session::context::JoinIntent;
 

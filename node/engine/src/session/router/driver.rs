@@ -5,10 +5,10 @@ use std::net::SocketAddr;
 use decury::base::address::outside_node;
 use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
+use decury_model::payload::holding::HOLDING;
+use decury_model::{Notice, StoreReply, StoreTask};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
-use crate::model::payload::holding::HOLDING;
-use crate::model::{Notice, StoreReply, StoreTask};
 use crate::session::Session;
 use crate::session::context::Effect;
 use crate::session::files::{FileReply, FileTask};

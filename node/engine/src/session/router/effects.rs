@@ -1,11 +1,11 @@
 //! The one loop that does all follow-up work.
 
 use decury::base::address::outside_address;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::group_codec;
+use decury_model::{Chat, Notice};
 
 use super::waiting_lines::GroupAction;
-use crate::model::payload::extra::Extra;
-use crate::model::payload::group_codec;
-use crate::model::{Chat, Notice};
 use crate::session::Session;
 use crate::session::context::{Effect, Label};
 use crate::session::facts::Facts;

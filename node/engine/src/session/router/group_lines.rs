@@ -2,11 +2,11 @@
 
 use decury::base::id::GroupName;
 use decury::order::Order;
+use decury_model::SessionEvent;
+use decury_model::choice::Choice;
+use decury_model::payload::group_codec;
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
-use crate::model::SessionEvent;
-use crate::model::choice::Choice;
-use crate::model::payload::group_codec;
 use crate::session::Session;
 use crate::session::context::{GroupState, JoinIntent};
 use crate::session::keeper::keep_check::NoStorage;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use decury::base::id::GroupName;
 use decury::order::Order;
+use decury_model::conversation::GroupIdentity;
+use decury_model::invitation::SECRET_NAME_MAX;
+use decury_model::{Chat, Command, ErrorCode, Invitation, PeopleNotice};
 
 use super::waiting_lines::GroupAction;
-use crate::model::conversation::GroupIdentity;
-use crate::model::invitation::SECRET_NAME_MAX;
-use crate::model::{Chat, Command, ErrorCode, Invitation, PeopleNotice};
 use crate::session::Session;
 use crate::session::account::tracker_token;
 

@@ -3,13 +3,13 @@
 use decury::base::id::UserName;
 use decury::endpoint::Protection;
 use decury::identity::{NodeKeys, UserKey};
+use decury_model::journal_record::StoreTrouble;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::parcel::ParcelContent;
+use decury_model::retirement::Retirement;
+use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Restored};
 use decury_tracker::client::TrackerQuestion;
 
-use crate::model::journal_record::StoreTrouble;
-use crate::model::payload::extra::Extra;
-use crate::model::payload::parcel::ParcelContent;
-use crate::model::retirement::Retirement;
-use crate::model::{Command, ErrorCode, JournalRecord, KeyNotice, Restored};
 use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
 use crate::session::{Session, keys};
 

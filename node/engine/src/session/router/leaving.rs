@@ -4,11 +4,11 @@ use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::group_codec;
+use decury_model::times::Times;
 
 use super::waiting_lines::GroupAction;
-use crate::model::payload::extra::Extra;
-use crate::model::payload::group_codec;
-use crate::model::times::Times;
 use crate::session::Session;
 
 /// How long before a member was last seen its departure may be dated, in microseconds: an hour. It has come back otherwise.

@@ -2,15 +2,15 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
-
-use super::waiting_lines::GroupAction;
-use crate::model::journal_record::Lookup;
-use crate::model::payload::note::Note;
-use crate::model::payload::stamp::Stamp;
-use crate::model::{
+use decury_model::journal_record::Lookup;
+use decury_model::payload::note::Note;
+use decury_model::payload::stamp::Stamp;
+use decury_model::{
     Chat, Command, DoorRequest, ErrorCode, InvitationLine, Management, MessageRef, Names, PeopleCommand,
     Response, Review, SessionEvent,
 };
+
+use super::waiting_lines::GroupAction;
 use crate::session::Session;
 use crate::session::context::{BadStatement, Part as _};
 use crate::session::facts::{ReceivedFacts, Request};

@@ -4,9 +4,9 @@ use std::net::SocketAddr;
 
 use decury::base::time::Instant;
 use decury::endpoint::Event;
+use decury_model::PeopleNotice;
 
 use super::waiting_lines::GroupAction;
-use crate::model::PeopleNotice;
 use crate::session::Session;
 use crate::session::context::{Ending, Part, SessionPhase};
 

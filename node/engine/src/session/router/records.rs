@@ -1,6 +1,7 @@
 //! Shows each record to the parts that follow it, on its way to the store. So a part learns of the messages of all routes.
 
-use crate::model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
+use decury_model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
+
 use crate::session::Session;
 
 impl Session {

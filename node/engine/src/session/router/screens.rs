@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::mentions::Me;
+use decury_model::payload;
+use decury_model::rows::{Key, Receipt};
+use decury_model::timeline::{Pending, Present, Request, ScreenId, Update};
+use decury_model::{Chat, Notification, StoreTask};
 
-use crate::model::mentions::Me;
-use crate::model::payload;
-use crate::model::rows::{Key, Receipt};
-use crate::model::{Chat, Notification, StoreTask};
 use crate::session::Session;
 use crate::session::queries::list_requests::own_members;
-use crate::timeline::{Pending, Present, Request, ScreenId, Update};
 
 /// The number of pending messages to show. Only a program writes more.
 const PENDING_MAX: usize = 128;

@@ -3,17 +3,17 @@
 use std::net::{IpAddr, SocketAddr};
 
 use decury::base::id::GroupName;
+use decury_model::{AccountNotice, JournalRecord, Notice, SessionEvent};
+use decury_tracker::client::{
+    ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion,
+};
 use decury_tracker::protocol::messages::{Closing, TrackerContact, TrackerNotice};
 
-use crate::model::{AccountNotice, JournalRecord, Notice, SessionEvent};
 use crate::session::Session;
 use crate::session::account::sign_in;
 use crate::session::context::{Answer, Asker, Part, SessionPhase};
 use crate::session::groups::node_contact;
 use crate::session::queries::list_requests::own_members;
-use decury_tracker::client::{
-    ConnectionTrouble, QuestionFailure, Reply, TrackerClientEvent, TrackerQuestion,
-};
 
 impl Session {
     pub(super) fn handle_tracker(&mut self, event: TrackerClientEvent) {

@@ -6,10 +6,10 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::SendError;
 use decury::order::Order;
+use decury_model::journal_record::UnsentLine;
+use decury_model::payload::group_codec;
+use decury_model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent};
 
-use crate::model::journal_record::UnsentLine;
-use crate::model::payload::group_codec;
-use crate::model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent};
 use crate::session::context::{Core, Part};
 
 /// The number of lines that can wait. Further lines fail with `busy`.

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
+use decury_model::payload::{self, group_codec, private_codec};
+use decury_model::rows::Receipt;
+use decury_model::times::{self, Times};
+use decury_model::{Amendment, Change, Chat, JournalRecord, Origin};
 
-use crate::model::payload::extra::Extra;
-use crate::model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
-use crate::model::payload::{self, group_codec, private_codec};
-use crate::model::rows::Receipt;
-use crate::model::times::{self, Times};
-use crate::model::{Amendment, Change, Chat, JournalRecord, Origin};
 use crate::session::context::Core;
 
 /// What one answer adds to a conversation.

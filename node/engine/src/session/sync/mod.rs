@@ -15,11 +15,11 @@ use std::time::Duration;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::journal_record::KNOWN_USERS_MAX;
+use decury_model::payload::sync::{News, Query, Scope, SyncNote};
+use decury_model::sync::Difference;
+use decury_model::{Accepted, Chat, JournalRecord, Origin};
 
-use crate::model::journal_record::KNOWN_USERS_MAX;
-use crate::model::payload::sync::{News, Query, Scope, SyncNote};
-use crate::model::sync::Difference;
-use crate::model::{Accepted, Chat, JournalRecord, Origin};
 use crate::session::context::{Core, Effect, Part, SessionPhase};
 use peers::{Due, PAUSE, Peer, PeerId, chat_of, schedule, scope_of};
 use pull::{Pull, PullError, Turn};

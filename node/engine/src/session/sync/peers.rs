@@ -7,10 +7,10 @@ use decury::base::id::{Incarnation, MemberId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
+use decury_model::Chat;
+use decury_model::payload::sync::{News, Scope};
 
 use super::tally::Tally;
-use crate::model::Chat;
-use crate::model::payload::sync::{News, Scope};
 use crate::session::context::Core;
 
 /// The time from meeting a node to the first query, in which views settle. Each failure doubles it, up to a limit.

@@ -14,15 +14,15 @@ use decury::base::id::MessageId;
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
+use decury_model::payload::sync::{
+    ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
+};
+use decury_model::sync::{Comparison, Difference, DifferingPart, Theirs};
+use decury_model::{Chat, JournalRecord, StoreTask};
 use thiserror::Error;
 
 use super::import::Page;
 use super::peers::{PeerId, scope_of};
-use crate::model::payload::sync::{
-    ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
-};
-use crate::model::sync::{Comparison, Difference, DifferingPart, Theirs};
-use crate::model::{Chat, JournalRecord, StoreTask};
 use crate::session::context::Core;
 
 /// The time in which the next piece of an answer must come.

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation};
 use decury::endpoint::{Correspondent, SendError};
-
-use super::peers::{chat_of, correspondent_key, scope_of};
-use crate::model::payload::sync::{
+use decury_model::payload::sync::{
     Answer, PAGE_BYTES, PART_SIZE_MAX, PIECE_BYTES, Query, Run, Scope, SyncNote,
 };
-use crate::model::sync::Serving;
-use crate::model::{Chat, StoreTask};
+use decury_model::sync::Serving;
+use decury_model::{Chat, StoreTask};
+
+use super::peers::{chat_of, correspondent_key, scope_of};
 use crate::session::context::Core;
 
 /// The open queries of other nodes.

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
+use decury_model::sync::SyncProgress;
+use decury_model::{Chat, Notice};
 
-use crate::model::sync::SyncProgress;
-use crate::model::{Chat, Notice};
 use crate::session::context::Core;
 
 /// The time before the first report of a sync that goes on, and between two.

@@ -1,13 +1,13 @@
 //! Tests of accounts at the tracker, as users notice them.
 
 use decury::base::id::UserName;
+use decury_model::{Command, ErrorCode, SessionEvent, UserSummary};
 use decury_tracker::limits::TrackerLimits;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::server::{Server, ServerConfig};
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, answered, code, is_notice};
-use crate::model::{Command, ErrorCode, SessionEvent, UserSummary};
 use crate::session::Ending;
 
 /// Creates a tracker and a node for each name, whose users have accounts.

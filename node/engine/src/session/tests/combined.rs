@@ -1,6 +1,7 @@
 //! Features in combination: second computers, notifications, carriers, wrong clocks and crashes.
 
 use decury::endpoint::Spread;
+use decury_model::{Change, Chat, MessageRef, PeopleCommand, Response};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
@@ -9,7 +10,6 @@ use super::routes::{listen, notifications, wake};
 use super::stories::{away, numbers, stored, write};
 use super::world::{SessionWorld, TestDisk, address, group};
 use super::*;
-use crate::model::{Change, Chat, MessageRef, PeopleCommand, Response};
 use crate::session::context::GroupState;
 
 const MINUTE: u64 = 60_000_000;

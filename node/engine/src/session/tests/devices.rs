@@ -3,6 +3,15 @@
 use std::collections::BTreeSet;
 
 use decury::endpoint::{Correspondent, StoredMessage};
+use decury_model::Origin;
+use decury_model::in_private;
+use decury_model::mentions::Me;
+use decury_model::row_query::RowQuery;
+use decury_model::rows::Receipt;
+use decury_model::sample::accepted;
+use decury_model::times::Times;
+use decury_model::{Chat, DeviceCommand, DeviceNotice, Management, PeopleCommand, StoreReply, StoreTask};
+use decury_test_support::ScratchDir;
 use decury_tracker::client::QuestionFailure;
 
 use super::invitation::{accept, invite};
@@ -10,14 +19,6 @@ use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remo
 use super::stories::{away, download, has_notice, numbers, offer, stored, write};
 use super::world::{SessionWorld, address};
 use super::*;
-use crate::model::Origin;
-use crate::model::mentions::Me;
-use crate::model::row_query::RowQuery;
-use crate::model::rows::Receipt;
-use crate::model::sample::{accepted, in_private};
-use crate::model::times::Times;
-use crate::model::{Chat, DeviceCommand, DeviceNotice, Management, PeopleCommand, StoreReply, StoreTask};
-use crate::user_files::ScratchDir;
 
 /// Starts an empty computer with the key of a running node's user.
 pub(super) fn second(world: &mut SessionWorld, first: usize) -> usize {

@@ -2,16 +2,16 @@
 
 use decury::base::id::{Incarnation, MemberId, MessageId};
 use decury::base::time::Instant;
+use decury_model::in_private;
+use decury_model::{Command, ErrorCode, InputLine, SessionEvent};
+use decury_tracker::client::{Reply, TrackerQuestion};
 use decury_tracker::protocol::mail::LetterPart;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, group};
 use super::{SECOND, code, is_stored, quit};
-use crate::model::sample::in_private;
-use crate::model::{Command, ErrorCode, InputLine, SessionEvent};
 use crate::session::Session;
 use crate::session::context::Answer;
-use decury_tracker::client::{Reply, TrackerQuestion};
 
 /// Asks so many questions that the next ones fail at once.
 fn fill_queue(session: &mut Session, now: Instant) {

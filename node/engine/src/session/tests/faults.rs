@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use decury::endpoint::Cause;
+use decury_model::in_group;
+use decury_model::{ErrorCode, MemberSummary, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, answered, code, is_notice};
-use crate::model::sample::in_group;
-use crate::model::{ErrorCode, MemberSummary, SessionEvent};
 use crate::session::network::faults::RULES_MAX;
 
 fn rules(event: &SessionEvent) -> Vec<String> {

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use decury_model::{Command, SessionEvent};
+use decury_model::{in_group, in_private};
 use decury_tracker::protocol::figures::{Figures, Tally};
 
 use super::world::{SessionWorld, group};
-use crate::model::sample::{in_group, in_private};
-use crate::model::{Command, SessionEvent};
 
 fn asked(world: &mut SessionWorld, node: usize) -> Figures {
     match world.answer(node, "!s") {

@@ -3,9 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
+use decury_model::{Chat, Command, FileReport, FileState, SessionEvent};
+use decury_test_support::{ScratchDir, is_same};
+
 use super::world::SessionWorld;
-use crate::model::{Chat, Command, FileReport, FileState, SessionEvent};
-use crate::user_files::{ScratchDir, UserFileDisk, is_same};
+use crate::user_files::UserFileDisk;
 
 fn report(event: &SessionEvent) -> Option<&FileReport> {
     match event {

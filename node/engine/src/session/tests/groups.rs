@@ -2,11 +2,11 @@
 
 use decury::endpoint::{Cause, Reached, Spread};
 use decury::order::Order;
+use decury_model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
+use decury_model::{in_group, in_private};
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, answered, code, is_notice};
-use crate::model::sample::{in_group, in_private};
-use crate::model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
 use crate::session::Session;
 use crate::session::context::GroupState;
 

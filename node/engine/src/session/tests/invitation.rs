@@ -2,11 +2,11 @@
 
 use decury::base::id::Incarnation;
 use decury::order::Order;
+use decury_model::Invitation;
+use decury_model::in_group;
 
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::*;
-use crate::model::Invitation;
-use crate::model::sample::in_group;
 
 /// Creates nodes that know neither a tracker nor each other.
 pub(super) fn strangers(names: &[&str]) -> SessionWorld {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use decury_model::{Chat, Command, ErrorCode, HistoryPart, InputLine, SessionEvent};
+use decury_model::{in_group, in_private};
+
 use super::world::{SessionWorld, TestDisk, group};
 use super::{SECOND, answered, code, is_notice};
-use crate::model::sample::{in_group, in_private};
-use crate::model::{Chat, Command, ErrorCode, HistoryPart, InputLine, SessionEvent};
 
 fn is_joined(event: &SessionEvent, name: &str) -> bool {
     matches!(event, SessionEvent::Joined { group: joined, .. } if *joined == group(name))
@@ -459,8 +460,8 @@ fn any_number_of_messages_survives_a_crash_of_both_nodes() {
 
 #[test]
 fn problems_of_the_store_are_reported() {
-    use crate::model::StoreReply;
-    use crate::model::journal_record::StoreTrouble;
+    use decury_model::StoreReply;
+    use decury_model::journal_record::StoreTrouble;
     let mut world = SessionWorld::with(&["ann"]);
     let now = world.now;
     let session = &mut world.nodes[0].session;

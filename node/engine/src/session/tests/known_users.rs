@@ -1,12 +1,12 @@
 //! Tests of users who are recognised by their keys.
 
 use decury::identity::UserKey;
+use decury_model::journal_record::{KNOWN_USERS_MAX, KnownUser};
+use decury_model::{ErrorCode, JournalRecord, Notice, SessionEvent};
+use decury_model::{in_group, in_private};
 
 use super::world::{SessionWorld, address};
 use super::{SECOND, code, is_notice};
-use crate::model::journal_record::{KNOWN_USERS_MAX, KnownUser};
-use crate::model::sample::{in_group, in_private};
-use crate::model::{ErrorCode, JournalRecord, Notice, SessionEvent};
 
 /// Creates a node of a new user with this name, who knows the first node's address.
 fn start(world: &mut SessionWorld, name: &str) -> usize {

@@ -1,14 +1,14 @@
 //! Tests of private messages to users who are away: each arrives once, in order, whichever way it comes.
 
 use decury::base::id::{Incarnation, MemberId, MessageId};
+use decury_model::{Change, Chat, Command, ErrorCode, PeopleCommand, Response, SessionEvent};
+use decury_model::{by_mail, in_private};
 use decury_tracker::limits::{LETTER_PART_MAX, MAILBOX_MESSAGES, MAILBOX_RESERVED_PARTS};
 use decury_tracker::store::memory::SimulatedDisk;
 
 use super::account::with_accounts;
 use super::world::{SessionWorld, TestDisk};
 use super::{SECOND, answered, code, is_notice, is_stored, post_parts, quit};
-use crate::model::sample::{by_mail, in_private};
-use crate::model::{Change, Chat, Command, ErrorCode, PeopleCommand, Response, SessionEvent};
 
 /// Returns the private messages that a node has shown, and whether each has waited at the tracker.
 ///

@@ -36,12 +36,13 @@ mod world;
 
 use std::time::Duration;
 
+use decury::base::id::MessageId;
+use decury_model::in_group;
+use decury_model::{Command, ErrorCode, InputLine, Notice, SessionEvent};
+use decury_tracker::client::TrackerQuestion;
+
 use super::context::Label;
 use super::mail::outbox::seal;
-use crate::model::sample::in_group;
-use crate::model::{Command, ErrorCode, InputLine, Notice, SessionEvent};
-use decury::base::id::MessageId;
-use decury_tracker::client::TrackerQuestion;
 use world::{SessionWorld, tracker_address};
 
 const SECOND: Duration = Duration::from_secs(1);

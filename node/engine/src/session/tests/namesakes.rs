@@ -1,5 +1,7 @@
 //! Groups that share a name, names as people write them, and files on several computers.
 
+use decury_test_support::{ScratchDir, is_same};
+
 use super::devices::second;
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, camp, come_back, key, remove, start, stop};
@@ -7,7 +9,6 @@ use super::stories::{download, has_notice, offer, run, stored};
 use super::world::{SessionWorld, address, group};
 use super::*;
 use crate::session::Session;
-use crate::user_files::{ScratchDir, is_same};
 
 fn joined(world: &SessionWorld, node: usize) -> Vec<String> {
     world.nodes[node].session.core.groups.joined().map(|group| group.to_string()).collect()

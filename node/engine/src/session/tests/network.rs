@@ -2,9 +2,10 @@
 
 use std::net::SocketAddr;
 
+use decury_model::{HostName, Notice, SessionEvent};
+
 use super::world::{SessionWorld, address, tracker_address};
 use super::{SECOND, answered, is_notice};
-use crate::model::{HostName, Notice, SessionEvent};
 
 const NAME: &str = "tracker.example:7400";
 

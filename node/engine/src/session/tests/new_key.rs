@@ -1,6 +1,7 @@
 //! A lost computer: new keys, trust, and the recall of what waits.
 
 use decury::identity::{KeyChange, UserSecret};
+use decury_model::{Alerts, Change, PeopleCommand, Response};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
@@ -8,7 +9,6 @@ use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, 
 use super::stories::{has_notice, run, typed};
 use super::world::SessionWorld;
 use super::*;
-use crate::model::{Alerts, Change, PeopleCommand, Response};
 use crate::session::context::BadStatement;
 
 /// Returns the name with the mark of a node's present key.

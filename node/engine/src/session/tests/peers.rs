@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use decury::endpoint::{Cause, Reached};
+use decury_model::UserSummary;
+use decury_model::{in_group, in_private};
 
 use super::world::{SessionWorld, address, group};
 use super::*;
-use crate::model::UserSummary;
-use crate::model::sample::{in_group, in_private};
 
 /// Creates nodes without a tracker, each of which knows the one before it.
 fn chain(names: &[&str]) -> SessionWorld {

@@ -1,14 +1,14 @@
 //! Tests of removals, visitors and blocks in a secret group without a tracker, also once its tables are full.
 
 use decury::identity::GroupKey;
+use decury_model::charter::{CHARTER_MAX, ROSTER_MAX};
+use decury_model::{Management, PeopleCommand, PeopleNotice};
+use decury_model::{in_group, in_private};
 
 use super::invitation::{accept, first_view, invite, strangers};
 use super::secret::create;
 use super::world::{SessionWorld, group};
 use super::*;
-use crate::model::charter::{CHARTER_MAX, ROSTER_MAX};
-use crate::model::sample::{in_group, in_private};
-use crate::model::{Management, PeopleCommand, PeopleNotice};
 
 pub(super) const EPOCH: u64 = 1_800_000_000_000_000;
 pub(super) const ANN: usize = 0;

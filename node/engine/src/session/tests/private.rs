@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use decury::base::limits::{QUEUE_MESSAGES, WINDOW_SLOTS};
+use decury_model::in_private;
+use decury_model::{Command, ErrorCode, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, answered, code};
-use crate::model::sample::in_private;
-use crate::model::{Command, ErrorCode, SessionEvent};
 
 /// Returns the private messages that a node has shown, in order.
 fn received(world: &SessionWorld, node: usize) -> Vec<String> {

@@ -6,11 +6,11 @@ use decury::base::address::outside_address;
 use decury::base::id::Incarnation;
 use decury::endpoint::Reached;
 use decury::machine::Machine as _;
+use decury_model::in_private;
+use decury_model::{MemberSummary, Notice, Obstacle, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
-use crate::model::sample::in_private;
-use crate::model::{MemberSummary, Notice, Obstacle, SessionEvent};
 
 /// Time within which the user must be informed.
 const TOLD_WITHIN: Duration = Duration::from_secs(3);

@@ -1,8 +1,9 @@
 //! Tests of what a user gets of a group's history after being away.
 
+use decury_model::SessionEvent;
+
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
-use crate::model::SessionEvent;
 
 fn is_ready(event: &SessionEvent) -> bool {
     matches!(event, SessionEvent::Ready { .. })

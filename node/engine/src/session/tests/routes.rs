@@ -2,6 +2,7 @@
 
 use decury::endpoint::Spread;
 use decury::group::HistoryBounds;
+use decury_model::{Arrival, MessageRef, Origin};
 
 use super::devices::{second, unread};
 use super::people::{ANN, BOB, CID, boot, enter, start, stop};
@@ -9,7 +10,6 @@ use super::secret::create;
 use super::stories::stored;
 use super::world::{SessionWorld, address, group};
 use super::*;
-use crate::model::{Arrival, MessageRef, Origin};
 
 const TEXT: &str = "are you there, bob?";
 

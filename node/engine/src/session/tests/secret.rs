@@ -1,11 +1,11 @@
 //! Tests of secret groups: only invited users get in, and trackers learn no name.
 
 use decury::order::Order;
+use decury_model::in_group;
 
 use super::invitation::{accept, first_view, invite, strangers};
 use super::world::{SessionWorld, group};
 use super::*;
-use crate::model::sample::in_group;
 
 /// Makes a node create a secret group, and returns the answer.
 pub(super) fn create(world: &mut SessionWorld, node: usize, name: &str) -> SessionEvent {

@@ -2,13 +2,14 @@
 
 use decury::base::id::MessageId;
 use decury::endpoint::StoredMessage;
+use decury_model::SessionEvent;
+use decury_model::journal_record::UNSHOWN_MAX;
+use decury_model::sample::accepted;
+use decury_model::{Arrival, Chat, Origin};
+use decury_model::{in_group, in_private};
 
 use super::world::{SessionWorld, group};
 use super::{SECOND, is_notice};
-use crate::model::SessionEvent;
-use crate::model::journal_record::UNSHOWN_MAX;
-use crate::model::sample::{accepted, in_group, in_private};
-use crate::model::{Arrival, Chat, Origin};
 
 /// Returns the messages that a node has reported, with whether an earlier run may have shown them.
 fn messages(world: &SessionWorld, node: usize) -> Vec<(String, bool)> {

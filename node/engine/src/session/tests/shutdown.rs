@@ -1,10 +1,10 @@
 //! Tests ending a session: all commands are answered, all peers know, and it takes less than five seconds.
 
 use decury::endpoint::Cause;
+use decury_model::{Command, ErrorCode, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, code};
-use crate::model::{Command, ErrorCode, SessionEvent};
 use crate::session::Ending;
 
 fn is_bye(event: &SessionEvent) -> bool {

@@ -1,10 +1,10 @@
 //! Tests of a node that did not run for a while: it reports the pause first, and the end of the recovery later.
 
 use decury::endpoint::Cause;
+use decury_model::{Notice, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
-use crate::model::{Notice, SessionEvent};
 
 /// Stops a node for a while and continues it.
 fn stop(world: &mut SessionWorld, node: usize, time: std::time::Duration) {

@@ -2,16 +2,18 @@
 
 use std::path::Path;
 
+use decury_model::in_private;
+use decury_model::{Change, Chat, DoorRequest, FileState, Management, MessageRef, PeopleCommand, Response};
+use decury_test_support::{ScratchDir, is_same};
+
 use super::invitation::{accept, invite};
 use super::people::{
     ANN, BOB, CID, EPOCH, camp, come_back, enter, key, manage, noticed, remove, start, stop,
 };
 use super::world::{SessionWorld, group};
 use super::*;
-use crate::model::sample::in_private;
-use crate::model::{Change, Chat, DoorRequest, FileState, Management, MessageRef, PeopleCommand, Response};
 use crate::session::CacheContents;
-use crate::user_files::{ScratchDir, is_same, open_cache};
+use crate::user_files::open_cache;
 
 /// Returns the texts that a node has stored, in the order of reading.
 pub(super) fn stored(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<String> {

@@ -2,19 +2,19 @@
 
 use bytes::Bytes;
 use decury::base::id::MemberId;
+use decury_model::Chat;
+use decury_model::choice::{Choice, DatedChoice};
+use decury_model::payload::device::DeviceNote;
+use decury_model::payload::group_codec;
+use decury_model::payload::sync::{
+    ANSWER_BYTES, Answer, Listed, News, PIECE_BYTES, Query, Run, RunRow, Scope, Span, SyncNote,
+};
+use decury_model::synced;
 
 use super::people::{ANN, BOB, CID, boot, camp, come_back, enter, stop};
 use super::stories::{numbers, stored, write};
 use super::world::{SessionWorld, address, group};
 use super::*;
-use crate::model::Chat;
-use crate::model::choice::{Choice, DatedChoice};
-use crate::model::payload::device::DeviceNote;
-use crate::model::payload::group_codec;
-use crate::model::payload::sync::{
-    ANSWER_BYTES, Answer, Listed, News, PIECE_BYTES, Query, Run, RunRow, Scope, Span, SyncNote,
-};
-use crate::model::sample::synced;
 
 const ALL: Span = Span { from: 0, to: u64::MAX };
 
@@ -92,7 +92,7 @@ fn a_newcomer_learns_nothing_below_its_floor_and_cannot_pose_as_another_computer
     let scope @ Scope::Group(id, _) = take_over(&mut world, dee) else { panic!() };
     let bob = Scope::OwnPrivate("bob".parse().unwrap(), world.nodes[BOB].session.core.me);
     let first = world.nodes[ANN].store.listed(Chat::Group(group("camp"))).unwrap()[0].id;
-    let wish = crate::model::payload::sync::Wish::Copies;
+    let wish = decury_model::payload::sync::Wish::Copies;
     let nothing = Answer::List { listed: Default::default(), has_more: false };
     for (scope, query, expected) in [
         (scope, Query::List { span: ALL, limit: 999 }, nothing),

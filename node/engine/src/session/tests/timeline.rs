@@ -1,11 +1,12 @@
 //! Tests of what screens show.
 
+use decury_model::in_group;
+use decury_model::rows::{Key, Position, Receipt};
+use decury_model::timeline::{Content, Delivery, Flag, Item, Request, Scene};
+use decury_model::{Change, PeopleCommand, Response};
+
 use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, stop};
 use super::*;
-use crate::model::rows::{Key, Position, Receipt};
-use crate::model::sample::in_group;
-use crate::model::{Change, PeopleCommand, Response};
-use crate::timeline::{Content, Delivery, Flag, Item, Request, Scene};
 
 fn end_of(chat: &str, reach: usize) -> Position {
     Position { chat: chat.to_owned().try_into().unwrap(), around: None, reach }
@@ -139,7 +140,7 @@ fn a_move_to_a_new_key_is_no_departure_and_no_arrival() {
     ask(
         &mut world,
         ANN,
-        PeopleCommand::Manage(None, crate::model::Management::Remove("cid".parse().unwrap())),
+        PeopleCommand::Manage(None, decury_model::Management::Remove("cid".parse().unwrap())),
     );
     for node in [ANN, BOB, pia] {
         let items = open(&mut world, node, "#camp").items;
@@ -228,8 +229,8 @@ fn closing_a_gap_or_marking_all_moves_the_stored_mark() {
 fn an_invitation_for_a_user_is_a_question_on_that_users_screen() {
     let mut world = camp();
     super::secret::create(&mut world, ANN, "ops");
-    super::people::manage(&mut world, ANN, crate::model::Management::Title("Mum & Dad".parse().ok()));
-    super::people::manage(&mut world, ANN, crate::model::Management::Invite("bob".parse().unwrap()));
+    super::people::manage(&mut world, ANN, decury_model::Management::Title("Mum & Dad".parse().ok()));
+    super::people::manage(&mut world, ANN, decury_model::Management::Invite("bob".parse().unwrap()));
     let scene = open(&mut world, BOB, "@ann");
     let invitation = scene.items.iter().find_map(Item::message).unwrap().invitation.clone().unwrap();
     assert_eq!(invitation.name, "Mum & Dad");
@@ -303,7 +304,7 @@ fn a_reply_quotes_a_message_outside_of_its_window_and_of_its_run() {
     world.nodes[ann].session.core.config.resolves_quotes = true;
     world.submit(
         CID,
-        Command::Reply { group: None, to: crate::model::MessageRef::Id(id), text: "yes".into() },
+        Command::Reply { group: None, to: decury_model::MessageRef::Id(id), text: "yes".into() },
     );
     let scene = show(&mut world, ann, &[Request::Open(Some(end_of("#camp", 1)))]);
     let quote = scene.items.iter().find_map(|item| item.message()?.quote.clone()).unwrap();

@@ -1,5 +1,6 @@
 //! Tests that a tracker which is down, closed or far away leaves a user no worse off than having none.
 
+use decury_model::in_private;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::server::{Server, ServerConfig};
 
@@ -7,7 +8,6 @@ use super::account::with_accounts;
 use super::invitation::{accept, first_view, invite};
 use super::world::{SessionWorld, group};
 use super::*;
-use crate::model::sample::in_private;
 use crate::session::TrackerChoice;
 
 fn is_joined(event: &SessionEvent) -> bool {

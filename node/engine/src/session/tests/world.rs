@@ -10,6 +10,12 @@ use decury::base::time::Instant;
 use decury::endpoint::Protection;
 use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::{Machine as _, Wakeup};
+use decury_model::Origin;
+use decury_model::in_group;
+use decury_model::{
+    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, Management, MessageRef,
+    PeopleCommand, Restored, SessionEvent, StoreReply, StoreTask, Title,
+};
 use decury_tracker::protocol::figures::ReportedRun;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::protocol::messages::TrackerAnswer;
@@ -17,12 +23,6 @@ use decury_tracker::server::{self, Server};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _};
 
 use super::answered;
-use crate::model::Origin;
-use crate::model::sample::in_group;
-use crate::model::{
-    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, Management, MessageRef,
-    PeopleCommand, Restored, SessionEvent, StoreReply, StoreTask, Title,
-};
 use crate::session::{Session, SessionConfig, TrackerChoice};
 use crate::store::Database;
 use crate::user_files::UserFileDisk;

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury::endpoint::Cause;
+use decury_model::{Change, ErrorCode, MessageRef, PeopleCommand, PeopleNotice, Response};
 use termina::event::{MouseButton, MouseEvent, MouseEventKind};
 
 use super::keyboard::Keyboard;
 use super::*;
-use crate::model::{Change, ErrorCode, MessageRef, PeopleCommand, PeopleNotice, Response};
 
 fn to_camp(text: &str) -> Command {
     Command::Send { group: "camp".parse().ok(), text: text.to_owned().into() }
@@ -315,7 +315,7 @@ fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
     assert_eq!(stage.outputs, [Output::Bell]);
     stage.shows("Admit gives that seat back");
     stage.types("\t\r");
-    let admit = crate::model::DoorRequest::Admit("pia".to_owned());
+    let admit = decury_model::DoorRequest::Admit("pia".to_owned());
     assert_eq!(*stage.last_command(), Command::People(PeopleCommand::Door(admit)));
     stage.key(KeyCode::Function(3));
     stage.types("\r");

@@ -9,16 +9,16 @@ use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
+use decury_model::journal_record::{FoundMessage, HistoryEntry};
+use decury_model::rows::{self, Key, Unread};
+use decury_model::timeline::{
+    Content, Conversation, Delivery, Group, Item, Membership, Message, Person, Standing, Window,
+};
+use decury_model::{Command, Invitation, Notice, Program, SessionEvent, Text, markup, sample};
 use ratatui::layout::Position;
 use termina::event::{Event, KeyCode, KeyEvent, Modifiers};
 
 use super::*;
-use crate::model::journal_record::{FoundMessage, HistoryEntry};
-use crate::model::rows::{self, Key, Unread};
-use crate::model::{Command, Invitation, Notice, Program, SessionEvent, Text, markup, sample};
-use crate::timeline::{
-    Content, Conversation, Delivery, Group, Item, Membership, Message, Person, Standing, Window,
-};
 
 /// 2026-07-14 10:54 UTC.
 const NOW: u64 = 1_784_026_440_000_000;

@@ -1,12 +1,12 @@
 //! Whole screens.
 
+use decury_model::FileState;
+use decury_model::rows::{Quote, Receipt};
+use decury_model::timeline::{File, NearbyGroup, Route, Transfer};
 use expect_test::expect_file;
 use ratatui::style::Color;
 
 use super::*;
-use crate::model::FileState;
-use crate::model::rows::{Quote, Receipt};
-use crate::timeline::{File, NearbyGroup, Route, Transfer};
 
 #[track_caller]
 fn compare(stage: &Stage, name: &str) {

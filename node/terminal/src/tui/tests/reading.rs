@@ -189,7 +189,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 proptest! {
-    #![proptest_config(sample::seeded(64))]
+    #![proptest_config(decury_test_support::seeded(64))]
 
     #[test]
     #[ignore = "long: scripts/release-check"]
@@ -259,7 +259,7 @@ fn every_row_of_a_wrapped_link_leads_to_its_whole_address() {
 #[test]
 fn a_visitor_is_shown_with_the_host() {
     let mut stage = Stage::after(0);
-    let members = vec![crate::model::MemberSummary {
+    let members = vec![decury_model::MemberSummary {
         has_multicast: false,
         name: user("cleo"),
         reached: decury::endpoint::Reached::Direct,

@@ -1,7 +1,8 @@
 //! The menu's entries for notifications, computers and backups.
 
+use decury_model::{DeviceCode, DeviceNotice, PairingSecret, PassPhrase, Upkeep};
+
 use super::*;
-use crate::model::{DeviceCode, DeviceNotice, PairingSecret, PassPhrase, Upkeep};
 
 /// Opens the menu, and chooses these entries in turn.
 fn choose(stage: &mut Stage, labels: &[&str]) {
@@ -17,7 +18,7 @@ fn choose(stage: &mut Stage, labels: &[&str]) {
 }
 
 fn parsed(line: &str) -> Command {
-    crate::ui::input::parse(crate::ui::line_reader::InputText::Whole(line.as_bytes())).unwrap()
+    decury_model::input::parse(decury_model::input::line_reader::InputText::Whole(line.as_bytes())).unwrap()
 }
 
 #[test]

@@ -1,4 +1,4 @@
-// The data that the page and the program exchange (`playground/scene.rs`). Members and messages are named by their indices.
+// The data that the page and the program exchange (`playground/src/scene.rs`). Members and messages are named by their indices.
 
 /**
  * @typedef {'message' | 'proposal' | 'decision' | 'acknowledgement' | 'confirmation'} PacketKind

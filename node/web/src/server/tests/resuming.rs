@@ -1,16 +1,16 @@
 //! What a page needs on a connection that is slow and breaks: the subscription, lines with ids, and files over HTTP.
 
+use decury_model::timeline::Scene;
+use decury_model::{ErrorCode, FileHash, FileOffer, FileReport};
+use decury_test_support::ScratchDir;
 use proptest::prelude::*;
 use serde_json::json;
 
 use super::*;
-use crate::model::{ErrorCode, FileHash, FileOffer, FileReport};
-use crate::timeline::Scene;
-use crate::user_files::ScratchDir;
-use crate::web::page_files::PART_MAX;
-use crate::web::page_lines::LineId;
-use crate::web::server::http::KEEP_ALIVE;
-use crate::web::server::ledger::{Attempt, ENTRIES_MAX, Ledger};
+use crate::page_files::PART_MAX;
+use crate::page_lines::LineId;
+use crate::server::http::KEEP_ALIVE;
+use crate::server::ledger::{Attempt, ENTRIES_MAX, Ledger};
 
 /// The upload of `a.txt` for the line `up`.
 const UPLOAD: &str = "/uploads/up/YS50eHQ";
@@ -352,7 +352,7 @@ fn a_connection_is_kept_alive_within_limits() {
 }
 
 proptest! {
-    #![proptest_config(sample::seeded(256))]
+    #![proptest_config(decury_test_support::seeded(256))]
 
     #[test]
     fn any_transfer_gets_an_answer_and_changes_no_offered_file(

@@ -2,10 +2,10 @@
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::Cause;
+use decury_model::{FileHash, FileOffer, FileReport, FileState, Notice, Text};
 use serde_json::json;
 
 use super::*;
-use crate::model::{FileHash, FileOffer, FileReport, FileState, Notice, Text};
 
 fn started() -> TestServer {
     let mut test = TestServer::new();
@@ -106,7 +106,7 @@ fn a_page_learns_of_private_conversations_and_receipts() {
     test.happens(SessionEvent::PrivateSent { re: Some(1), to: name("bob"), id });
     test.happens(SessionEvent::Stored { id, to: name("bob"), text: text.clone(), carrier: None });
     test.happens(SessionEvent::Receipt { id, by: name("bob"), late: None });
-    test.happens(SessionEvent::Message(crate::model::sample::private(name("cid"), name("ann"), id, text)));
+    test.happens(SessionEvent::Message(decury_model::sample::private(name("cid"), name("ann"), id, text)));
     assert_eq!(begins_with(&mut test, "ready")[0]["users"], json!(["bob", "cid"]));
     let receipts = begins_with(&mut test, "receipt");
     assert_eq!((receipts.len(), &receipts[0]["state"]), (1, &json!("delivered")));

@@ -1,9 +1,9 @@
 //! Lines that a person types into a conversation.
 
+use decury_model::ErrorCode;
 use serde_json::json;
 
 use super::*;
-use crate::model::ErrorCode;
 
 /// Returns the command of a message, and what the page learns of its meaning.
 fn meaning(message: Value) -> (Command, String) {

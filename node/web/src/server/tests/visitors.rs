@@ -1,14 +1,14 @@
 //! The door, and everything that a visitor must not reach.
 
-use crate::model::Encryption;
+use decury_model::Encryption;
+use decury_model::{
+    DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, FileState, Notice, PeopleNotice,
+};
+use decury_test_support::ScratchDir;
 use serde_json::json;
 
 use super::resuming::check;
 use super::*;
-use crate::model::{
-    DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, FileState, Notice, PeopleNotice,
-};
-use crate::user_files::ScratchDir;
 
 impl TestServer {
     /// Executes a command of the host. Returns what the host's front ends get.
@@ -199,7 +199,7 @@ fn knocks_visitors_and_their_pages_have_limits() {
         &answers[7..],
         [SessionEvent::Notice { .. }, SessionEvent::Error { code: ErrorCode::GroupFull, .. }]
     ));
-    test.server.handle_stream_timeout(test.now + crate::web::reception::ANSWER_WITHIN);
+    test.server.handle_stream_timeout(test.now + crate::reception::ANSWER_WITHIN);
     assert_eq!(test.reports().len(), 4, "the others are refused");
     let secret = test.server.register().visitors()[0].secret.clone();
     let pages: Vec<TestPage> = (0..=VISITOR_PAGES_MAX).map(|_| test.enter(&secret)).collect();
@@ -287,7 +287,7 @@ fn the_door_opens_again_after_too_many_knocks() {
         test.host_asks(DoorRequest::Deny("eve".to_owned()));
     }
     assert_eq!(test.knock("Pia").1["code"], "busy");
-    test.now += crate::web::reception::ANSWER_WITHIN;
+    test.now += crate::reception::ANSWER_WITHIN;
     assert_eq!(test.knock("Pia").1["event"], "knocked");
 }
 

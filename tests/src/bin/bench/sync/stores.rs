@@ -9,10 +9,10 @@ use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
 use decury::identity::{Author, MessageHash, UserSecret};
 use decury::order::Order;
-use decury_node::model::roster::RosterEntry;
-use decury_node::model::times::Times;
-use decury_node::model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
-use decury_node::store::{Database, STORE_FILE};
+use decury_engine::store::{Database, STORE_FILE};
+use decury_model::roster::RosterEntry;
+use decury_model::times::Times;
+use decury_model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
 
 use super::Outcome;
 

@@ -11,9 +11,9 @@ use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
 use decury::machine::Machine as _;
 use decury::wire::{BATCHES, CARDS, LONG_HISTORY, QUIET, RECEIPTS};
-use decury_node::model::SessionEvent;
-use decury_node::session::{Session, SessionConfig};
-use decury_node::store::Database;
+use decury_engine::session::{Session, SessionConfig};
+use decury_engine::store::Database;
+use decury_model::SessionEvent;
 
 use super::{Outcome, stores};
 

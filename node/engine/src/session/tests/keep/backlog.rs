@@ -1,8 +1,9 @@
 //! Tests of messages that a member could not store at once.
 
+use decury_model::rows::MessageRange;
+
 use super::super::world::address;
 use super::*;
-use crate::model::rows::MessageRange;
 
 /// Creates a world in which bob is away, and ann has no tracker to store these messages.
 fn with_backlog(names: &[&str], texts: &[&str]) -> SessionWorld {

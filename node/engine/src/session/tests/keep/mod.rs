@@ -9,16 +9,16 @@ use decury::base::id::{GroupId, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage};
 use decury::order::Order;
+use decury_model::in_group;
+use decury_model::payload::{group_codec, private_codec};
+use decury_model::roster::ROSTER_ENTRIES;
+use decury_model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use decury_tracker::limits::MAILBOX_MESSAGES;
 
 use super::account::with_accounts;
 use super::people::{come_back, start, stop};
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::{SECOND, answered, code, is_notice, post_parts, quit};
-use crate::model::payload::{group_codec, private_codec};
-use crate::model::roster::ROSTER_ENTRIES;
-use crate::model::sample::in_group;
-use crate::model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use crate::session::keeper::report::KeeperReport;
 use crate::store::Database;
 
