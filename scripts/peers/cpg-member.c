@@ -1,4 +1,4 @@
-/* A paced member of `bench` that sends through Corosync in agreed order. tests/src/bin/bench/library.rs has the protocol.
+/* A paced member of `bench` that sends through Corosync in agreed order. tests/bench/src/library.rs has the protocol.
  * Arguments: its number, the members, the size, the pace and the seconds. */
 #include <corosync/cpg.h>
 #include <inttypes.h>

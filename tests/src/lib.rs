@@ -1,4 +1,4 @@
-//! Tests that need more than one crate or node: the simulator, and the harness of the end-to-end tests.
+//! Tests in virtual time: the simulator, the explorer, and the targets of the fuzzers.
 
 pub mod explore;
 pub mod hostile_input;

@@ -20,7 +20,6 @@ fn seeds_must_hold(seeds: RangeInclusive<u64>) {
 }
 
 #[test]
-#[ignore = "long: scripts/release-check"]
 fn the_first_seeds_break_no_promise() {
     seeds_must_hold(1..=10);
 }

@@ -13,7 +13,7 @@ use super::{eventually, lists, logs};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::process::{Process, program};
 
-const PAGE: &str = include_str!("../../../docs/operators/cluster.md");
+const PAGE: &str = include_str!("../../../../docs/operators/cluster.md");
 
 /// The page's blocks of commands, and the place in which they run.
 struct ClusterManual {

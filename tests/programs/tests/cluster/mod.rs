@@ -1,6 +1,6 @@
 //! Tests of several trackers on one etcd cluster: five machines with a member and a tracker each, all on loopback.
 
-#[path = "../../src/bin/bench/waiting_letters.rs"]
+#[path = "../../../bench/src/waiting_letters.rs"]
 mod waiting_letters;
 
 mod access;

@@ -188,7 +188,7 @@ fn the_service_leaves_a_running_node_alone_and_does_not_fail() {
     let ann = Ann::new(&world, &tracker);
     ann.runs(&["start"], 0);
     let pid = ann.pid();
-    let unit = include_str!("../../../node/decury.service");
+    let unit = include_str!("../../../../node/decury.service");
     let command = unit.lines().find_map(|line| line.strip_prefix("ExecStart=/usr/bin/decury ")).unwrap();
     assert!(ann.fails(&Vec::from_iter(command.split(' ')), 0).contains("ann is running already"));
     assert_eq!(ann.pid(), pid);

@@ -11,7 +11,7 @@ use crate::tmux::Tmux;
 fn the_demo_shows_three_users_side_by_side() {
     let world = TestWorld::new();
     let mut tmux = Tmux::new(&world);
-    let mut demo = tmux.command(concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/demo"));
+    let mut demo = tmux.command(concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts/demo"));
     let node = program("node");
     demo.arg("--programs").arg(Path::new(node.get_program()).parent().unwrap()).arg("total");
     let started = demo.env("DEMO_DETACHED", "1").output().unwrap();

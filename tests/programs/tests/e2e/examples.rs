@@ -1,7 +1,5 @@
 //! Runs the examples as programs that talk to each other over real sockets.
 
-#![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
-
 use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};

@@ -5,7 +5,7 @@ use vt100::{Cell, Color, Screen};
 use crate::harness::TestWorld;
 use crate::pseudo_terminal::PseudoTerminal;
 
-const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/terminal.svg");
+const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/terminal.svg");
 const COLUMNS: u16 = 96;
 
 /// The terminal's sixteen colours, chosen for a dark window.

@@ -16,8 +16,8 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 /// Number of lines of each program's output that a failure shows.
 const SHOWN: usize = 25;
 
-/// Returns a command for a program of this workspace, without Decury's environment variables.
-pub(crate) fn program(name: &str) -> Command {
+/// Returns the path of a program of this workspace.
+pub(crate) fn path_of(name: &str) -> PathBuf {
     let this = std::env::current_exe().unwrap();
     // Cargo puts tests into target/PROFILE/deps, and programs into target/PROFILE.
     let path: PathBuf = this.parent().and_then(|deps| deps.parent()).unwrap().join(name);
@@ -27,7 +27,12 @@ pub(crate) fn program(name: &str) -> Command {
          `cargo test --workspace --locked`",
         path.display()
     );
-    let mut command = Command::new(path);
+    path
+}
+
+/// Returns a command for a program of this workspace, without Decury's environment variables.
+pub(crate) fn program(name: &str) -> Command {
+    let mut command = Command::new(path_of(name));
     for (variable, _) in std::env::vars().filter(|(name, _)| name.starts_with("DECURY_")) {
         command.env_remove(variable);
     }

@@ -192,7 +192,7 @@ fn the_journal_has_the_reason_for_a_failure_but_not_the_secret_of_the_page() {
     };
     let (code, journal) = as_service(&["--web", "--stay"]);
     assert!(journal.contains("start decury once in a terminal"), "{journal}");
-    let unit = include_str!("../../../node/decury.service");
+    let unit = include_str!("../../../../node/decury.service");
     assert!(unit.contains(&format!("\nRestartPreventExitStatus={}\n", code.unwrap())));
 
     let first = start(&world, &["--name", "ann", "--web", "--data", world.data("ann").to_str().unwrap()]);

@@ -28,7 +28,7 @@ struct LabHost {
 }
 
 fn script() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/lab")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts/lab")
 }
 
 /// Returns why this machine cannot run a lab with these kinds of connection, or `None` if it can.

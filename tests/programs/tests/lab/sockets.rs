@@ -11,7 +11,7 @@ use support::{Post, check_segmented_transmits, datagram, turns_until, udp_driver
 use crate::hosts::TestLab;
 use crate::needs::Test;
 
-#[path = "../../../common/tests/io/support.rs"]
+#[path = "../../../../common/tests/io/support.rs"]
 mod support;
 
 pub(crate) const AT_A_HOST: &[Test] =

@@ -7,7 +7,7 @@ use std::os::unix::ffi::OsStrExt as _;
 use decury::identity::UserSecret;
 use decury_node::identity::file::{IdentityFile, SealedIdentity};
 
-use crate::settings::{UserHome, result};
+use crate::node_program::settings::{UserHome, result};
 
 const PHRASE: &str = "DECURY_PASS_PHRASE";
 

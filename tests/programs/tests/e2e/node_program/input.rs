@@ -2,7 +2,7 @@
 
 mod scripts;
 
-use crate::run::NodeProgram;
+use crate::node_program::run::NodeProgram;
 
 #[test]
 fn an_invalid_line_gets_an_error_with_its_line_number() {

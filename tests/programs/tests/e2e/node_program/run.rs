@@ -32,7 +32,7 @@ impl ProgramDir {
 
 /// Returns a command that runs the program, without Decury's environment variables.
 pub(crate) fn program(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_node"));
+    let mut command = Command::new(crate::process::path_of("node"));
     command.args(arguments);
     prepared(command)
 }
@@ -40,7 +40,7 @@ pub(crate) fn program(arguments: &[&str]) -> Command {
 /// Returns the same command, started by a shell that first runs `shell` to set inherited properties.
 pub(crate) fn program_after(shell: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new("sh");
-    command.args(["-c", &format!("{shell}; exec \"$0\" \"$@\""), env!("CARGO_BIN_EXE_node")]).args(arguments);
+    command.args(["-c", &format!("{shell}; exec \"$0\" \"$@\"")]).arg(crate::process::path_of("node")).args(arguments);
     prepared(command)
 }
 

@@ -10,7 +10,7 @@ use std::process::Command;
 use clap::CommandFactory as _;
 use decury_node::cli::{DecuryArgs, NodeArgs};
 
-use crate::run::{NodeProgram, ProgramDir, program};
+use crate::node_program::run::{NodeProgram, ProgramDir, program};
 
 /// A user's home directory, which is also the current one of the programs.
 pub(crate) struct UserHome(ProgramDir);

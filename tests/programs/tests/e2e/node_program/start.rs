@@ -6,7 +6,7 @@ use std::net::{TcpListener, UdpSocket};
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 use decury_tracker::protocol::stream;
 
-use crate::run::{NodeProgram, ProgramDir, program};
+use crate::node_program::run::{NodeProgram, ProgramDir, program};
 
 /// Returns the exit code and the stderr of a start without input.
 fn outcome(arguments: &[&str]) -> (Option<i32>, String) {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::run::{NodeProgram, ProgramDir, program, program_after};
+use crate::node_program::run::{NodeProgram, ProgramDir, program, program_after};
 
 #[test]
 fn every_requested_end_exits_with_code_0_and_reports_its_cause() {

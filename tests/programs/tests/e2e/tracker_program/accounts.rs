@@ -9,7 +9,7 @@ use decury_tracker::protocol::messages::{
 };
 use tempfile::TempDir;
 
-use crate::support::{Client, TrackerProgram, output, sign_in_as};
+use crate::tracker_program::support::{Client, TrackerProgram, output, sign_in_as};
 
 /// A data directory that does not exist at first, in a temporary one.
 pub(crate) struct AccountsDir(

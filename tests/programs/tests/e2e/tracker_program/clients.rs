@@ -9,7 +9,7 @@ use decury_tracker::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest,
 };
 
-use crate::support::{Client, PATIENCE, TrackerProgram, incarnation, sign_in};
+use crate::tracker_program::support::{Client, PATIENCE, TrackerProgram, incarnation, sign_in};
 
 #[test]
 fn two_nodes_find_each_other_in_a_group() {

@@ -7,8 +7,8 @@ use std::net::TcpStream;
 use decury_tracker::limits::ROSTER_PAGE_MAX;
 use decury_tracker::protocol::messages::{Closing, TrackerFrame, TrackerRefusal};
 
-use crate::accounts::AccountsDir;
-use crate::support::{Client, PATIENCE, TrackerProgram, output, sign_in_as};
+use crate::tracker_program::accounts::AccountsDir;
+use crate::tracker_program::support::{Client, PATIENCE, TrackerProgram, output, sign_in_as};
 
 /// Returns the exit code of a command, and all that it has printed.
 fn run(arguments: &[&str]) -> (Option<i32>, String) {

@@ -7,7 +7,7 @@ use decury::base::limits::GROUPS_MAX;
 use decury_tracker::protocol::figures::{Figures, Tally};
 use decury_tracker::protocol::messages::{TrackerAnswer, TrackerRequest};
 
-use crate::support::{Client, TrackerProgram, output};
+use crate::tracker_program::support::{Client, TrackerProgram, output};
 
 fn figures(sent: u64) -> Figures {
     let all = Tally { sent, received: 2 * sent, spanned_us: 1_000_000, ..Tally::default() };

@@ -4,7 +4,7 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use crate::support::{Client, TrackerProgram, command, sign_in_as};
+use crate::tracker_program::support::{Client, TrackerProgram, command, sign_in_as};
 
 /// An operator's home directory, which is removed with this value.
 struct OperatorHome(tempfile::TempDir);

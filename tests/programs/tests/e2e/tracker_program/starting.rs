@@ -7,7 +7,7 @@ use std::process::Output;
 
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 
-use crate::support::{Client, TrackerProgram, command, kill, output};
+use crate::tracker_program::support::{Client, TrackerProgram, command, kill, output};
 
 fn error_line(output: &Output) -> String {
     let stderr = String::from_utf8(output.stderr.clone()).unwrap();

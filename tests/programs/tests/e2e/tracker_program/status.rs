@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use crate::support::{Client, PATIENCE, TrackerProgram, output};
+use crate::tracker_program::support::{Client, PATIENCE, TrackerProgram, output};
 
 #[test]
 fn the_status_and_the_metrics_show_how_the_tracker_is() {

@@ -25,7 +25,7 @@ pub(crate) struct TrackerProgram {
 }
 
 pub(crate) fn command(arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_tracker"));
+    let mut command = Command::new(crate::process::path_of("tracker"));
     command.args(arguments).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     for (variable, _) in std::env::vars().filter(|(name, _)| name.starts_with("DECURY_")) {
         command.env_remove(variable);

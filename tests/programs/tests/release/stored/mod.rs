@@ -26,7 +26,7 @@ const V0_4: Release = Release("0.4.0");
 
 impl Release {
     fn path(self, name: &str) -> PathBuf {
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("release").join(self.0).join(name)
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../release").join(self.0).join(name)
     }
 
     /// Returns what the release itself has said about its data.

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
 use serde_json::Value;
 
-use crate::run::{NodeProgram, ProgramDir};
+use crate::node_program::run::{NodeProgram, ProgramDir};
 
 const ALONE: [&str; 3] = ["--no-tracker", "--join", "lobby"];
 
