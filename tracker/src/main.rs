@@ -6,5 +6,6 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
+    decury_cli::version::set_commit(decury_commit::commit!());
     decury_tracker::program::main(std::env::args_os().collect())
 }
