@@ -10,8 +10,14 @@ use crate::rust;
 const CRATES: [&str; 7] = ["common", "cli", "node", "playground", "tracker", "tests", "xtask"];
 
 /// The directories with state machines.
-const ENGINES: [&str; 6] =
-    ["common/src/", "node/model/src/", "node/engine/src/session/", "playground/src/", "tests/src/", "tracker/src/"];
+const ENGINES: [&str; 6] = [
+    "common/src/",
+    "node/model/src/",
+    "node/engine/src/session/",
+    "playground/src/",
+    "tests/src/",
+    "tracker/src/",
+];
 
 /// A text file of the project.
 pub(crate) struct SourceFile {
@@ -136,11 +142,18 @@ fn modules_behind_the_feature_io_are_no_engines() {
         file("common/src/lib.rs", "pub mod core;\n#[cfg(feature = \"io\")]\npub mod wires;\nmod other;\n"),
         file("common/src/core/mod.rs", "mod deep;\n#[cfg(feature = \"io\")]\nmod outside;\n"),
     ];
-    for engine in ["common/src/lib.rs", "common/src/core/mod.rs", "common/src/core/deep.rs", "common/src/other.rs"] {
+    for engine in
+        ["common/src/lib.rs", "common/src/core/mod.rs", "common/src/core/deep.rs", "common/src/other.rs"]
+    {
         assert!(is_engine(engine, &files), "{engine}");
     }
-    let others =
-        ["common/src/wires/x.rs", "common/src/wires.rs", "common/src/core/outside.rs", "common/src/main.rs", "common/tests/t.rs"];
+    let others = [
+        "common/src/wires/x.rs",
+        "common/src/wires.rs",
+        "common/src/core/outside.rs",
+        "common/src/main.rs",
+        "common/tests/t.rs",
+    ];
     for other in others.into_iter().chain(["common/src/bin/swarm.rs"]) {
         assert!(!is_engine(other, &files), "{other}");
     }

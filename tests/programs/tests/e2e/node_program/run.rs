@@ -40,7 +40,10 @@ pub(crate) fn program(arguments: &[&str]) -> Command {
 /// Returns the same command, started by a shell that first runs `shell` to set inherited properties.
 pub(crate) fn program_after(shell: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new("sh");
-    command.args(["-c", &format!("{shell}; exec \"$0\" \"$@\"")]).arg(crate::process::path_of("node")).args(arguments);
+    command
+        .args(["-c", &format!("{shell}; exec \"$0\" \"$@\"")])
+        .arg(crate::process::path_of("node"))
+        .args(arguments);
     prepared(command)
 }
 

@@ -9,7 +9,10 @@ use crate::tracker_program::support::Client;
 #[test]
 fn a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port() {
     // A program that another test is starting has copies of this process's sockets for a moment.
-    if ran_alone("tracker_program::hosted::a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port", "true") {
+    if ran_alone(
+        "tracker_program::hosted::a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port",
+        "true",
+    ) {
         return;
     }
     let any = TrackerOptions::at("127.0.0.1:0".parse().unwrap());
