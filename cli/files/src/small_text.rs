@@ -96,7 +96,11 @@ pub fn characters_lossy(bytes: &[u8]) -> Result<String, TextError> {
 }
 
 fn encoding_of(bytes: &[u8]) -> &'static Encoding {
+    // Read as UTF-16, a text with a stray zero near its start would turn into Chinese.
+    let has_stray_zero =
+        bytes.len() > 2 && std::str::from_utf8(bytes).is_ok_and(|text| text.matches('\0').count() == 1);
     Encoding::for_bom(bytes).map(|(encoding, _)| encoding).unwrap_or(match bytes {
+        _ if has_stray_zero => UTF_8,
         // UTF-16 without a mark, if it begins with an ASCII character.
         [1..=127, 0, ..] => UTF_16LE,
         [0, 1..=127, ..] => UTF_16BE,
@@ -137,6 +141,8 @@ mod tests {
             (b"\xff\xfea\0b", "not text in UTF-8 or UTF-16"),
             (b"PK\x03\x04\0\xff", "not text in UTF-8 or UTF-16"),
             (b"a = 1\nb = 2\0\n", "line 2 has a zero byte"),
+            (b"a\0hello world\n", "line 1 has a zero byte"),
+            (b"\0abc", "line 1 has a zero byte"),
             (&[b'a'; 101], "limit: 100 bytes"),
         ] {
             let error = text_of(bytes).unwrap_err();
