@@ -300,7 +300,9 @@ impl Drawing {
     fn rows_of(&self, line: &str) -> u16 {
         let mut end = self.prompt_end.get();
         end.append(line);
-        end.cursor_row().saturating_add(1)
+        // After a line break at the very end, the editor leaves one more row empty.
+        let empty_rows = u16::from(line.ends_with('\n'));
+        end.cursor_row().saturating_add(1 + empty_rows)
     }
 
     /// Returns how many rows of the line are below the cursor.

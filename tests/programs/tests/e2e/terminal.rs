@@ -278,6 +278,21 @@ fn pasted_lines_are_sent_one_by_one_after_enter() {
 }
 
 #[test]
+fn a_paste_that_ends_with_a_line_break_is_shown_once_in_a_total_group() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = PseudoTerminal::start(&world, "ann", &["--tracker", &tracker.address], &[]);
+    ann.until_line(">");
+    ann.press("!j vote total\r");
+    ann.shows("you are talking to #vote");
+    ann.press("\x1b[200~pasted\n\x1b[201~\r");
+    ann.shows("ann: pasted");
+    let screen = ann.screen(|screen| screen.contents());
+    assert_eq!(screen.matches("pasted").count(), 1, "{screen}");
+    assert!(screen.contains("you are talking to #vote"), "too much is erased:\n{screen}");
+}
+
+#[test]
 fn pasted_commands_are_sent_as_text() {
     let world = TestWorld::new();
     let tracker = world.tracker();
