@@ -43,6 +43,8 @@ pub(super) struct GroupRoster {
     /// The users who have announced a departure but are in the view, with the time of that news. After a sleep the view
     /// is stale. Otherwise they have come back since.
     doubted: BTreeMap<UserKey, Instant>,
+    /// The members in the view who have announced their departure. Their last messages may still wait for their turn.
+    departing: BTreeMap<UserKey, MemberId>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
     is_rejoined: bool,
 }
@@ -68,6 +70,7 @@ impl GroupRoster {
             view: None,
             unrecognised: BTreeMap::new(),
             doubted: BTreeMap::new(),
+            departing: BTreeMap::new(),
             is_rejoined: false,
         }
     }
@@ -246,6 +249,9 @@ impl Core {
         let Some(known) = self.rosters.0.get_mut(&group) else { return };
         let users: BTreeMap<UserKey, MemberId> =
             others.iter().map(|(key, member)| (*key, member.id)).collect();
+        let departed: Vec<UserKey> =
+            known.departing.keys().filter(|key| !users.contains_key(key)).copied().collect();
+        known.departing.retain(|key, stay| users.get(key) == Some(stay));
         let (mut before, seen_at) =
             known.view.take().map_or((BTreeMap::new(), self.now), |view| (view.users, view.seen_at));
         known.view =
@@ -270,6 +276,9 @@ impl Core {
             if heard.is_some_and(|heard| self.now.since(heard) <= STALE_FOR) {
                 self.note_departure(group, key, None, today);
             }
+        }
+        for key in departed {
+            self.report_departure(group, key);
         }
         self.recognise_members();
     }
@@ -388,7 +397,18 @@ impl Core {
         // A roster with an earlier time does not bring the user back.
         let seen = at.min(self.time_of_day()).max(entry.seen);
         self.set_entry(group, key, Some(RosterEntry { has_left: true, ticket: None, seen, ..entry }));
-        if !entry.has_left {
+        match present {
+            _ if entry.has_left => {}
+            // The view without the member comes after its last messages, and the report with that view.
+            Some(stay) => {
+                _ = self.rosters.0.entry(group).and_modify(|known| _ = known.departing.insert(key, stay))
+            }
+            None => self.report_departure(group, key),
+        }
+    }
+
+    fn report_departure(&mut self, group: GroupName, key: UserKey) {
+        if let Some(entry) = self.rosters.get(group, key) {
             self.notice(None, Notice::MemberLeft { group, user: self.name_of(entry.name, key) });
         }
     }

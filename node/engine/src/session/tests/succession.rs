@@ -112,3 +112,17 @@ fn members_follow_with_their_history_and_an_unattended_node_follows_the_majority
     run(&mut world, BOB, "!remove pi");
     assert_eq!(noticed(&world, CID, "removed"), ["pi"]);
 }
+
+#[test]
+fn a_departure_is_reported_after_the_last_message_in_total_order() {
+    let mut world = camp();
+    for node in [ANN, BOB] {
+        run(&mut world, node, "!j vote total");
+    }
+    world.delay = SECOND / 10;
+    world.type_line(BOB, "last");
+    world.type_line(BOB, "!e vote");
+    world.wait(ANN, |event| is_notice(event, "member_left"));
+    let mut earlier = world.nodes[ANN].events.iter().take_while(|event| !is_notice(event, "member_left"));
+    assert!(earlier.any(|event| matches!(event, in_group!({ text, .. }) if text.safe() == "last")));
+}
