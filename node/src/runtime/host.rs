@@ -16,6 +16,7 @@ use decury_cli::platform::terminal;
 use decury_cli::status::{self, print_status};
 use decury_engine::session::{Ending, Session};
 use decury_engine::user_files::open_cache;
+use decury_model::journal_record::StoreTrouble;
 use decury_model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
 use decury_terminal::threads::{InputThread, OutputEnd, OutputThread, Read};
 use decury_terminal::tui::threads::FullScreen;
@@ -87,6 +88,8 @@ pub(super) struct Host {
     pub(super) quit: bool,
     /// The cause of the end, unless the user typed a command.
     pub(super) why: Option<String>,
+    /// Why messages are not being saved, if that is so.
+    pub(super) store_trouble: Option<StoreTrouble>,
     /// Whether to list the groups once a tracker answers, for a user who named no group.
     pub(super) offer_groups: bool,
     /// Whether the output is stalled. Input then waits.
@@ -381,7 +384,17 @@ impl Host {
             SessionEvent::Notice { notice: Notice::Upkeep(UpkeepNotice::Restoring), .. } => {
                 self.quit(node, node.driver.now());
             }
-            SessionEvent::Bye { why, .. } => *why = self.why.take(),
+            SessionEvent::Notice { notice: Notice::StoreTrouble { trouble }, .. } => {
+                self.store_trouble = Some(*trouble);
+            }
+            SessionEvent::Notice { notice: Notice::StoreBack { .. }, .. } => self.store_trouble = None,
+            SessionEvent::Bye { why, .. } => {
+                let loss = self
+                    .store_trouble
+                    .map(|trouble| format!("the latest messages are not saved, because {trouble}"));
+                *why =
+                    self.why.take().into_iter().chain(loss).reduce(|cause, loss| format!("{cause}; {loss}"));
+            }
             SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
                 let groups = node.session.endpoint().groups();
                 for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {

@@ -161,6 +161,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         stay: args.stay,
         quit: false,
         why: None,
+        store_trouble: None,
         offer_groups,
         stalled: false,
         stuck_since: None,

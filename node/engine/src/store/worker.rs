@@ -132,7 +132,8 @@ impl Worker {
                 let lost = match self.failed.take() {
                     Some(failed) => failed.lost,
                     None => {
-                        log::error!("cannot write to the data file: {error}");
+                        // The user gets a notice, so the log only adds the system's words.
+                        log::warn!("cannot write to the data file: {error}");
                         self.reply(StoreReply::Trouble(trouble(&error)));
                         0
                     }

@@ -299,6 +299,19 @@ fn a_private_message_that_a_full_disk_does_not_keep_is_shown_and_confirmed_later
 }
 
 #[test]
+fn a_node_whose_data_is_deleted_says_at_its_end_that_messages_are_lost() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann] = world.lobby(&tracker, "causal", ["ann"]);
+    std::fs::remove_dir_all(world.data("ann")).unwrap();
+    ann.types("hello");
+    ann.notice("store_trouble");
+    ann.types("!q");
+    let bye = ann.event("its last event", |event| event["event"] == "bye");
+    assert!(bye["why"].as_str().unwrap().contains("not saved, because the data directory"), "{bye}");
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn a_full_disk_is_reported_and_the_node_continues_until_there_is_room() {
     let world = TestWorld::new();
