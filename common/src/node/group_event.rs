@@ -36,6 +36,9 @@ pub enum GroupEvent {
     /// A suspected member responds again, or its name is in the view again, perhaps after a restart.
     Back(UserName),
     /// The group has been waiting for this member for half a second: for its answers, or for its application to read.
+    ///
+    /// Each member names the one that it waits for itself. In [`Order::Total`] and [`Order::Safe`] that can be a sender
+    /// who in turn waits for a third member.
     WaitingFor(UserName),
     /// Messages of [`Group::send_to`](super::Group::send_to) may not have arrived, because their receiver is gone.
     #[non_exhaustive]
