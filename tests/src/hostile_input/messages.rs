@@ -1,6 +1,6 @@
 //! Messages with any content, from a member that otherwise follows the protocol.
 
-use std::sync::LazyLock;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -10,10 +10,11 @@ use decury::base::time::Instant;
 use decury::endpoint::{Config, Endpoint, Protection};
 use decury::machine::Machine as _;
 use decury::order::Order;
-use decury_model::{Command, FileState, HostName, InputLine, SessionEvent};
+use decury_engine::rig::Rig;
+use decury_model::{Command, FileState, HostName, SessionEvent};
 
 use super::name;
-use super::tested_node::{TestedNode, address};
+use super::tested_node::{self, address, settle};
 
 const STEP: Duration = Duration::from_millis(20);
 
@@ -22,10 +23,14 @@ const STEP: Duration = Duration::from_millis(20);
 struct Members {
     now: Instant,
     sender: Endpoint,
-    receiver: TestedNode,
+    receiver: Rig,
+    /// Where the receiver saves files.
+    downloads: PathBuf,
 }
 
-static TOGETHER: LazyLock<Members> = LazyLock::new(Members::together);
+thread_local! {
+    static TOGETHER: Members = Members::together();
+}
 
 /// How a payload is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -39,7 +44,9 @@ enum PayloadKind {
 /// Sends a node messages with this content: a byte with the length of each, whose lowest two bits say how it is sent.
 /// The highest length stands for all remaining bytes. The node accepts every file that it is offered.
 pub(super) fn hostile_messages(mut bytes: &[u8]) {
-    let mut members = TOGETHER.clone();
+    let downloads = tempfile::tempdir().unwrap_or_else(|error| panic!("no directory for downloads: {error}"));
+    let mut members = TOGETHER.with(Members::clone);
+    members.downloads = downloads.path().to_owned();
     while let [length, rest @ ..] = bytes {
         let size = if length / 4 == u8::MAX / 4 { rest.len() } else { usize::from(length / 4) };
         let (payload, rest) = rest.split_at(rest.len().min(size));
@@ -72,8 +79,8 @@ impl Members {
         sender.add_peer(now, address(1));
         // Joining fails only for a node that is in the group.
         _ = sender.join(now, name("lobby"), Order::default());
-        let receiver = TestedNode::new(now, Vec::new(), vec![HostName::Address(address(2))]);
-        let mut members = Members { now, sender, receiver };
+        let receiver = tested_node::start(now, Vec::new(), vec![HostName::Address(address(2))]);
+        let mut members = Members { now, sender, receiver, downloads: PathBuf::new() };
         for _ in 0..400 {
             members.pass();
         }
@@ -106,11 +113,11 @@ impl Members {
         }
         while self.sender.poll_event().is_some() {}
         self.receiver.session.handle_timeout(self.now);
-        let (sent, events) = self.receiver.settle(self.now);
+        let (sent, events) = settle(&mut self.receiver, self.now);
         let is_offer = |event: &SessionEvent| matches!(event, SessionEvent::File { file, .. } if file.state == FileState::Offered);
         if events.iter().any(is_offer) {
-            let command = Command::AcceptFile { number: None, path: None };
-            self.receiver.session.submit(self.now, InputLine { re: None, command });
+            let path = Some(self.downloads.clone());
+            self.receiver.submit(self.now, Command::AcceptFile { number: None, path });
         }
         for transmit in sent.iter().filter(|transmit| transmit.to == address(2)) {
             for datagram in transmit.datagrams() {

@@ -12,7 +12,7 @@ use decury_tracker::protocol::stream;
 use decury_tracker::server::{Server, ServerConfig};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
-use super::tested_node::{TestedNode, address};
+use super::tested_node::{self, address, settle};
 
 /// Time between two inputs.
 const STEP: Duration = Duration::from_millis(50);
@@ -65,7 +65,7 @@ pub(super) fn hostile_client(bytes: &[u8]) {
 pub(super) fn hostile_tracker(bytes: &[u8]) {
     let mut now = Instant::from_micros(1);
     let trackers = vec![HostName::Address(address(9))];
-    let mut node = TestedNode::new(now, trackers, Vec::new());
+    let mut node = tested_node::start(now, trackers, Vec::new());
     let mut stream = None;
     for (kind, part) in parts(bytes) {
         for _ in 0..=kind {
@@ -87,13 +87,13 @@ pub(super) fn hostile_tracker(bytes: &[u8]) {
         if let Some(stream) = stream {
             node.session.handle_bytes(now, stream, &part);
         }
-        node.settle(now);
+        settle(&mut node, now);
     }
     node.session.quit(now);
     for _ in 0..100 {
         now += STEP;
         node.session.handle_timeout(now);
-        node.settle(now);
+        settle(&mut node, now);
     }
     assert!(node.session.ended().is_some(), "a node ends within five seconds");
 }

@@ -14,7 +14,8 @@
 //! - `inspection`: the checks that look into the programs: invariants, bounded lengths, capabilities.
 //! - [`plan`], [`run`]: a seed's workload and faults. A safety phase runs under the faults; then they heal, and
 //!   everything must converge.
-//! - [`replica`], [`people`]: runs of their own for replicated state machines, and for amendments and removals.
+//! - [`replica`]: runs of their own for replicated state machines.
+//! - [`people`], [`household`], [`age`]: runs in which people type lines, each at a `person_host`.
 //! - [`report`], [`shrink`]: the report on a violation, and a smaller plan that shows it too.
 //! - [`scripted_world`]: a world for scripted scenarios that read like prose.
 //!
@@ -40,10 +41,10 @@ mod inspection;
 pub mod limits;
 pub mod members;
 pub mod network;
-pub mod node_disk;
 pub mod panics;
 pub mod payload;
 pub mod people;
+mod person_host;
 pub mod plan;
 pub mod program;
 mod queue;

@@ -11,6 +11,7 @@ use decury::group::HistoryBounds;
 use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
+use decury_engine::rig::NodeDisk;
 use decury_tracker::store::memory::MemoryStore;
 use decury_tracker::stream_machine::StreamMachine;
 
@@ -18,7 +19,6 @@ use super::directory::SimDirectory;
 use super::history::RunHistory;
 use super::host_event::HostEvent;
 use super::host_id::HostId;
-use super::node_disk::NodeDisk;
 
 /// A command from a host's user.
 #[derive(Clone, Debug, PartialEq, Eq)]

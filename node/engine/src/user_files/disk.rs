@@ -93,6 +93,11 @@ impl UserFileDisk {
         }
     }
 
+    /// Executes any task at once, for a caller without threads.
+    pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
+        self.finish(read_whole_file(task))
+    }
+
     pub(super) fn finish(&mut self, work: Work) -> Option<FileReply> {
         match work {
             Work::Task(task) => self.handle_short(task),
@@ -203,13 +208,6 @@ mod tests {
     use decury_test_support::ScratchDir;
 
     use super::*;
-
-    impl UserFileDisk {
-        /// Executes any task, for tests without threads.
-        pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
-            self.finish(read_whole_file(task))
-        }
-    }
 
     fn begin(path: &Path, former: Option<&Path>, bytes: u64) -> FileTask {
         let offer = FileOffer { name: "film.mkv".to_owned(), bytes, hash: FileHash([1; 32]) };

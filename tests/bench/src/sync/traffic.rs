@@ -11,7 +11,8 @@ use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
 use decury::machine::Machine as _;
 use decury::wire::{BATCHES, CARDS, LONG_HISTORY, QUIET, RECEIPTS};
-use decury_engine::session::{Session, SessionConfig};
+use decury_engine::rig::Rig;
+use decury_engine::session::SessionConfig;
 use decury_engine::store::Database;
 use decury_model::SessionEvent;
 
@@ -28,7 +29,7 @@ fn address(node: usize) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1 + node as u8], 7467))
 }
 
-fn start(node: usize, path: &Path) -> Outcome<(Session, Database)> {
+fn start(node: usize, path: &Path) -> Outcome<Rig> {
     let text = ["ann", "bob"][node];
     let (name, user) = (text.parse()?, stores::user(text));
     let (database, restored) = Database::open(path, name, u64::MAX, &user)?;
@@ -40,9 +41,9 @@ fn start(node: usize, path: &Path) -> Outcome<(Session, Database)> {
         seed: node as u64,
         ..SessionConfig::new(name, Protection::Sealed(Box::new(NodeKeys::new(&user, name, [node as u8; 32]))))
     };
-    let mut session = Session::new(config, restored, Instant::ZERO);
-    session.set_epoch(Instant::ZERO, EPOCH);
-    Ok((session, database))
+    let mut rig = Rig::start_from(config, database.into(), restored, Instant::ZERO);
+    rig.session.set_epoch(Instant::ZERO, EPOCH);
+    Ok(rig)
 }
 
 /// Returns the bytes that sync adds to a meeting, in which it must bring so many messages.
@@ -60,28 +61,27 @@ pub(super) fn of_sync(stores: [&Path; 2], lacking: u64) -> Outcome<usize> {
 /// Returns the bytes of all datagrams, and the number of messages that sync has brought.
 fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
     let mut nodes = [start(0, stores[0])?, start(1, stores[1])?];
-    for (session, _) in nodes.iter_mut().filter(|_| !syncs) {
-        session.limit_capabilities(WITHOUT_SYNC);
+    for rig in nodes.iter_mut().filter(|_| !syncs) {
+        rig.session.limit_capabilities(WITHOUT_SYNC);
     }
     let (mut now, mut bytes, mut fetched) = (Instant::ZERO, 0, 0);
     let mut under_way = VecDeque::<(usize, Vec<u8>)>::new();
     while now < Instant::ZERO + MEETING {
         now += DELAY;
         for (from, mut datagram) in std::mem::take(&mut under_way) {
-            nodes[1 - from].0.handle_datagram(now, address(from), &mut datagram);
+            nodes[1 - from].session.handle_datagram(now, address(from), &mut datagram);
         }
-        for (node, (session, database)) in nodes.iter_mut().enumerate() {
-            session.handle_timeout(now);
-            while let Some(event) = session.poll_event(now) {
+        for (node, rig) in nodes.iter_mut().enumerate() {
+            rig.session.handle_timeout(now);
+            while let Some(event) = rig.poll_event(now) {
                 fetched +=
                     u64::from(matches!(event, SessionEvent::Message(arrival) if arrival.origin.is_synced()));
             }
-            while let Some(task) = session.poll_task() {
-                for reply in database.run(&[(EPOCH + now.as_micros(), task)])? {
-                    session.handle_store_reply(now, reply);
-                }
+            while rig.take_task().is_some() {
+                let replies = rig.write(now + Duration::from_micros(EPOCH), 1);
+                rig.reply(now, replies);
             }
-            while let Some(transmit) = session.poll_transmit(now) {
+            while let Some(transmit) = rig.session.poll_transmit(now) {
                 for datagram in transmit.datagrams() {
                     bytes += datagram.len();
                     under_way.push_back((node, datagram.to_vec()));

@@ -1,22 +1,20 @@
-//! A host that runs a session with small tables, and notes what its user reads.
+//! A person whose session has small tables, and who notes each text.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
-use bytes::Bytes;
-use decury::base::id::{GroupName, ViewId};
-use decury::endpoint::Endpoint;
-use decury::machine::{Machine, Wakeup};
+use decury::base::id::ViewId;
+use decury::base::rng::Rng;
+use decury_engine::rig::Rig;
 use decury_engine::session::Session;
-use decury_model::input::line_reader::InputText;
-use decury_model::input::parse;
-use decury_model::{InputLine, Notice, SessionEvent};
+use decury_model::{Notice, SessionEvent};
 
 use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
 use crate::sim::household::WITHOUT_SYNC;
-use crate::sim::node_disk::NodeDisk;
-use crate::sim::program::{Boot, Disk, HostContext, HostProgram, UserCommand};
+use crate::sim::person_host::{Person, PersonHost};
+use crate::sim::program::{Boot, HostContext, HostProgram};
 use crate::sim::screens::{Ledger, Screens};
 use crate::sim::{HostId, session};
 
@@ -32,51 +30,31 @@ pub(super) struct Reader {
     pub(super) view: Option<(ViewId, usize)>,
 }
 
-#[derive(Clone)]
-pub(super) struct AgeingHost {
-    session: Session,
-    screens: Screens,
-    disk: NodeDisk,
+pub(super) fn start(
+    boot: &Boot,
+    setup: Setup,
     reader: Rc<RefCell<Reader>>,
-    typed: VecDeque<Bytes>,
-    lines: u64,
-    reported: u64,
-    committed: u64,
+    ledger: Rc<RefCell<Ledger>>,
+) -> Box<dyn HostProgram> {
+    let peers: Vec<_> =
+        (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
+    let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
+    let screens = Screens::new(&config, ledger);
+    let mut rig = Rig::start(config, boot.node_disk(), boot.now);
+    // Sync would hide a fault in catching up.
+    rig.session.limit_capabilities(boot.capabilities.shared_with(WITHOUT_SYNC));
+    // Without a time of day, a node has no card, and is not told who has its messages.
+    rig.session.set_epoch(boot.now, 1_800_000_000_000_000);
+    rig.session.set_bounds(setup.bounds, PRIVATE_SENDERS);
+    reader.borrow_mut().view = None;
+    Box::new(PersonHost::new(reader, rig, screens, Rng::from_seed(boot.seed)))
 }
 
-impl AgeingHost {
-    pub(super) fn new(
-        boot: &Boot,
-        setup: Setup,
-        reader: Rc<RefCell<Reader>>,
-        ledger: Rc<RefCell<Ledger>>,
-    ) -> AgeingHost {
-        let mut disk = boot.node_disk();
-        let peers: Vec<_> =
-            (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
-        let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
-        let screens = Screens::new(&config, ledger);
-        let mut session = Session::new(config, disk.restart(), boot.now);
-        // Sync would hide a fault in catching up.
-        session.limit_capabilities(boot.capabilities.shared_with(WITHOUT_SYNC));
-        // Without a time of day, a node has no card, and is not told who has its messages.
-        session.set_epoch(boot.now, 1_800_000_000_000_000);
-        session.set_bounds(setup.bounds, PRIVATE_SENDERS);
-        reader.borrow_mut().view = None;
-        AgeingHost {
-            session,
-            screens,
-            disk,
-            reader,
-            typed: VecDeque::new(),
-            lines: 0,
-            reported: 0,
-            committed: 0,
-        }
-    }
+impl Person for Rc<RefCell<Reader>> {
+    const COMMIT_WITHIN: Duration = Duration::ZERO;
 
-    fn read(&self, event: SessionEvent) {
-        let reader = &mut *self.reader.borrow_mut();
+    fn on_event(&mut self, event: SessionEvent, _: &Session, _: &mut HostContext<'_>) {
+        let reader = &mut *self.borrow_mut();
         let (shown, text) = match event {
             SessionEvent::Message(arrival) if arrival.again || arrival.origin.is_synced() => return,
             SessionEvent::Message(arrival) if arrival.is_private() => {
@@ -97,78 +75,8 @@ impl AgeingHost {
             *shown.entry(serial).or_default() += 1;
         }
     }
-}
-
-impl HostProgram for AgeingHost {
-    fn machine(&mut self) -> Option<&mut dyn Machine> {
-        Some(&mut self.session)
-    }
-
-    fn endpoint(&self) -> Option<&Endpoint> {
-        Some(self.session.endpoint())
-    }
-
-    fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
-        match command {
-            UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
-            UserCommand::List => self.screens.compare_soon(),
-            UserCommand::Quit => self.session.quit(context.now),
-            _ => {}
-        }
-    }
-
-    fn attend(&mut self, context: &mut HostContext<'_>) -> bool {
-        let before = (self.reported, self.lines, self.committed);
-        while let Some(event) = self.session.poll_event(context.now) {
-            if let Some(trace) = &mut context.history.trace {
-                trace.line(context.world_now, format_args!("{} REPORTS {event:?}", context.host));
-            }
-            self.reported += 1;
-            self.read(event);
-        }
-        self.session.handle_shown(self.reported);
-        while self.session.wants_input()
-            && let Some(line) = self.typed.pop_front()
-            && let Some(command) = parse(InputText::Whole(&line))
-        {
-            self.lines += 1;
-            self.session.submit(context.now, InputLine { re: Some(self.lines), command });
-        }
-        self.screens.attend(&mut self.session, &self.disk, [], context);
-        let tasks: Vec<_> = std::iter::from_fn(|| self.session.poll_task())
-            .inspect(|task| self.screens.note_task(task))
-            .collect();
-        if !tasks.is_empty() {
-            self.committed += 1;
-            self.screens.note_commit(&tasks);
-            for reply in self.disk.run(context.now, tasks) {
-                self.session.handle_store_reply(context.now, reply);
-            }
-        }
-        before != (self.reported, self.lines, self.committed)
-    }
-
-    fn has_ended(&self) -> bool {
-        self.session.ended().is_some() && !self.session.has_events()
-    }
-
-    fn disk(&self) -> Option<Disk> {
-        Some(Disk::Node(self.disk.clone()))
-    }
-
-    fn wakeup(&self) -> Option<Wakeup> {
-        None
-    }
-
-    fn wants(&self, _group: GroupName) -> bool {
-        true
-    }
 
     fn status(&self) -> String {
-        format!("{:?}, typed {:?}", self.reader.borrow().view, self.typed)
-    }
-
-    fn boxed_clone(&self) -> Box<dyn HostProgram> {
-        Box::new(self.clone())
+        format!("{:?}", self.borrow().view)
     }
 }

@@ -22,7 +22,7 @@ use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
 use super::screens::{self, Ledger};
 use super::{HostId, World};
-use host::{AgeingHost, Reader};
+use host::Reader;
 
 const SUSPECT_AFTER: Duration = Duration::from_secs(2);
 /// Time within which users meet, or get a message. It covers the membership's longest back-off.
@@ -94,8 +94,7 @@ impl AgeRun<'_> {
         for reader in &readers {
             let ledger = Rc::clone(&ledger);
             let reader = Rc::clone(reader);
-            let starter =
-                move |boot| Box::new(AgeingHost::new(&boot, setup, reader.clone(), ledger.clone())) as _;
+            let starter = move |boot| host::start(&boot, setup, reader.clone(), ledger.clone());
             world.add_host(Habits::default(), Rc::new(starter));
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(rng.below(6) as u32, 100))));

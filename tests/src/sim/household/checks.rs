@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
+use decury_engine::rig::NodeDisk;
 use decury_model::journal_record::HistoryEntry;
 use decury_model::rows::Receipt;
 use decury_model::{Chat, Restored};
@@ -11,7 +12,6 @@ use super::Verdict;
 use super::diary::{Diary, marker, serial};
 use super::setup::{FOUNDER, Setup};
 use crate::sim::HostId;
-use crate::sim::node_disk::NodeDisk;
 
 fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) -> Verdict {
     if holds { Ok(()) } else { Err((promise, what())) }

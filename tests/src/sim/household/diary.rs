@@ -7,6 +7,7 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, UserName, ViewId};
 use decury::base::limits::STORE_MESSAGES;
 use decury::identity::UserKey;
+use decury_engine::rig::NodeDisk;
 use decury_model::journal_record::HistoryEntry;
 use decury_model::{Arrival, Change, Chat, KeyNotice, Notice, Origin, PeopleNotice, SessionEvent, Text};
 
@@ -14,7 +15,6 @@ use super::Verdict;
 use super::notifications::Desktop;
 use super::setup::Setup;
 use crate::sim::HostId;
-use crate::sim::node_disk::NodeDisk;
 use crate::sim::people::Reached;
 use crate::sim::screens::Ledger;
 

@@ -31,7 +31,6 @@ use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
 use super::{HostId, World, tracker};
 use diary::{Diary, marker};
-use host::MemberHost;
 use setup::{FOUNDER, Setup};
 
 /// The capabilities of a program that does not sync.
@@ -81,7 +80,7 @@ impl HouseholdRun<'_> {
         diary.borrow_mut().users.resize_with(setup.hosts().count(), Default::default);
         for _ in setup.hosts() {
             let (setup, diary) = (setup.clone(), diary.clone());
-            let starter = move |boot| Box::new(MemberHost::new(boot, setup.clone(), diary.clone())) as _;
+            let starter = move |boot| host::start(boot, setup.clone(), diary.clone());
             world.add_host(Habits::default(), Rc::new(starter));
         }
         if setup.tracker.is_some() {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{MessageId, UserName};
+use decury_engine::rig::NodeDisk;
 use decury_model::{Chat, Notification, Text};
 
 use super::Verdict;
-use crate::sim::node_disk::NodeDisk;
 
 /// The notifications of one run of a program.
 #[derive(Debug, Default)]

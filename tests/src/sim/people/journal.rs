@@ -8,13 +8,13 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName, ViewId};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
+use decury_engine::rig::NodeDisk;
 use decury_model::charter::Charter;
 use decury_model::payload::extra::Extra;
 use decury_model::{Change, Chat, Invitation, Text};
 
 use super::{ADMIN, Broken, FOUNDER, Reached, Setup, host_of, name, secret};
 use crate::sim::HostId;
-use crate::sim::node_disk::NodeDisk;
 use crate::sim::screens::Ledger;
 
 /// The microseconds for which a burst of messages shares the sending time of its first one.

@@ -27,7 +27,6 @@ use super::host_clock::HostClock;
 use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
 use super::{HostId, World, screens, tracker};
-use host::PersonHost;
 use journal::Journal;
 
 /// Time after healing within which all must be in one view. It covers a failed join and the longest back-off.
@@ -158,7 +157,7 @@ impl PeopleRun<'_> {
             journal.borrow_mut().users.entry(host).or_default();
             let gather = Duration::from_micros(if rng.chance(1, 3) { rng.below(10_000) } else { 0 });
             let (setup, journal) = (setup.clone(), journal.clone());
-            let starter = move |boot| Box::new(PersonHost::new(boot, setup.clone(), journal.clone())) as _;
+            let starter = move |boot| host::start(boot, setup.clone(), journal.clone());
             world.add_host(Habits { clock, gather, ..Habits::default() }, Rc::new(starter));
         }
         if setup.tracker.is_some() {

@@ -12,13 +12,13 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
+use decury_engine::rig::Rig;
 use decury_engine::session::{Session, SessionConfig};
 use decury_model::StoreTask;
 use decury_model::rows::Position;
 use decury_model::timeline::{Request, Scene, ScreenId};
 
 use super::checks::Violation;
-use super::node_disk::NodeDisk;
 use super::program::{HostContext, UserCommand};
 use super::{HostId, World};
 pub(super) use ledger::Ledger;
@@ -111,23 +111,11 @@ impl Screens {
         self.must_compare = true;
     }
 
-    /// Takes a turn. `writing` has the tasks that have left the session, and have not reached the disk.
-    pub(super) fn attend<'a>(
-        &mut self,
-        session: &mut Session,
-        disk: &NodeDisk,
-        writing: impl IntoIterator<Item = &'a StoreTask>,
-        context: &mut HostContext<'_>,
-    ) {
-        let mut verdict = if self.are_open { self.follow(session, context.now) } else { Ok(()) };
-        if verdict.is_ok() && std::mem::take(&mut self.must_compare) && !session.is_over() {
-            let probe = Probe {
-                session: session.clone(),
-                disk: disk.clone(),
-                tasks: writing.into_iter().cloned().collect(),
-                screens: self.screens.to_vec(),
-                now: context.now,
-            };
+    /// Takes a turn.
+    pub(super) fn attend(&mut self, rig: &mut Rig, context: &mut HostContext<'_>) {
+        let mut verdict = if self.are_open { self.follow(&mut rig.session, context.now) } else { Ok(()) };
+        if verdict.is_ok() && std::mem::take(&mut self.must_compare) && !rig.session.is_over() {
+            let probe = Probe { rig: rig.clone(), screens: self.screens.to_vec(), now: context.now };
             verdict = probe.check(&self.config, &mut self.ledger.borrow_mut());
         }
         if let Err((promise, what)) = verdict {

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
-use decury_engine::session::{Session, SessionConfig};
+use decury_engine::rig::Rig;
+use decury_engine::session::SessionConfig;
 use decury_model::rows::{Key, Position, Receipt, Unread};
 use decury_model::timeline::{Content, Item, Request, Scene, ScreenId};
-use decury_model::{Chat, Restored, StoreTask};
+use decury_model::{Chat, Restored};
 
 use super::{Ledger, Screen, Verdict};
-use crate::sim::node_disk::NodeDisk;
 
 /// The longest pause of the timeline.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -22,9 +22,7 @@ const ROUNDS: usize = 10;
 
 /// A copy of a node without a network.
 pub(super) struct Probe {
-    pub(super) session: Session,
-    pub(super) disk: NodeDisk,
-    pub(super) tasks: Vec<StoreTask>,
+    pub(super) rig: Rig,
     pub(super) screens: Vec<Screen>,
     pub(super) now: Instant,
 }
@@ -34,7 +32,7 @@ impl Probe {
         // A session that waits for its tracker must not start between the two readings.
         self.now += STARTS_WITHIN;
         let followed = self.settle()?;
-        if self.session.is_over() {
+        if self.rig.session.is_over() {
             return Ok(());
         }
         let whole = followed[0]
@@ -50,9 +48,9 @@ impl Probe {
             ledger.note_compared(fresh);
         }
         // The next run would send the lines that wait, and so store more than this one has.
-        let restored = Restored { unsent: Vec::new(), ..self.disk.restart() };
+        let restored = Restored { unsent: Vec::new(), ..self.rig.store.restart() };
         let groups = Vec::from_iter(restored.groups.iter().map(|place| place.group));
-        self.session = Session::new(config.clone(), restored, self.now);
+        self.rig = Rig::start_from(config.clone(), self.rig.store, restored, self.now);
         let restarted = self.open(&positions)?;
         for (before, after) in fresh.iter().zip(&restarted) {
             ledger.check(config.name, before)?;
@@ -69,7 +67,7 @@ impl Probe {
         let others = scene.items.iter().map(|item| item.key).filter(|key| Some(*key) != first);
         let position = scene.window.map(|window| window.position);
         self.open(&[position])?;
-        self.session.handle_request(self.now, 0, Request::Look(Some(others.collect())));
+        self.rig.session.handle_request(self.now, 0, Request::Look(Some(others.collect())));
         self.settle()?;
         let after = self.open(&[position])?;
         same("only what was shown is read", &[first], &[open_unread(&after[0]).first])
@@ -78,10 +76,10 @@ impl Probe {
     /// Closes all screens, so that the timeline forgets what it has read, and opens new ones.
     fn open(&mut self, positions: &[Option<Position>]) -> Result<Vec<Scene>, (&'static str, String)> {
         for (id, _) in (0..).zip(self.screens.drain(..)) {
-            self.session.handle_request(self.now, id, Request::Close);
+            self.rig.session.handle_request(self.now, id, Request::Close);
         }
         for (id, &position) in (0..).zip(positions) {
-            self.session.handle_request(self.now, id, Request::Open(position));
+            self.rig.session.handle_request(self.now, id, Request::Open(position));
             self.screens.push(Screen { scene: Scene::default(), position, next_at: Some(self.now) });
         }
         self.settle()
@@ -105,18 +103,14 @@ impl Probe {
     fn refresh(&mut self) -> bool {
         for (id, screen) in (0..).zip(&mut self.screens) {
             if screen.next_at.take().is_some() {
-                self.session.handle_request(self.now, id, Request::Next);
+                self.rig.session.handle_request(self.now, id, Request::Next);
             }
         }
         // This request only tells the time. A timeout would make the node suspect its peers.
         self.now += PAUSE;
-        self.session.handle_request(self.now, ScreenId::MAX, Request::Close);
-        self.tasks.extend(std::iter::from_fn(|| self.session.poll_task()));
-        let mut is_busy = !self.tasks.is_empty();
-        for reply in self.disk.run(self.now, self.tasks.drain(..)) {
-            self.session.handle_store_reply(self.now, reply);
-        }
-        while let Some((id, update)) = self.session.poll_update() {
+        self.rig.session.handle_request(self.now, ScreenId::MAX, Request::Close);
+        let mut is_busy = self.rig.commit(self.now);
+        while let Some((id, update)) = self.rig.session.poll_update() {
             let screen = &mut self.screens[id as usize];
             screen.scene.apply(update);
             screen.next_at = Some(self.now);

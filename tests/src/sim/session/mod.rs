@@ -1,4 +1,4 @@
-//! A host that runs a whole [`Session`] with a slow disk and a patient user.
+//! A host that runs a whole session on the rig, with a slow disk and a patient user.
 //!
 //! The user repeats commands that failed, and restarts the program if the tracker refused it.
 
@@ -17,17 +17,17 @@ use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
-use decury_engine::session::{Ending, Session, SessionConfig};
+use decury_engine::rig::{NodeDisk, Rig};
+use decury_engine::session::{Ending, SessionConfig};
 use decury_model as model;
 use decury_model::journal_record::{SENDERS_MAX, StoredGroup};
-use decury_model::{Chat, HostName, InputLine, JournalRecord, Origin, StoreTask};
+use decury_model::{Chat, HostName, JournalRecord, Origin, StoreTask};
 use decury_tracker::stream_machine::StreamMachine;
 
 use crate::sim::checks::Violation;
 use crate::sim::host_event::HostEvent;
 use crate::sim::host_id::HostId;
 use crate::sim::limits::COMMIT_WITHIN;
-use crate::sim::node_disk::NodeDisk;
 use crate::sim::plan::Meeting;
 use crate::sim::program::{Boot, Disk, Gauge, HostContext, HostProgram, Starter, UserCommand};
 
@@ -65,17 +65,13 @@ struct SessionHost {
     boot: Boot,
     known: StartKnowledge,
     rng: Rng,
-    session: Session,
-    /// The committed data, and the number of this session's records in it.
-    disk: NodeDisk,
-    /// Records that are not committed yet, and when the first `batch` of them will be.
-    writing: VecDeque<StoreTask>,
+    rig: Rig,
+    /// The number of tasks in the next commit, and its time.
     batch: usize,
     commit_at: Option<Instant>,
     /// The disk commits nothing before this time.
     disk_stalls_until: Option<Instant>,
-    /// Number of events that the session has reported, and private messages among them that the output has not shown.
-    reported: u64,
+    /// The private messages that the session has reported, and the output has not shown.
     unshown: Vec<HostEvent>,
     /// When the output shows everything reported so far.
     show_at: Option<Instant>,
@@ -90,7 +86,6 @@ struct SessionHost {
     typed: VecDeque<TypedLine>,
     /// Lines that the session has taken and not answered, by number.
     unanswered: BTreeMap<u64, TypedLine>,
-    lines: u64,
 }
 
 /// The user's intent for a group, and the group's known state.
@@ -122,16 +117,13 @@ enum TypedLine {
 impl SessionHost {
     fn new(boot: Boot, known: StartKnowledge) -> SessionHost {
         let rng = Rng::from_seed(boot.seed);
-        let mut disk = boot.node_disk();
+        let rig = start(&boot, boot.node_disk(), &known);
         SessionHost {
-            session: start(&boot, &mut disk, &known),
-            intents: intents(&disk),
-            disk,
-            writing: VecDeque::new(),
+            intents: intents(&rig.store),
+            rig,
             batch: 0,
             commit_at: None,
             disk_stalls_until: None,
-            reported: 0,
             unshown: Vec::new(),
             show_at: None,
             known,
@@ -143,7 +135,6 @@ impl SessionHost {
             boot,
             typed: VecDeque::new(),
             unanswered: BTreeMap::new(),
-            lines: 0,
         }
     }
 
@@ -151,8 +142,8 @@ impl SessionHost {
     ///
     /// Records that come meanwhile are in the next batch. Returns whether anything was committed.
     fn write_records(&mut self, context: &mut HostContext<'_>) -> bool {
-        while let Some(task) = self.session.poll_task() {
-            if let StoreTask::Append(JournalRecord::Accepted(accepted)) = &task
+        while let Some(task) = self.rig.take_task() {
+            if let StoreTask::Append(JournalRecord::Accepted(accepted)) = task
                 && let (Chat::User(to), Origin::Written, [(message, _)]) =
                     (accepted.chat, accepted.origin, &accepted.messages[..])
             {
@@ -162,15 +153,14 @@ impl SessionHost {
                     payload: message.payload.clone(),
                 });
             }
-            self.writing.push_back(task);
         }
         // A program that ends does not wait for its disk forever.
         let is_stalled = self.disk_stalls_until.is_some_and(|until| context.now < until) && !self.quitting;
-        if self.writing.is_empty() || is_stalled {
+        if self.rig.writing.is_empty() || is_stalled {
             return false;
         }
         let commit_at = self.commit_at.unwrap_or_else(|| {
-            self.batch = self.writing.len();
+            self.batch = self.rig.writing.len();
             let within = if self.rng.chance(1, 2) { Duration::ZERO } else { COMMIT_WITHIN };
             context.now + self.rng.between(Duration::ZERO, within)
         });
@@ -179,7 +169,7 @@ impl SessionHost {
             return false;
         }
         let mut in_batch = BTreeSet::new();
-        for task in self.writing.range(..self.batch) {
+        for task in &self.rig.writing[..self.batch] {
             let StoreTask::Append(record) = task else { continue };
             if let JournalRecord::Settled { id } = *record {
                 context.record(HostEvent::Settled { id });
@@ -191,14 +181,13 @@ impl SessionHost {
             }
             // A forger can give two messages one number.
             let is_excused = context.history.is_excused();
-            if (!in_batch.insert((chat, id)) || self.disk.has(chat, id)) && !is_excused {
+            if (!in_batch.insert((chat, id)) || self.rig.store.has(chat, id)) && !is_excused {
                 let what = format!("{} keeps it a second time: {record:?}", context.host);
                 context.history.violate(Violation { at: context.world_now, promise: "kept once", what });
             }
         }
-        for reply in self.disk.run(context.now, self.writing.drain(..self.batch)) {
-            self.session.handle_store_reply(context.now, reply);
-        }
+        let replies = self.rig.write(context.now, self.batch);
+        self.rig.reply(context.now, replies);
         true
     }
 
@@ -210,11 +199,11 @@ impl SessionHost {
 
     /// Passes typed lines to the session as long as it takes them.
     fn submit(&mut self, context: &mut HostContext<'_>) -> bool {
-        let before = self.lines;
-        while self.session.wants_input()
+        let mut has_submitted = false;
+        while self.rig.session.wants_input()
             && let Some(line) = self.typed.pop_front()
         {
-            self.lines += 1;
+            has_submitted = true;
             let command = match line.clone() {
                 TypedLine::Join(group, order) => model::Command::Join { group, order: Some(order) },
                 TypedLine::Leave(group) => model::Command::Leave { group: Some(group) },
@@ -228,16 +217,14 @@ impl SessionHost {
             if let TypedLine::Leave(group) = line {
                 self.record_leaving(group, context);
             }
+            let number = self.rig.submit(context.now, command);
             match line {
                 TypedLine::Quit => self.end(context),
-                line => {
-                    self.unanswered.insert(self.lines, line);
-                }
+                line => _ = self.unanswered.insert(number, line),
             }
-            self.session.submit(context.now, InputLine { re: Some(self.lines), command });
             self.poll_events(context);
         }
-        self.lines > before
+        has_submitted
     }
 
     fn end(&mut self, context: &mut HostContext<'_>) {
@@ -254,9 +241,8 @@ impl SessionHost {
     /// Reads all reports of the session. Returns whether there were any.
     fn poll_events(&mut self, context: &mut HostContext<'_>) -> bool {
         let mut some = false;
-        while let Some(event) = self.session.poll_event(context.now) {
+        while let Some(event) = self.rig.poll_event(context.now) {
             some = true;
-            self.reported += 1;
             self.on_event(event, context);
         }
         if some && self.show_at.is_none() {
@@ -271,13 +257,13 @@ impl SessionHost {
         if self.show_at.is_some_and(|at| at <= context.now || self.quitting) {
             self.show_at = None;
             self.unshown.drain(..).for_each(|what| context.record(what));
-            self.session.handle_shown(self.reported);
+            self.rig.show();
         }
     }
 
     /// Types failed commands again, and restarts the session if it was refused.
     fn try_again(&mut self, context: &mut HostContext<'_>) {
-        if let Some(Ending::Refused(_)) = self.session.ended()
+        if let Some(Ending::Refused(_)) = self.rig.session.ended()
             && !self.quitting
         {
             let start_at = *self.start_at.get_or_insert(context.now + TRY_AGAIN);
@@ -296,17 +282,16 @@ impl SessionHost {
         self.start_at = None;
         context.record(HostEvent::Killed);
         self.boot.renew(context.now, [self.rng.bits(), self.rng.bits()]);
-        self.session = start(&self.boot, &mut self.disk, &self.known);
+        self.rig = start(&self.boot, self.rig.store.clone(), &self.known);
         self.commit_at = None;
-        self.writing.clear();
-        (self.reported, self.show_at) = (0, None);
+        self.show_at = None;
         self.unshown.clear();
         let (incarnation, name) = (self.boot.incarnation(), self.boot.name);
         context.record(HostEvent::Started { incarnation, name });
-        context.record(HostEvent::Restored { former: self.disk.restored().former });
+        context.record(HostEvent::Restored { former: self.rig.store.restored().former });
         self.unanswered.clear();
         self.typed.clear();
-        for (group, intent) in intents(&self.disk) {
+        for (group, intent) in intents(&self.rig.store) {
             self.intents.entry(group).or_insert(intent);
         }
         for intent in self.intents.values_mut() {
@@ -344,29 +329,29 @@ pub(super) fn config(
     }
 }
 
-fn start(boot: &Boot, disk: &mut NodeDisk, known: &StartKnowledge) -> Session {
+fn start(boot: &Boot, disk: NodeDisk, known: &StartKnowledge) -> Rig {
     let config = config(boot, &known.trackers, &known.peers, known.suspect_after);
-    let mut session = Session::new(config, disk.restart(), boot.now);
-    session.limit_capabilities(boot.capabilities);
-    session.set_bounds(boot.bounds, SENDERS_MAX);
-    session
+    let mut rig = Rig::start(config, disk, boot.now);
+    rig.session.limit_capabilities(boot.capabilities);
+    rig.session.set_bounds(boot.bounds, SENDERS_MAX);
+    rig
 }
 
 impl HostProgram for SessionHost {
     fn machine(&mut self) -> Option<&mut dyn Machine> {
-        Some(&mut self.session)
+        Some(&mut self.rig.session)
     }
 
     fn endpoint(&self) -> Option<&Endpoint> {
-        Some(self.session.endpoint())
+        Some(self.rig.session.endpoint())
     }
 
     fn tracker_capabilities(&self) -> Option<Capabilities> {
-        self.session.tracker_capabilities()
+        self.rig.session.tracker_capabilities()
     }
 
     fn streams(&mut self) -> Option<&mut dyn StreamMachine> {
-        Some(&mut self.session)
+        Some(&mut self.rig.session)
     }
 
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {
@@ -401,7 +386,7 @@ impl HostProgram for SessionHost {
                 } else {
                     // This is what Ctrl-C does.
                     self.end(context);
-                    self.session.quit(context.now);
+                    self.rig.session.quit(context.now);
                 }
             }
         }
@@ -420,8 +405,8 @@ impl HostProgram for SessionHost {
     }
 
     fn has_ended(&self) -> bool {
-        let done = !self.session.has_events() && self.show_at.is_none() && self.writing.is_empty();
-        self.quitting && self.session.ended().is_some() && done
+        let done = !self.rig.session.has_events() && self.show_at.is_none() && self.rig.writing.is_empty();
+        self.quitting && self.rig.session.ended().is_some() && done
     }
 
     fn stall_disk(&mut self, until: Instant) {
@@ -429,7 +414,7 @@ impl HostProgram for SessionHost {
     }
 
     fn disk(&self) -> Option<Disk> {
-        Some(Disk::Node(self.disk.clone()))
+        Some(Disk::Node(self.rig.store.clone()))
     }
 
     fn wakeup(&self) -> Option<Wakeup> {
@@ -437,7 +422,7 @@ impl HostProgram for SessionHost {
         let again = again.map(|at| Wakeup { at, reason: "the person types again" });
         let start = self.start_at.map(|at| Wakeup { at, reason: "the person starts again" });
         let commit = self.commit_at.max(self.disk_stalls_until.filter(|_| !self.quitting));
-        let commit = commit.filter(|_| !self.writing.is_empty());
+        let commit = commit.filter(|_| !self.rig.writing.is_empty());
         let commit = commit.map(|at| Wakeup { at, reason: "the disk commits" });
         let show = self.show_at.map(|at| Wakeup { at, reason: "the output shows events" });
         [again, start, commit, show].into_iter().fold(None, Wakeup::earliest)
@@ -456,11 +441,11 @@ impl HostProgram for SessionHost {
             self.intents.iter().map(|(group, intent)| format!("\n    {group}: {intent:?}")).collect();
         format!(
             "wants input: {}, ended: {:?}, typed {:?}, unanswered {:?}, {:?}{}",
-            self.session.wants_input(),
-            self.session.ended(),
+            self.rig.session.wants_input(),
+            self.rig.session.ended(),
             self.typed.iter().take(5).collect::<Vec<_>>(),
             self.unanswered.iter().take(5).collect::<Vec<_>>(),
-            self.session.endpoint().stats(),
+            self.rig.session.endpoint().stats(),
             intents.concat(),
         )
     }

@@ -168,7 +168,7 @@ fn a_stalled_query_does_not_hold_up_the_next() {
     let mut world = camp();
     let SessionEvent::PrivateSent { id, .. } = world.answer(ANN, "!p bob regretted") else { panic!() };
     world.pass(SECOND);
-    let backup = world.nodes[BOB].store.try_clone().unwrap();
+    let backup = world.nodes[BOB].store.clone();
     let (message, response) = (Some(MessageRef::Id(id)), Response::Amend(Change::Unsend));
     world.submit(ANN, Command::People(PeopleCommand::Respond { chat: None, message, response }));
     world.pass(SECOND);

@@ -32,7 +32,7 @@ pub(super) fn second(world: &mut SessionWorld, first: usize) -> usize {
 pub(super) fn unread(world: &mut SessionWorld, node: usize) -> usize {
     let me = Me::new(Some(world.nodes[node].session.core.config.name), &Default::default());
     let query = RowQuery { positions: Vec::new(), counted: None, me, hidden: Vec::new() };
-    let replies = world.nodes[node].store.preview(&[(0, StoreTask::Rows(Box::new(query)))]).unwrap();
+    let replies = world.nodes[node].store.preview(&[StoreTask::Rows(Box::new(query))]);
     let [StoreReply::Rows(Ok(rows))] = &replies[..] else { panic!() };
     rows.unread.values().map(Vec::len).sum()
 }
@@ -150,7 +150,7 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     }
     assert_eq!(stored(&mut world, ANN, "@bob"), ["psst", "yes?"]);
     assert_eq!(stored(&mut world, laptop, "@bob"), ["psst", "yes?"]);
-    let receipts = world.nodes[laptop].store.preview(&[(0, StoreTask::Receipts(id))]).unwrap();
+    let receipts = world.nodes[laptop].store.preview(&[StoreTask::Receipts(id)]);
     assert!(
         matches!(&receipts[..], [StoreReply::Receipts(by)] if by[&"cid".parse().unwrap()] == Receipt::Delivered)
     );
@@ -177,7 +177,12 @@ fn a_private_message_that_the_other_computer_has_brought_is_not_shown_again() {
     let bob = "bob".parse().unwrap();
     let times = Times { written: Some(id.count), sort_time: Some(id.count) };
     let message = StoredMessage::direct(id, bob, "psst".into());
-    world.nodes[ANN].plant(accepted(Chat::User(bob), Origin::Synced { is_fresh: false }, message, times));
+    world.nodes[ANN].store.plant(accepted(
+        Chat::User(bob),
+        Origin::Synced { is_fresh: false },
+        message,
+        times,
+    ));
 
     let ann = come_back(&mut world, ANN, None);
     world.wait(BOB, |event| matches!(event, SessionEvent::Receipt { id: confirmed, .. } if *confirmed == id));

@@ -156,7 +156,7 @@ fn a_full_table_of_keys_is_reported_once_and_messages_still_arrive() {
     for number in 0..KNOWN_USERS_MAX {
         let user = format!("user{number}").parse().unwrap();
         let known = KnownUser { user, key: UserKey([1; 32]), is_verified: false };
-        world.nodes[ann].plant(JournalRecord::UserKeyKnown(known));
+        world.nodes[ann].store.plant(JournalRecord::UserKeyKnown(known));
     }
     let ann = world.restart(ann);
     world.pass(5 * SECOND);

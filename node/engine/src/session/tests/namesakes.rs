@@ -8,7 +8,7 @@ use super::people::{ANN, BOB, CID, camp, come_back, key, remove, start, stop};
 use super::stories::{download, has_notice, offer, run, stored};
 use super::world::{SessionWorld, address, group};
 use super::*;
-use crate::session::Session;
+use crate::rig::Rig;
 
 fn joined(world: &SessionWorld, node: usize) -> Vec<String> {
     world.nodes[node].session.core.groups.joined().map(|group| group.to_string()).collect()
@@ -126,7 +126,7 @@ fn a_secret_group_that_a_start_has_left_out_is_not_joined_as_an_open_one() {
     let mut restored = world.nodes[cid].restored();
     restored.groups.clear();
     let config = world.nodes[cid].session.core.config.clone();
-    world.nodes[cid].session = Session::new(config, restored, world.now);
+    *world.nodes[cid] = Rig::start_from(config, world.nodes[cid].store.clone(), restored, world.now);
     let joined = accept(&mut world, cid, &invitation);
     assert!(matches!(joined, SessionEvent::Joined { is_open: false, .. }), "{joined:?}");
     assert_eq!(key(&world, cid), key(&world, ANN));

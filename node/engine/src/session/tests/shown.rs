@@ -121,7 +121,7 @@ fn messages_beyond_the_limit_of_a_repetition_are_reported_as_a_gap() {
     let in_group!({ from, id, .. }) = world.wait(1, |event| matches!(event, in_group!())) else { panic!() };
     for count in 2..=2 + UNSHOWN_MAX as u64 {
         let message = StoredMessage::direct(MessageId { count, ..id }, from, Default::default());
-        world.nodes[1].plant(accepted(
+        world.nodes[1].store.plant(accepted(
             Chat::Group(group("lobby")),
             Origin::CaughtUp,
             message,

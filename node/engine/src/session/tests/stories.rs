@@ -226,7 +226,7 @@ fn a_member_who_stays_on_carries_private_messages_and_their_receipts() {
     assert!(!world.nodes[ANN].events.iter().any(|event| code(event).is_some()));
     world.kill(CID);
     let cid = come_back(&mut world, CID, None);
-    assert!(!world.nodes[cid].store.image().unwrap().windows(6).any(|bytes| bytes == b"second"));
+    assert!(!world.nodes[cid].store.image().windows(6).any(|bytes| bytes == b"second"));
     let bob = come_back(&mut world, BOB, None);
     assert_eq!(private_texts(&world, bob), ["first", "second"]);
     stop(&mut world, bob);
@@ -241,7 +241,7 @@ fn a_sender_with_a_restored_backup_gets_back_what_a_carrier_brings_late() {
     let mut world = camp();
     stop(&mut world, BOB);
     world.pass(SECOND);
-    let backup = world.nodes[ANN].store.try_clone().unwrap();
+    let backup = world.nodes[ANN].store.clone();
     write(&mut world, ANN, ["!p bob after the backup"]);
     stop(&mut world, ANN);
     stop(&mut world, CID);

@@ -60,9 +60,8 @@ fn a_sync_that_is_killed_at_any_point_continues() {
     let mut cid = come_back(&mut world, CID, None);
     stop(&mut world, dee);
     let mut ann = ANN;
-    let count = |world: &SessionWorld, node: usize| {
-        world.nodes[node].store.listed(Chat::Group(group("camp"))).unwrap().len()
-    };
+    let count =
+        |world: &SessionWorld, node: usize| world.nodes[node].store.listed(Chat::Group(group("camp"))).len();
     let mut counts = vec![count(&world, cid)];
     for round in 0..10 {
         let node = if round % 2 == 0 { &mut ann } else { &mut cid };
@@ -91,7 +90,7 @@ fn a_newcomer_learns_nothing_below_its_floor_and_cannot_pose_as_another_computer
     let dee = enter(&mut world, "dee", ANN, None);
     let scope @ Scope::Group(id, _) = take_over(&mut world, dee) else { panic!() };
     let bob = Scope::OwnPrivate("bob".parse().unwrap(), world.nodes[BOB].session.core.me);
-    let first = world.nodes[ANN].store.listed(Chat::Group(group("camp"))).unwrap()[0].id;
+    let first = world.nodes[ANN].store.listed(Chat::Group(group("camp")))[0].id;
     let wish = decury_model::payload::sync::Wish::Copies;
     let nothing = Answer::List { listed: Default::default(), has_more: false };
     for (scope, query, expected) in [

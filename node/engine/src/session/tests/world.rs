@@ -1,10 +1,10 @@
-//! A test world of sessions, one tracker, and a network with a constant delay.
+//! A test world of computers on the rig, one tracker, and a network with a constant delay.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
+use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
-use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::endpoint::Protection;
@@ -12,10 +12,7 @@ use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::{Machine as _, Wakeup};
 use decury_model::Origin;
 use decury_model::in_group;
-use decury_model::{
-    Chat, Command, FaultChange, HistoryPart, HostName, InputLine, JournalRecord, Management, MessageRef,
-    PeopleCommand, Restored, SessionEvent, StoreReply, StoreTask, Title,
-};
+use decury_model::{Command, HostName, JournalRecord, Restored, SessionEvent, StoreReply, StoreTask};
 use decury_tracker::protocol::figures::ReportedRun;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::protocol::messages::TrackerAnswer;
@@ -23,9 +20,8 @@ use decury_tracker::server::{self, Server};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _};
 
 use super::answered;
-use crate::session::{Session, SessionConfig, TrackerChoice};
-use crate::store::Database;
-use crate::user_files::UserFileDisk;
+use crate::rig::{NodeDisk, Rig};
+use crate::session::{SessionConfig, TrackerChoice};
 
 pub(super) struct SessionWorld {
     pub(super) now: Instant,
@@ -62,17 +58,13 @@ pub(super) struct SessionWorld {
 }
 
 pub(super) struct SessionNode {
-    pub(super) session: Session,
+    rig: Rig,
     name: String,
-    /// The node's store, and the number of its records.
-    pub(super) store: Database,
+    /// The number of records that the session has made.
     records: u64,
     pub(super) disk: TestDisk,
-    user_files: UserFileDisk,
     /// Whether the world does the session's tasks with users' files. Otherwise, the test does.
     pub(super) does_file_tasks: bool,
-    /// Records that wait for room on the disk.
-    waiting: Vec<(u64, StoreTask)>,
     /// All events that the node has reported.
     pub(super) events: Vec<SessionEvent>,
     /// Whether the reported events reach the node's user.
@@ -81,7 +73,20 @@ pub(super) struct SessionNode {
     pub(super) takes_events: bool,
     /// Whether the node neither receives nor acts.
     pub(super) asleep: bool,
-    lines: u64,
+}
+
+impl Deref for SessionNode {
+    type Target = Rig;
+
+    fn deref(&self) -> &Rig {
+        &self.rig
+    }
+}
+
+impl DerefMut for SessionNode {
+    fn deref_mut(&mut self) -> &mut Rig {
+        &mut self.rig
+    }
 }
 
 /// The state of a node's disk.
@@ -100,87 +105,6 @@ pub(super) fn group(name: &str) -> GroupName {
 
 pub(super) fn tracker_address() -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1], 7400))
-}
-
-/// Parses the command on a line. (The real parser belongs to a layer above.)
-fn command(line: &str) -> Command {
-    if let Some(change) = line.strip_prefix("!fault") {
-        let change = match change.trim() {
-            "" => None,
-            "clear" => Some(FaultChange::Clear),
-            spec => Some(FaultChange::Add(spec.parse().unwrap())),
-        };
-        return Command::Fault { change };
-    }
-    let mut words = line.split(' ');
-    let first = words.next();
-    let named = words.next().and_then(|name| name.parse().ok());
-    let user = || line.rsplit(' ').next().unwrap().parse().unwrap();
-    let manage = |change| Command::People(PeopleCommand::Manage(None, change));
-    match (first, named) {
-        (Some("!j"), Some(group)) if line.ends_with("--secret") => {
-            Command::CreateSecret { group, order: None }
-        }
-        (Some("!j"), Some(group)) if words.clone().all(|word| word.parse::<decury::Order>().is_ok()) => {
-            Command::Join { group, order: words.next().map(|order| order.parse().unwrap()) }
-        }
-        (Some("!j"), _) => match line[3..].parse() {
-            Ok(invitation) => Command::Accept { invitation: Box::new(invitation) },
-            Err(_) => {
-                let (group, title) = Title::as_name(&line[3..]).unwrap();
-                Command::Titled(title, Box::new(Command::Join { group, order: None }))
-            }
-        },
-        (Some("!block"), _) => Command::People(PeopleCommand::Block(user(), true)),
-        (Some("!topic"), _) => manage(Management::Title(Some(line[7..].parse().unwrap()))),
-        (Some("!files"), _) => Command::Files,
-        (Some("!accept"), _) => {
-            let (number, path) = line[8..].split_once(' ').unwrap();
-            Command::AcceptFile { number: number.parse().ok(), path: Some(path.into()) }
-        }
-        (Some("!p"), None) if line.starts_with("!p #") => {
-            let (group, text) = line[4..].split_once(' ').unwrap();
-            Command::Send { group: group.parse().ok(), text: Bytes::copy_from_slice(text.as_bytes()) }
-        }
-        (Some("!newkey"), _) => Command::NewKey,
-        (Some("!trust"), _) => Command::Trust { user: user() },
-        (Some("!remove"), _) => manage(Management::Remove(user())),
-        (Some("!admin"), _) => manage(Management::Admin(user())),
-        (Some("!follow"), _) => manage(Management::Follow(words.next().map(|user| user.parse().unwrap()))),
-        (Some("!secret"), _) => {
-            manage(Management::Secure(line.split(' ').skip(1).map(|user| user.parse().unwrap()).collect()))
-        }
-        (Some("!w"), Some(group)) => Command::Switch { group },
-        (Some("!e"), group) => Command::Leave { group },
-        (Some("!h"), group) => {
-            let user = line[2..].trim().strip_prefix('@').map(|name| Chat::User(name.parse().unwrap()));
-            let chats = user.or(group.map(Chat::Group)).into_iter().collect();
-            Command::History { chats, last: 20, part: HistoryPart::Latest }
-        }
-        (Some("!find"), _) => {
-            Command::Find { words: line[5..].split_whitespace().map(str::to_lowercase).collect() }
-        }
-        (Some("!verify"), _) => {
-            let (name, code) = line[8..].split_once(' ').unwrap_or((&line[8..], ""));
-            let code = (!code.is_empty()).then(|| code.to_owned());
-            Command::Verify { user: name.parse().unwrap(), code }
-        }
-        (Some("!info"), _) => Command::Info { message: MessageRef::Id(line[6..].parse().unwrap()) },
-        (Some("!progress"), _) => Command::Progress { is_on: line.ends_with("on") },
-        (Some("!why"), group) => Command::Why { group },
-        (Some("!lm"), group) => Command::Members { group },
-        (Some("!g"), None) => Command::Groups,
-        (Some("!u"), _) => {
-            Command::Users { pattern: line.get(3..).map(|text| text.parse().unwrap()), after: None }
-        }
-        (Some("!peer"), None) => Command::Peer { host: line[6..].parse().unwrap() },
-        (Some("!s"), None) => Command::Figures,
-        (Some("!p"), _) => {
-            let (name, text) = line[3..].split_once(' ').unwrap();
-            Command::Private { to: name.parse().unwrap(), text: Bytes::copy_from_slice(text.as_bytes()) }
-        }
-        _ => Command::Send { group: None, text: Bytes::copy_from_slice(line.as_bytes()) },
-    }
 }
 
 pub(super) fn address(node: usize) -> SocketAddr {
@@ -232,40 +156,35 @@ impl SessionWorld {
     /// Adds a node with injected faults from the start.
     pub(super) fn add_in_lab(&mut self, name: &str, input_can_wait: bool, faults: &[&str]) -> usize {
         let user = UserSecret::from_bytes(&[(self.nodes.len() as u8).wrapping_add(100); 32]);
-        let (store, _) = Database::in_memory(name.parse().unwrap(), u64::MAX, &user).unwrap();
+        let store = NodeDisk::new(name.parse().unwrap(), &user);
         self.add_with(name, input_can_wait, faults, store)
     }
 
     /// Adds a node with nothing but the name and the key of another one's user.
     pub(super) fn add_computer(&mut self, first: usize) -> usize {
         let (name, user) = (self.nodes[first].name.clone(), self.nodes[first].restored().user);
-        let (store, _) = Database::in_memory(name.parse().unwrap(), u64::MAX, &user).unwrap();
+        let store = NodeDisk::new(name.parse().unwrap(), &user);
         self.add_with(&name, true, &[], store)
     }
 
-    fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], mut store: Database) -> usize {
+    fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], mut store: NodeDisk) -> usize {
         let node = self.nodes.len();
         let mut config = self.config(node, name, input_can_wait, faults);
-        let restored = store.restart().unwrap();
+        let restored = store.restart();
         if self.is_sealed {
             let keys = NodeKeys::new(&restored.user, config.name, [node as u8; 32]);
             config.protection = Protection::Sealed(Box::new(keys));
         }
-        let session = Session::new(config, restored, self.now);
         self.nodes.push(SessionNode {
-            session,
+            rig: Rig::start_from(config, store, restored, self.now),
             name: name.to_owned(),
-            store,
             records: 0,
             disk: TestDisk::Working,
-            user_files: UserFileDisk::default(),
             does_file_tasks: true,
-            waiting: Vec::new(),
             events: Vec::new(),
             is_read: true,
             takes_events: true,
             asleep: false,
-            lines: 0,
         });
         node
     }
@@ -291,7 +210,7 @@ impl SessionWorld {
 
     /// Starts a new node for the same user, with the records of the former one. It has not signed in yet.
     pub(super) fn restart(&mut self, former: usize) -> usize {
-        let (name, store) = (self.nodes[former].name.clone(), self.nodes[former].store.try_clone().unwrap());
+        let (name, store) = (self.nodes[former].name.clone(), self.nodes[former].store.clone());
         self.add_with(&name, true, &[], store)
     }
 
@@ -301,10 +220,9 @@ impl SessionWorld {
         let again = 1_000 * (1 + self.nodes[node].events.len() as u64);
         config.protection = Protection::Plain(Incarnation(node as u64 + 1 + again));
         let it = &mut self.nodes[node];
-        it.session = Session::new(config, it.store.restart().unwrap(), self.now);
+        it.rig = Rig::start(config, it.store.clone(), self.now);
         it.events.clear();
-        it.waiting.clear();
-        (it.records, it.asleep, it.lines) = (0, false, 0);
+        (it.records, it.asleep) = (0, false);
         node
     }
 
@@ -362,14 +280,11 @@ impl SessionWorld {
     /// Types a line and returns its number. The session must accept input.
     pub(super) fn type_line(&mut self, node: usize, line: &str) -> u64 {
         assert!(self.nodes[node].session.wants_input(), "{line}");
-        self.submit(node, command(line))
+        self.nodes[node].rig.type_line(self.now, line.as_bytes()).unwrap()
     }
 
     pub(super) fn submit(&mut self, node: usize, command: Command) -> u64 {
-        let it = &mut self.nodes[node];
-        it.lines += 1;
-        it.session.submit(self.now, InputLine { re: Some(it.lines), command });
-        it.lines
+        self.nodes[node].rig.submit(self.now, command)
     }
 
     /// Types a line and waits for its first answer.
@@ -477,22 +392,17 @@ impl SessionWorld {
             self.carry_from_node(node, action);
         }
         while self.nodes[node].takes_events
-            && let Some(event) = self.nodes[node].session.poll_event(now)
+            && let Some(event) = self.nodes[node].rig.poll_event(now)
         {
             busy = true;
             self.nodes[node].events.push(event);
         }
         let it = &mut self.nodes[node];
-        while it.does_file_tasks
-            && let Some(task) = it.session.poll_file_task()
-        {
-            busy = true;
-            if let Some(reply) = it.user_files.handle(task) {
-                it.session.handle_file_reply(now, reply);
-            }
+        if it.does_file_tasks {
+            busy |= it.rig.work_on_files(now);
         }
         if it.is_read {
-            it.session.handle_shown(it.events.len() as u64);
+            it.rig.show();
         }
         busy | it.write_records(now)
     }
@@ -558,45 +468,39 @@ impl SessionWorld {
 }
 
 impl SessionNode {
-    /// Passes the node's records to its store.
+    /// Passes the node's tasks to its store.
     fn write_records(&mut self, now: Instant) -> bool {
         let mut busy = false;
         while self.disk != TestDisk::Stalled
-            && let Some(task) = self.session.poll_task()
+            && let Some(task) = self.rig.take_task()
         {
             busy = true;
-            if matches!(task, StoreTask::Export(_)) {
-                self.session.handle_store_reply(now, StoreReply::Exported(Ok(Default::default())));
-                continue;
-            }
             let is_record = matches!(task, StoreTask::Append(_));
             self.records += u64::from(is_record);
-            self.waiting.push((now.as_micros(), task));
             if self.disk == TestDisk::Full && is_record {
-                self.session.handle_store_reply(now, StoreReply::Waiting(self.records));
+                self.rig.reply(now, vec![StoreReply::Waiting(self.records)]);
             } else if self.disk == TestDisk::Full {
-                for answer in self.store.preview(&self.waiting).unwrap() {
-                    self.session.handle_store_reply(now, answer);
-                }
-                self.waiting.pop();
+                let answers = self.rig.store.preview(&self.rig.writing);
+                self.rig.writing.pop();
+                self.rig.reply(now, answers);
             } else if !is_record {
                 self.write(now);
             }
         }
-        if self.disk == TestDisk::Working && !self.waiting.is_empty() {
+        if self.disk == TestDisk::Working && !self.rig.writing.is_empty() {
             busy = true;
             self.write(now);
         }
         busy
     }
 
-    /// Writes the waiting records.
+    /// Commits the waiting tasks one by one, and checks that no message is stored twice.
     fn write(&mut self, now: Instant) {
-        for task in std::mem::take(&mut self.waiting) {
-            if let StoreTask::Append(JournalRecord::Accepted(record)) = &task.1
+        while let Some(task) = self.rig.writing.first() {
+            if let StoreTask::Append(JournalRecord::Accepted(record)) = task
                 && !record.origin.is_synced()
                 && let (chat, id) = (record.chat, record.messages[0].0.id)
-                && self.store.has(chat, id).unwrap()
+                && self.store.has(chat, id)
             {
                 // Only the store knows which private messages sync has brought.
                 let is_heard =
@@ -605,20 +509,14 @@ impl SessionNode {
                     && !self.restored().last_private.iter().any(is_heard);
                 assert!(is_synced, "kept twice: {record:?}");
             }
-            for reply in self.store.run(&[task]).unwrap() {
-                self.session.handle_store_reply(now, reply);
-            }
+            let replies = self.rig.write(now, 1);
+            self.rig.reply(now, replies);
         }
-    }
-
-    /// Stores a record for the next session to find.
-    pub(super) fn plant(&mut self, record: JournalRecord) {
-        self.store.write([(0, StoreTask::Append(record))].iter()).unwrap();
     }
 
     /// Returns the state that the next session would start with.
     pub(super) fn restored(&self) -> Restored {
-        self.store.restored().unwrap()
+        self.store.restored()
     }
 
     /// Returns the number of stored records.

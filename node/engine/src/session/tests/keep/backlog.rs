@@ -80,9 +80,9 @@ fn backlog_without_first(was_saved: bool) -> Vec<String> {
     let (group, user, mut first) = (group("lobby"), "bob".parse().unwrap(), last_id(&world));
     // Its sender has written nothing since.
     first.sender.join += 1;
-    world.nodes[0].plant(JournalRecord::Backlog { group, user, first: Some(first) });
+    world.nodes[0].store.plant(JournalRecord::Backlog { group, user, first: Some(first) });
     if was_saved {
-        world.nodes[0].plant(JournalRecord::Known { group, last: vec![first] });
+        world.nodes[0].store.plant(JournalRecord::Known { group, last: vec![first] });
     }
     returns(&mut world, 0);
     let bob = store_and_return(&mut world, 1);

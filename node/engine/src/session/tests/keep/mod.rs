@@ -19,8 +19,8 @@ use super::account::with_accounts;
 use super::people::{come_back, start, stop};
 use super::world::{SessionWorld, address, group, tracker_address};
 use super::{SECOND, answered, code, is_notice, post_parts, quit};
+use crate::rig::NodeDisk;
 use crate::session::keeper::report::KeeperReport;
-use crate::store::Database;
 
 /// Creates a world in which these users are in a group, and the last one wants its messages while away.
 pub(super) fn with_subscription(names: &[&str], order: &str) -> SessionWorld {
@@ -217,7 +217,7 @@ fn a_member_says_what_precedes_its_letters_although_it_has_restarted() {
     quit(&mut world, 0);
     // Her disk does not say that the question waits, as if a letter with it had been stored and then lost.
     let (group, user) = (group("lobby"), "bob".parse().unwrap());
-    world.nodes[0].plant(JournalRecord::Backlog { group, user, first: None });
+    world.nodes[0].store.plant(JournalRecord::Backlog { group, user, first: None });
     let ann = returns(&mut world, 0);
     say(&mut world, ann, &["answer"]);
     world.pass(SECOND);
@@ -322,7 +322,7 @@ fn letters_wait_until_a_new_computer_joins_their_group() {
     say(&mut world, 0, &["one", "two"]);
     quit(&mut world, 0);
     let restored = world.nodes[1].restored();
-    world.nodes[1].store = Database::in_memory("bob".parse().unwrap(), u64::MAX, &restored.user).unwrap().0;
+    world.nodes[1].store = NodeDisk::new("bob".parse().unwrap(), &restored.user);
     let bob = returns(&mut world, 1);
     world.wait(bob, |event| is_notice(event, "group_letters_wait"));
     world.join(bob, "!j lobby");

@@ -1,6 +1,6 @@
 //! A node's disk: the program's own database, in memory.
 //!
-//! It holds only what is committed. A host keeps the other tasks, and so loses them in a crash.
+//! It holds only what is committed. The rig keeps the other tasks, and so loses them in a crash.
 
 #![allow(
     clippy::expect_used,
@@ -14,21 +14,28 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserSecret;
-use decury_engine::store::Database;
 use decury_model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
 use decury_model::payload::sync::Listed;
 use decury_model::rows::Receipt;
 use decury_model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
 
+use crate::store::Database;
+
 /// A node's committed records. Clones share one database until one of them writes.
 #[derive(Clone, Debug)]
 pub struct NodeDisk(Rc<RefCell<Database>>);
 
+impl From<Database> for NodeDisk {
+    fn from(database: Database) -> NodeDisk {
+        NodeDisk(Rc::new(RefCell::new(database)))
+    }
+}
+
 impl NodeDisk {
     /// Creates an empty disk.
-    pub(super) fn new(name: UserName, user: &UserSecret) -> NodeDisk {
+    pub fn new(name: UserName, user: &UserSecret) -> NodeDisk {
         let (database, _) = Database::in_memory(name, u64::MAX, user).expect("a new database");
-        NodeDisk(Rc::new(RefCell::new(database)))
+        database.into()
     }
 
     fn unshared(&mut self) -> RefMut<'_, Database> {
@@ -40,7 +47,7 @@ impl NodeDisk {
     }
 
     /// Opens the database for a new session.
-    pub(super) fn restart(&mut self) -> Restored {
+    pub fn restart(&mut self) -> Restored {
         self.unshared().restart().expect("a readable database")
     }
 
@@ -50,17 +57,25 @@ impl NodeDisk {
     }
 
     /// Commits tasks, and returns the store's replies.
-    pub(super) fn run(
-        &mut self,
-        now: Instant,
-        tasks: impl IntoIterator<Item = StoreTask>,
-    ) -> Vec<StoreReply> {
+    pub fn run(&mut self, now: Instant, tasks: impl IntoIterator<Item = StoreTask>) -> Vec<StoreReply> {
         let tasks: Vec<_> = tasks.into_iter().map(|task| (now.as_micros(), task)).collect();
         self.unshared().run(&tasks).expect("a writable database")
     }
 
+    /// Answers the requests among the tasks as if the records among them were stored, and changes nothing.
+    pub fn preview(&self, tasks: &[StoreTask]) -> Vec<StoreReply> {
+        let tasks: Vec<_> = tasks.iter().map(|task| (0, task.clone())).collect();
+        self.0.borrow_mut().preview(&tasks).expect("a readable database")
+    }
+
+    /// Stores a record for the next session to find. The present one does not learn of it.
+    #[cfg(test)]
+    pub(crate) fn plant(&mut self, record: decury_model::JournalRecord) {
+        self.unshared().write([(0, StoreTask::Append(record))].iter()).expect("a writable database");
+    }
+
     /// Returns the latest messages of a conversation, oldest first.
-    pub(super) fn messages(&self, chat: Chat) -> Vec<HistoryEntry> {
+    pub fn messages(&self, chat: Chat) -> Vec<HistoryEntry> {
         let query = HistoryQuery {
             chats: vec![chat],
             last: HISTORY_QUERY_MAX,
@@ -75,12 +90,12 @@ impl NodeDisk {
     }
 
     /// Returns all messages of a conversation in the order of reading.
-    pub(super) fn listed(&self, chat: Chat) -> Vec<Listed> {
+    pub fn listed(&self, chat: Chat) -> Vec<Listed> {
         self.0.borrow().listed(chat).expect("a readable database")
     }
 
     /// Returns how far a message of the user has come at each receiver.
-    pub(super) fn receipts(&self, id: MessageId) -> BTreeMap<UserName, Receipt> {
+    pub fn receipts(&self, id: MessageId) -> BTreeMap<UserName, Receipt> {
         let replies = self.0.borrow_mut().run(&[(0, StoreTask::Receipts(id))]);
         match replies.expect("a readable database").pop() {
             Some(StoreReply::Receipts(receipts)) => receipts,
@@ -89,12 +104,12 @@ impl NodeDisk {
     }
 
     /// Whether a message is stored.
-    pub(super) fn has(&self, chat: Chat, id: MessageId) -> bool {
+    pub fn has(&self, chat: Chat, id: MessageId) -> bool {
         self.0.borrow().has(chat, id).expect("a readable database")
     }
 
     /// Returns all bytes of the database, free space included.
-    pub(super) fn image(&self) -> Vec<u8> {
+    pub fn image(&self) -> Vec<u8> {
         self.0.borrow_mut().image().expect("a readable database")
     }
 }
