@@ -378,6 +378,20 @@ impl Command {
         }
     }
 
+    /// Returns the group of a command that is about the current one unless it names another.
+    pub fn group_mut(&mut self) -> Option<&mut Option<GroupName>> {
+        match self {
+            Command::Send { group, .. }
+            | Command::Reply { group, .. }
+            | Command::Invite { group }
+            | Command::Members { group }
+            | Command::Why { group }
+            | Command::Leave { group }
+            | Command::People(PeopleCommand::Manage(group, _)) => Some(group),
+            _ => None,
+        }
+    }
+
     /// Returns why the line is refused, if it is.
     pub fn refusal(&self) -> Option<ErrorCode> {
         match self {

@@ -3,6 +3,7 @@
 //! The page has no parser of its own for markup, links, mentions or commands, so it cannot disagree with the terminal.
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::input::command_table;
 use decury_model::journal_record::HistoryEntry;
 use decury_model::json_mode::JsonMode;
 use decury_model::line_number::LineNumber;
@@ -57,6 +58,9 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
             about_message(snapshot, *id, *from, &Text::plain(text.clone()))
         }
         SessionEvent::Notice { notice, .. } => about_notice(snapshot, event, notice),
+        SessionEvent::Help { topic: None, .. } => {
+            PageFields::from_iter([("commands".to_owned(), json!(command_table::listed()))])
+        }
         _ => return line,
     };
     with_fields(line, fields)

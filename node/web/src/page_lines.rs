@@ -19,6 +19,8 @@ use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
 
+const NAME_THE_GROUP: &str = "name the group, as in !p #lobby hello";
+
 /// The places of the files that a page may name.
 #[derive(Debug)]
 pub(super) struct PagePlaces<'a> {
@@ -175,23 +177,16 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
 
 /// Keeps a page from naming paths, since its secret address must not be enough to read and write any file. A page also has
 /// no current group, since it cannot know which one that is at the terminal.
-fn for_page(command: Command, places: PagePlaces<'_>) -> Command {
+fn for_page(mut command: Command, places: PagePlaces<'_>) -> Command {
+    let lacks_group = command.group_mut().is_some_and(|group| group.is_none());
     let text = match command {
-        Command::Invite { group: None, .. }
-        | Command::Send { group: None, .. }
-        | Command::Members { group: None }
-        | Command::Why { group: None }
-        | Command::Reply { group: None, .. }
-        | Command::Export { chat: None, .. }
-        | Command::People(
-            PeopleCommand::Manage(None, _)
-            | PeopleCommand::Respond {
-                chat: None,
-                message: None | Some(MessageRef::LatestOf(_) | MessageRef::Last),
-                ..
-            },
-        )
-        | Command::Leave { group: None } => "name the group, as in !p #lobby hello",
+        _ if lacks_group => NAME_THE_GROUP,
+        Command::Export { chat: None, .. }
+        | Command::People(PeopleCommand::Respond {
+            chat: None,
+            message: None | Some(MessageRef::LatestOf(_) | MessageRef::Last),
+            ..
+        }) => NAME_THE_GROUP,
         Command::SendFile { chats, path, note } => match places.uploads.take(&path) {
             Some(path) => return Command::SendFile { chats, path, note },
             None => "the page reads no paths; attach the file instead",

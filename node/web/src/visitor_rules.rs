@@ -111,3 +111,20 @@ fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
         _ => false,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use decury_model::Names;
+    use decury_model::input::{command_table, parse_in};
+
+    use super::*;
+
+    #[test]
+    fn a_visitor_may_use_exactly_the_commands_whose_rows_say_so() {
+        let own = ["lobby".parse().unwrap()];
+        for row in command_table::listed() {
+            let typed = parse_in(row.example, Chat::Group(own[0]), None, &Names::default()).unwrap();
+            assert_eq!(command(&own, typed).refusal().is_none(), row.visitors, "{}", row.example);
+        }
+    }
+}

@@ -1,9 +1,11 @@
-//! The table of commands: names, usage, meaning and parser. Help uses the same table.
+//! The table of commands. A row has all that the parser, help, completion and the page need to know of one.
 
 use std::fmt::Write as _;
 
+use serde::Serialize;
+
 use super::arguments::{Arguments, amend, manage};
-use super::naming::Naming;
+use super::naming::{Naming, UserPlace};
 use super::suggest::suggestion;
 use super::words::{CommandError, shortened, user_name};
 use crate::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, PeopleCommand};
@@ -22,8 +24,60 @@ pub(super) struct CommandSpec {
     /// The complete description.
     about: &'static str,
     example: &'static str,
+    /// Its place among the commands that the first screen of help explains.
+    everyday: Option<u8>,
+    /// Where its arguments name a user, so that a display name works there.
+    user: Option<UserPlace>,
+    readers: Readers,
+    /// Whether a visitor may use it.
+    is_for_visitors: bool,
+    /// Whether it is about a path on this computer, which a page cannot name.
+    takes_path: bool,
     /// The parser of the command's arguments. `None` marks a command of a later version.
     parse: Option<Parser>,
+}
+
+/// The lines whose readers a command chooses. If it is mistyped, those must not go to the current group.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Readers {
+    None,
+    ThisLine,
+    NextLines,
+}
+
+/// What holds for a command unless its row says otherwise.
+const PLAIN: CommandSpec = CommandSpec {
+    names: &[],
+    aliases: &[],
+    usage: "",
+    brief: "",
+    about: "",
+    example: "",
+    everyday: None,
+    user: None,
+    readers: Readers::None,
+    is_for_visitors: false,
+    takes_path: false,
+    parse: None,
+};
+
+/// A command as help lists it.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct ListedCommand {
+    /// Its usual name.
+    pub name: &'static str,
+    /// Its name with its arguments.
+    pub usage: &'static str,
+    /// What it does, in a few words.
+    pub brief: &'static str,
+    /// A line that uses it.
+    pub example: &'static str,
+    /// Whether the list explains it, or only names it.
+    pub everyday: bool,
+    /// Whether a visitor may use it.
+    pub visitors: bool,
+    /// Whether it is about a path on this computer, which a page cannot name.
+    pub path: bool,
 }
 
 /// All commands, in the order in which help lists them.
@@ -37,7 +91,10 @@ static COMMANDS: &[CommandSpec] = &[
                 --secret at the end, only people with an invitation can join the new group. To accept an invitation, \
                 type !j decury:... A name with spaces or in any script becomes the title, and the group gets a short one for commands",
         example: "!j lobby",
+        everyday: Some(1),
+        readers: Readers::NextLines,
         parse: Some(|arguments| arguments.join()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["w", "switch"],
@@ -46,17 +103,23 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!w GROUP|@USER",
         about: "switch to another group, or to your private conversation with @USER: your text then goes there",
         example: "!w lobby",
+        everyday: Some(2),
+        user: Some(UserPlace::WholeUnlessGroup),
+        readers: Readers::NextLines,
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.switch()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["invite"],
         brief: "invite people to a group",
-        aliases: &[],
         usage: "!invite [GROUP] [@USER]",
         about: "show an invitation to a group (default: the current one); send it to the people who should join. With @USER, \
                 that person gets it in private, and is asked whether to join",
         example: "!invite lobby",
+        everyday: Some(3),
         parse: Some(|arguments| arguments.invite()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["p", "msg"],
@@ -66,7 +129,12 @@ static COMMANDS: &[CommandSpec] = &[
         about: "send a private message to USER (same as >> USER: text); !p #GROUP text sends to a group that is not the \
                 current one",
         example: "!p bob are you there?",
+        everyday: Some(6),
+        user: Some(UserPlace::Addressee),
+        readers: Readers::ThisLine,
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.private()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["g", "groups"],
@@ -75,7 +143,9 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!g",
         about: "list all groups, with their order and number of members",
         example: "!g",
+        everyday: Some(8),
         parse: Some(|_| Ok(Command::Groups)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["lm", "members"],
@@ -84,7 +154,10 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!lm [GROUP]",
         about: "list the members of a group (default: the current one), and how each is connected; multicast marks those whom yours reaches",
         example: "!lm lobby",
+        everyday: Some(9),
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::Members { group: arguments.quoted_group_or_none()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["u", "list"],
@@ -94,45 +167,54 @@ static COMMANDS: &[CommandSpec] = &[
         about: "list all users, or those who match a pattern, as in a* or /a regular expression/; a list of more than 200 \
                 continues after a NAME",
         example: "!u a*",
+        everyday: Some(10),
+        user: Some(UserPlace::WholeWithSpaces),
         parse: Some(|arguments| arguments.users()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["why"],
         brief: "show what a group is waiting for",
-        aliases: &[],
         usage: "!why [GROUP]",
         about: "show which messages of a group (default: the current one) have arrived but must wait, and for what",
         example: "!why",
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::Why { group: arguments.group_or_none()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["info"],
         brief: "show who has a message",
-        aliases: &[],
         usage: "!info USER|last|ID",
         about: "show who has the latest message of USER or of anyone in the current conversation, or the one with this ID \
                 (from json mode); on the page one click shows the same",
         example: "!info bob",
+        user: Some(UserPlace::WholeAuthor),
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::Info { message: arguments.message()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["progress"],
         brief: "report who gets each message",
-        aliases: &[],
         usage: "!progress on|off",
         about: "report, in json mode and on the page, how far each new message comes at each member",
         example: "!progress on",
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::Progress { is_on: arguments.on_or_off()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["notify"],
         brief: "choose when the bell rings",
-        aliases: &[],
         usage: "!notify [off|mentions|all] [GROUP|@USER]",
         about: "ring the bell and show a notification for no messages, for private ones and those that name you, or for all; \
                 alone, list your choices",
         example: "!notify off",
+        user: Some(UserPlace::AfterAlerts),
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.notify()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["re", "reply"],
@@ -142,16 +224,23 @@ static COMMANDS: &[CommandSpec] = &[
         about: "answer the latest message of USER in a group (default: the current one), or the message with this ID (from \
                 json mode)",
         example: "!re bob yes, at eight",
+        everyday: Some(7),
+        user: Some(UserPlace::AuthorAfterGroup),
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.reply()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["text"],
         brief: "send text with line breaks",
-        aliases: &[],
         usage: "!text [USER|#GROUP] \"JSON string\"",
         about: "send text with line breaks (\\n) to USER or a group (default: the current one), as one message",
         example: "!text \"first line\\nsecond line\"",
+        user: Some(UserPlace::FirstUnlessQuoted),
+        readers: Readers::ThisLine,
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.quoted()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["send", "file"],
@@ -161,16 +250,22 @@ static COMMANDS: &[CommandSpec] = &[
         about: "offer a file of any size to a group or to USER; they can fetch it from this node while it runs, and then \
                 from each other",
         example: "!send lobby photos.zip",
+        everyday: Some(11),
+        user: Some(UserPlace::First),
+        is_for_visitors: true,
+        takes_path: true,
         parse: Some(|arguments| arguments.send_file()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["files"],
         brief: "list the offered files",
-        aliases: &[],
         usage: "!files",
         about: "list the files that you and others have offered, with their numbers",
         example: "!files",
+        is_for_visitors: true,
         parse: Some(|_| Ok(Command::Files)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["accept"],
@@ -179,26 +274,32 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!accept [N] [PATH]",
         about: "get the file with this number (default: the last one) into the current directory, or to PATH",
         example: "!accept 3 Downloads",
+        everyday: Some(12),
+        is_for_visitors: true,
+        takes_path: true,
         parse: Some(|arguments| arguments.accept_file()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["cancel"],
         brief: "stop a file",
-        aliases: &[],
         usage: "!cancel N",
         about: "stop getting the file with this number, or stop offering it",
         example: "!cancel 3",
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::CancelFile { number: arguments.file_number()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["export"],
         brief: "write a conversation to a file",
-        aliases: &[],
         usage: "!export text|json|shiviz FILE",
         about: "write all messages of the current conversation to a new FILE: as text, as JSON, or for the tool ShiViz, \
                 which draws who knew what when",
         example: "!export text lobby.txt",
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.export()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["find", "search"],
@@ -208,7 +309,10 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show the latest messages that contain all WORDS, from all groups and private chats; case and accents \
                 make no difference",
         example: "!find train friday",
+        everyday: Some(14),
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.find()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["h", "history"],
@@ -218,17 +322,21 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show the last N messages (default: 20) of a group (default: the current one), or of your chat with USER; \
                 before ID shows those before a message, and after ID the first ones after it",
         example: "!h lobby 50",
+        everyday: Some(13),
+        user: Some(UserPlace::FirstUnlessRange),
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.history()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["keep"],
         brief: "get what is said while you are away",
-        aliases: &[],
         usage: "!keep GROUP on|off",
         about: "let the others store what is said in a group while you are away, sealed at the tracker; you get it at the \
                 next start, even if all of them are gone by then",
         example: "!keep lobby on",
         parse: Some(|arguments| arguments.keep()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["e", "leave"],
@@ -238,71 +346,75 @@ static COMMANDS: &[CommandSpec] = &[
         about: "leave a group (default: the current one), and do not rejoin it at the next start; members who are away get your \
                 last messages later, and a founder names a successor",
         example: "!e lobby",
+        everyday: Some(15),
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::Leave { group: arguments.group_or_none()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["peer"],
         brief: "connect to a peer at HOST:PORT",
-        aliases: &[],
         usage: "!peer ADDR",
         about: "connect to a peer at ADDR, a host with a port; it introduces the other peers that it knows",
         example: "!peer 192.0.2.7:40715",
         parse: Some(|arguments| Ok(Command::Peer { host: arguments.host()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["verify"],
         brief: "check that USER is who you think",
-        aliases: &[],
         usage: "!verify USER [CODE]",
         about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same",
         example: "!verify bob",
+        user: Some(UserPlace::First),
         parse: Some(|arguments| arguments.verify()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["trust"],
         brief: "accept the new key of USER",
-        aliases: &[],
         usage: "!trust USER [CODE]",
         about: "accept the new key of USER, after you have compared the code by phone; USER then gets your private messages, \
                 and the secret groups that you manage. For any other USER, this is the same as !verify",
         example: "!trust bob",
+        user: Some(UserPlace::First),
         parse: Some(|arguments| match arguments.verify()? {
             Command::Verify { user, code: None } => Ok(Command::Trust { user }),
             with_code => Ok(with_code),
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["newkey"],
         brief: "replace your key, after a loss",
-        aliases: &[],
         usage: "!newkey",
         about: "replace your key after a computer was lost or stolen; you keep your name, groups and messages. Your other \
                 computers get nothing more until you add them again, and your friends must accept the key with !trust",
         example: "!newkey",
         parse: Some(|_| Ok(Command::NewKey)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["s", "stats"],
         brief: "show statistics",
-        aliases: &[],
         usage: "!s",
         about: "show statistics: messages, throughput and latency, in total and for each group, and the bytes sent and received",
         example: "!s",
         parse: Some(|_| Ok(Command::Figures)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["fault"],
         brief: "simulate a bad network",
-        aliases: &[],
         usage: "!fault [SPEC|clear]",
         about: "simulate a bad network: delay, lose, duplicate or cut incoming data; alone, list the active faults",
         example: "!fault from=ann,delay=500ms,jitter=100ms,loss=0.1",
         parse: Some(|arguments| Ok(Command::Fault { change: arguments.fault_change()? })),
+        ..PLAIN
     },
     CommandSpec {
         names: &["delete"],
         brief: "delete your account",
-        aliases: &[],
         usage: "!delete NAME [NAME]",
         about: "delete your own account at the tracker, with all that belongs to it, and quit; to confirm, type your name \
                 twice",
@@ -315,6 +427,7 @@ static COMMANDS: &[CommandSpec] = &[
             }
             Ok(Command::DeleteAccount { name, is_confirmed })
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["help"],
@@ -323,7 +436,9 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!help [COMMAND]",
         about: "list all commands, or explain one with an example",
         example: "!help j",
+        is_for_visitors: true,
         parse: Some(|arguments| help(arguments.word())),
+        ..PLAIN
     },
     CommandSpec {
         names: &["q", "quit", "logout"],
@@ -333,117 +448,132 @@ static COMMANDS: &[CommandSpec] = &[
         about: "quit; you stay a member of your groups, and get what you have missed at the next start. A node in the \
                 background only closes this terminal, and decury stop ends it",
         example: "!q",
+        everyday: Some(16),
         parse: Some(|arguments| {
             // Other programs take a group or a farewell here.
             arguments.take_rest();
             Ok(Command::Quit)
         }),
+        ..PLAIN
     },
     later(&["lab"], "!lab", "simulate a network"),
     CommandSpec {
         names: &["nick"],
         brief: "choose the name that others see",
-        aliases: &[],
         usage: "!nick TEXT",
         about: "choose the name that others see, of up to 32 characters in any script; !nick - shows your login name again",
         example: "!nick José",
+        everyday: Some(5),
+        is_for_visitors: true,
         parse: Some(|arguments| {
             Ok(Command::People(PeopleCommand::Nick(arguments.short_text(ErrorCode::BadName)?)))
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["topic"],
         brief: "give the group a title",
-        aliases: &[],
         usage: "!topic TEXT",
         about: "give the current group a title of up to 100 characters; !topic - removes it",
         example: "!topic Summer camp",
+        is_for_visitors: true,
         parse: Some(|arguments| {
             Ok(manage(None, Management::Title(arguments.short_text(ErrorCode::BadText)?)))
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["react"],
         brief: "react to a message",
-        aliases: &[],
         usage: "!react USER|last|ID EMOJI",
         about: "react to the latest message of USER or of anyone, or to the one with this ID; +1 and <3 stand for their emoji, and - takes \
                 your reaction back",
         example: "!react bob +1",
+        user: Some(UserPlace::Author),
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.react()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["edit"],
         brief: "change your message",
-        aliases: &[],
         usage: "!edit last|ID text",
         about: "change the text of your last message, or of the one with this ID",
         example: "!edit last at eight, not seven",
+        is_for_visitors: true,
         parse: Some(|arguments| arguments.edit()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["unsend"],
         brief: "delete your message for everyone",
-        aliases: &[],
         usage: "!unsend last|ID",
         about: "delete your last message, or the one with this ID, for everyone",
         example: "!unsend last",
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(amend(arguments.own_message()?, Change::Unsend))),
+        ..PLAIN
     },
     CommandSpec {
         names: &["block"],
         brief: "stop hearing a user",
-        aliases: &[],
         usage: "!block USER",
         about: "hide the messages and files of USER, and drop private ones; USER is not told, and still reads your groups",
         example: "!block eve",
+        user: Some(UserPlace::Whole),
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, true)))),
+        ..PLAIN
     },
     CommandSpec {
         names: &["unblock"],
         brief: "hear a user again",
-        aliases: &[],
         usage: "!unblock USER",
         about: "show the messages of USER again",
         example: "!unblock eve",
+        user: Some(UserPlace::Whole),
+        is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, false)))),
+        ..PLAIN
     },
     CommandSpec {
         names: &["remove"],
         brief: "take a user out of a secret group",
-        aliases: &[],
         usage: "!remove USER [GROUP]",
         about: "take USER out of a secret group, if you are its founder or an admin; the others get a new key, and only \
                 a new invitation lets USER back in",
         example: "!remove eve",
+        user: Some(UserPlace::First),
         parse: Some(|arguments| arguments.about_member(Management::Remove)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["admin"],
         brief: "let a member remove others",
-        aliases: &[],
         usage: "!admin USER [GROUP]",
         about: "let USER remove others from a secret group that you have founded; only removing USER takes that back",
         example: "!admin bob",
+        user: Some(UserPlace::First),
         parse: Some(|arguments| arguments.about_member(Management::Admin)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["secret"],
         brief: "continue a group as its founder",
-        aliases: &[],
         usage: "!secret [USER]",
         about: "continue the current group as a secret one of yours, if it is open or its founder is gone; the members are asked \
                 to follow, except the users that you name or have blocked",
         example: "!secret eve",
+        user: Some(UserPlace::List),
         parse: Some(|arguments| {
             let users = arguments.take_rest().split_whitespace().map(user_name);
             Ok(manage(None, Management::Secure(users.collect::<Result<_, _>>()?)))
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["follow"],
         brief: "move to a group's new founder",
-        aliases: &[],
         usage: "!follow [GROUP] [USER]",
         about: "move to the group that a member has started with !secret, and take your history along; name the USER if several \
                 have done that",
@@ -453,15 +583,16 @@ static COMMANDS: &[CommandSpec] = &[
             let user = if arguments.peek().is_empty() { None } else { Some(arguments.user()?) };
             Ok(manage(group, Management::Follow(user)))
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["visitors"],
         brief: "let phones and browsers join",
-        aliases: &[],
         usage: "!visitors on|off [GROUP] [--https]",
         about: "show a QR code with which phones and browsers in your network can ask to join a group through this computer; \
                 off ends the code, and admitted visitors stay. With --https, the connection is encrypted, and browsers warn once",
         example: "!visitors on",
+        everyday: Some(4),
         parse: Some(|arguments| {
             let is_on = arguments.on_or_off()?;
             let mut is_https = arguments.https();
@@ -469,25 +600,26 @@ static COMMANDS: &[CommandSpec] = &[
             is_https |= arguments.https();
             Ok(manage(group, Management::Visitors(way_in(is_on, is_https))))
         }),
+        ..PLAIN
     },
     CommandSpec {
         names: &["admit"],
         brief: "admit a visitor",
-        aliases: &[],
         usage: "!admit NAME",
         about: "admit a person who wants to join from a browser, or a member whom a removal has left out",
         example: "!admit pia",
         parse: Some(|arguments| arguments.door(DoorRequest::Admit)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["deny"],
         brief: "refuse a visitor",
-        aliases: &[],
         usage: "!deny NAME",
         about: "refuse a person who wants to join from a browser or whom a removal has left out, or send a visitor away \
                 and delete that visitor's data",
         example: "!deny pia",
         parse: Some(|arguments| arguments.door(DoorRequest::Deny)),
+        ..PLAIN
     },
     CommandSpec {
         names: &["device"],
@@ -498,11 +630,11 @@ static COMMANDS: &[CommandSpec] = &[
                 gets your key, groups and messages",
         example: "!device",
         parse: Some(|arguments| arguments.device()),
+        ..PLAIN
     },
     CommandSpec {
         names: &["link"],
         brief: "open your page on your phone",
-        aliases: &[],
         usage: "!link [off|--https]",
         about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off. \
                 With --https, the connection is encrypted, and browsers warn once",
@@ -513,6 +645,7 @@ static COMMANDS: &[CommandSpec] = &[
             is_https |= arguments.https();
             Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(way_in(is_on, is_https)))))
         }),
+        ..PLAIN
     },
 ];
 
@@ -521,12 +654,28 @@ fn way_in(is_on: bool, is_https: bool) -> Option<Encryption> {
 }
 
 const fn later(names: &'static [&'static str], usage: &'static str, about: &'static str) -> CommandSpec {
-    CommandSpec { names, aliases: &[], usage, brief: about, about, example: usage, parse: None }
+    CommandSpec { names, usage, brief: about, about, example: usage, ..PLAIN }
 }
 
 /// Returns the names of the commands in this version.
 pub fn names() -> impl Iterator<Item = &'static str> + Clone {
     COMMANDS.iter().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
+}
+
+/// Returns the commands in this version, the everyday ones first.
+pub fn listed() -> Vec<ListedCommand> {
+    let mut specs: Vec<_> = COMMANDS.iter().filter(|spec| spec.parse.is_some()).collect();
+    specs.sort_by_key(|spec| spec.everyday.unwrap_or(u8::MAX));
+    let listed = |spec: &CommandSpec| ListedCommand {
+        name: spec.names[0],
+        usage: spec.usage,
+        brief: spec.brief,
+        example: spec.example,
+        everyday: spec.everyday.is_some(),
+        visitors: spec.is_for_visitors,
+        path: spec.takes_path,
+    };
+    specs.into_iter().map(listed).collect()
 }
 
 /// Returns the possible values of an argument, as the command's usage names them: `GROUP`, `USER`, or words to choose
@@ -551,7 +700,10 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
     {
         return Ok(Command::TalkTo { user });
     }
-    let resolved = naming.resolve(spec.names[0], text)?;
+    let resolved = match spec.user {
+        Some(place) => naming.resolve(place, text)?,
+        None => None,
+    };
     let text = resolved.as_ref().map_or(text, |resolved| &resolved.arguments);
     let mut arguments = Arguments { usage: spec.usage, rest: text };
     let mut command = parse(&mut arguments)?;
@@ -578,7 +730,7 @@ pub(super) fn is_known(name: &str) -> bool {
 
 /// Whether the command with this name chooses who reads a text or the next lines.
 pub(super) fn chooses_readers(name: &str) -> bool {
-    find(name).is_some_and(|spec| ["j", "w", "p", "text"].contains(&spec.names[0]))
+    find(name).is_some_and(|spec| spec.readers != Readers::None)
 }
 
 /// Whether a command line, without its sign, may be meant as `!j` or `!w`.
@@ -589,7 +741,7 @@ pub(super) fn may_change_group(line: &str) -> bool {
     let name = words.next().unwrap_or_default().to_lowercase();
     if let Some(spec) = find(&name) {
         // In other chat programs, `/query USER` opens a private conversation for the next lines.
-        return changes_group(spec) || name == "query";
+        return spec.readers == Readers::NextLines || name == "query";
     }
     // Other text, such as `/* a comment */` or `! watch out`, is too far from a command.
     if !line.starts_with(char::is_alphanumeric) {
@@ -607,12 +759,8 @@ pub(super) fn is_near_group_change(name: &str) -> bool {
 }
 
 fn group_changes() -> impl Iterator<Item = &'static str> {
-    let specs = COMMANDS.iter().filter(|spec| changes_group(spec));
+    let specs = COMMANDS.iter().filter(|spec| spec.readers == Readers::NextLines);
     specs.flat_map(|spec| spec.names.iter().chain(spec.aliases)).copied()
-}
-
-fn changes_group(spec: &CommandSpec) -> bool {
-    matches!(spec.names[0], "j" | "w")
 }
 
 /// Creates the error for a command of a later version.
@@ -644,18 +792,13 @@ fn help(topic: Option<&str>) -> Result<Command, CommandError> {
 
 /// Lists the commands on one small screen: the everyday ones with their usage, and the others by name.
 fn overview() -> String {
-    const EVERYDAY: [&str; 16] = [
-        "j", "w", "invite", "visitors", "nick", "p", "re", "g", "lm", "u", "send", "accept", "h", "find",
-        "e", "q",
-    ];
+    let (everyday, others): (Vec<_>, Vec<_>) = listed().into_iter().partition(|command| command.everyday);
     let mut text = String::from("type a line to send it to the current group, or use a command:\n");
-    let everyday = || EVERYDAY.into_iter().filter_map(find);
-    let width = everyday().map(|spec| spec.usage.len()).max().unwrap_or_default();
-    for spec in everyday() {
-        _ = writeln!(text, "  {:<width$}  {}", spec.usage, spec.brief);
+    let width = everyday.iter().map(|command| command.usage.len()).max().unwrap_or_default();
+    for command in everyday {
+        _ = writeln!(text, "  {:<width$}  {}", command.usage, command.brief);
     }
-    let others = COMMANDS.iter().filter(|spec| spec.parse.is_some() && !EVERYDAY.contains(&spec.names[0]));
-    let others: Vec<_> = others.map(|spec| format!("!{}", spec.names[0])).collect();
+    let others: Vec<_> = others.iter().map(|command| format!("!{}", command.name)).collect();
     for (row, names) in others.chunks(8).enumerate() {
         let label = if row == 0 { "more:" } else { "" };
         _ = writeln!(text, "{label:5} {}", names.join(" "));

@@ -86,16 +86,11 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>, names: &Nam
             Command::Export { chat: its, .. } | Command::People(PeopleCommand::Respond { chat: its, .. }),
             _,
         ) => *its = Some(chat),
-        (
-            Command::Invite { group }
-            | Command::Members { group }
-            | Command::Why { group }
-            | Command::People(PeopleCommand::Manage(group, _))
-            | Command::Leave { group },
-            Chat::Group(open),
-        ) => _ = group.get_or_insert(open),
         (Command::History { chats, .. }, _) if chats.is_empty() => chats.push(chat),
         _ => {}
+    }
+    if let (Some(group), Chat::Group(open)) = (command.group_mut(), chat) {
+        group.get_or_insert(open);
     }
     Some(command)
 }

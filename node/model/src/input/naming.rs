@@ -42,6 +42,35 @@ pub(super) struct Naming<'a> {
     pub(super) is_script: bool,
 }
 
+/// Where the arguments of a command name a user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum UserPlace {
+    /// They begin with a user.
+    First,
+    /// The same, and a private text follows, so a doubtful name is refused.
+    Addressee,
+    /// They begin with a user, unless they are one quoted text.
+    FirstUnlessQuoted,
+    /// They begin with a user, unless they begin with a number, `before` or `after`.
+    FirstUnlessRange,
+    /// They are one user.
+    Whole,
+    /// They are one user, unless they are a group's name.
+    WholeUnlessGroup,
+    /// They are one user if they are several words. One word is a pattern.
+    WholeWithSpaces,
+    /// They are any number of users.
+    List,
+    /// A user with `@` may follow the choice of `!notify`.
+    AfterAlerts,
+    /// They begin with a message, which its author may stand for.
+    Author,
+    /// The same, perhaps after a group with `#`.
+    AuthorAfterGroup,
+    /// They are one message, which its author may stand for.
+    WholeAuthor,
+}
+
 /// The arguments of a command, with login names in the place of display names.
 #[derive(Debug)]
 pub(super) struct Resolved {
@@ -51,36 +80,25 @@ pub(super) struct Resolved {
 }
 
 impl Naming<'_> {
-    /// Resolves the users in the arguments of the command with this usual name. `None` leaves them as they are.
-    pub(super) fn resolve(self, command: &str, arguments: &str) -> Result<Option<Resolved>, CommandError> {
-        let (head, text) = match split_word(arguments) {
-            (group, rest) if command == "re" && bare(group).starts_with('#') => (group, rest),
-            (choice, rest) if command == "notify" && bare(choice).parse::<Alerts>().is_ok() => (choice, rest),
+    /// Resolves the users in the arguments of a command. `None` leaves them as they are.
+    pub(super) fn resolve(self, place: UserPlace, arguments: &str) -> Result<Option<Resolved>, CommandError> {
+        let (first, rest) = split_word(arguments);
+        let (head, text) = match place {
+            UserPlace::AuthorAfterGroup if bare(first).starts_with('#') => (first, rest),
+            UserPlace::AfterAlerts if bare(first).parse::<Alerts>().is_ok() => (first, rest),
             _ => ("", arguments),
         };
-        let (word, after_word) = split_word(text);
-        let may_be_user = match command {
-            "p" | "text" | "send" | "verify" | "trust" | "block" | "unblock" | "remove" | "admin"
-            | "secret" => true,
-            "notify" => bare(word).starts_with('@'),
-            "w" => group_name(text.trim()).is_err(),
-            "u" => !after_word.trim().is_empty(),
-            "h" => {
-                word.parse::<usize>().is_err() && !is_keyword(word, "before") && !is_keyword(word, "after")
-            }
-            "re" | "react" | "info" if is_keyword(word, "last") => {
-                self.names.called("last").iter().any(|user| user.as_str() == "last")
-            }
-            "re" | "react" | "info" => bare(word).parse::<MessageId>().is_err(),
-            _ => false,
-        };
-        let found = match command {
-            _ if !may_be_user => None,
-            "w" | "u" | "info" | "block" | "unblock" => self.whole(text)?.map(|user| (user, "")),
-            // A quoted text alone is the message.
-            "text" if serde_json::from_str::<String>(text).is_ok() => None,
-            "secret" => return Ok(Some(Resolved { arguments: self.all(text)?, group: None })),
-            "p" => match self.leading(text)? {
+        if !self.may_be_user(place, text) {
+            return Ok(None);
+        }
+        let (word, _) = split_word(text);
+        let found = match place {
+            UserPlace::Whole
+            | UserPlace::WholeUnlessGroup
+            | UserPlace::WholeWithSpaces
+            | UserPlace::WholeAuthor => self.whole(text)?.map(|user| (user, "")),
+            UserPlace::List => return Ok(Some(Resolved { arguments: self.all(text)?, group: None })),
+            UserPlace::Addressee => match self.leading(text)? {
                 // The first word alone could name another user.
                 None if word.trim_start_matches('@').starts_with(is_quote)
                     && word.matches(is_quote).count() == 1 =>
@@ -96,6 +114,27 @@ impl Naming<'_> {
             arguments: format!("{head} @{user}{rest}"),
             group: group_name(text[..text.len() - rest.len()].trim()).ok(),
         }))
+    }
+
+    /// Whether the text at a place can be a user at all.
+    fn may_be_user(self, place: UserPlace, text: &str) -> bool {
+        let (word, after_word) = split_word(text);
+        match place {
+            UserPlace::First | UserPlace::Addressee | UserPlace::Whole | UserPlace::List => true,
+            UserPlace::FirstUnlessQuoted => serde_json::from_str::<String>(text).is_err(),
+            UserPlace::FirstUnlessRange => {
+                word.parse::<usize>().is_err() && !is_keyword(word, "before") && !is_keyword(word, "after")
+            }
+            UserPlace::WholeUnlessGroup => group_name(text.trim()).is_err(),
+            UserPlace::WholeWithSpaces => !after_word.trim().is_empty(),
+            UserPlace::AfterAlerts => bare(word).starts_with('@'),
+            UserPlace::Author | UserPlace::AuthorAfterGroup | UserPlace::WholeAuthor => {
+                if is_keyword(word, "last") {
+                    return self.names.called("last").iter().any(|user| user.as_str() == "last");
+                }
+                bare(word).parse::<MessageId>().is_err()
+            }
+        }
     }
 
     /// Returns the user that a whole text names.
@@ -180,16 +219,15 @@ mod tests {
         let mut names = Names::default();
         names.meet(["mary", "mary-ann", "uaa2271"].map(|login| login.parse().unwrap()));
         let naming = Naming { names: &names, is_script: false };
-        for (command, arguments, expected) in [
-            ("p", "\"Mary Ann\" hi", Some(" @mary-ann hi")),
-            ("p", "Mary - hi", Some(" @mary - hi")),
-            ("p", "Mary Ann hi", None),
-            ("p", "\"Mary Lou\" hi", None),
-            ("unblock", "Mary Ann", Some(" @mary-ann")),
-            ("unblock", "李明", Some(" @uaa2271")),
+        for (place, arguments, expected) in [
+            (UserPlace::Addressee, "\"Mary Ann\" hi", Some(" @mary-ann hi")),
+            (UserPlace::Addressee, "Mary - hi", Some(" @mary - hi")),
+            (UserPlace::Addressee, "Mary Ann hi", None),
+            (UserPlace::Addressee, "\"Mary Lou\" hi", None),
+            (UserPlace::Whole, "Mary Ann", Some(" @mary-ann")),
+            (UserPlace::Whole, "李明", Some(" @uaa2271")),
         ] {
-            let resolved =
-                naming.resolve(command, arguments).ok().map(|resolved| resolved.unwrap().arguments);
+            let resolved = naming.resolve(place, arguments).ok().map(|resolved| resolved.unwrap().arguments);
             assert_eq!(resolved.as_deref(), expected, "{arguments}");
         }
     }

@@ -10,6 +10,7 @@ import { action, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 
 /** @typedef {Record<string, any>} Answer An event of JSON mode. */
+/** @typedef {{ name: string, usage: string, brief: string, everyday: boolean, visitors: boolean, path: boolean }} Listed A command in the help. */
 
 const BASICS = [
   ['Click or tap a message', 'reply, react, forward, edit, delete, or see who has it'],
@@ -20,22 +21,18 @@ const BASICS = [
   ['Alt+↑, Alt+↓', 'switch conversations'],
   ['/', 'search'],
 ];
-/** Commands that name paths, which a page cannot do. */
-const WITH_PATHS = /^!(send|accept)\b/;
-const FOR_VISITORS = /^!(w|nick|p|re|lm|h|find|e|topic|react|edit|unsend|block|unblock|why|info|files|export|notify|help)\b/;
 
 /**
  * @param {Answer} help
  * @param {boolean} isVisitor
  */
-export function showHelp({ command, text }, isVisitor) {
+export function showHelp({ command, text, commands }, isVisitor) {
   /** @type {string[]} */
   const lines = text.split('\n');
   if (command) return showSheet(`!${command}`, () => lines.map((line, index) => paragraph(line, index ? 'soft' : undefined)));
-  /** @param {string} usage */
-  const isUseful = (usage) => (isVisitor ? FOR_VISITORS.test(usage) : !WITH_PATHS.test(usage));
-  const rows = lines.filter((line) => line.startsWith('  !')).map((line) => line.trim().split(/ {2,}/)).filter(([usage]) => isUseful(usage));
-  const more = lines.filter((line) => /^(more:| {5}) !/.test(line)).flatMap((line) => line.match(/!\S+/g) ?? []).filter(isUseful);
+  const useful = /** @type {Listed[]} */ (commands).filter(({ path, visitors }) => !path && (visitors || !isVisitor));
+  const rows = useful.filter(({ everyday }) => everyday).map(({ usage, brief }) => [usage, brief]);
+  const more = useful.filter(({ everyday }) => !everyday).map(({ name }) => `!${name}`);
   const showCommands = () => showSheet('Commands', () => [
     table(rows),
     paragraph(`More: ${more.join(' ')}`, 'soft'),
