@@ -207,7 +207,24 @@ knock: [string, string | null] | null,
 /**
  * The new keys that the user can trust, each as its name for `!trust` and the code to compare.
  */
-codes: [string, string][], };
+codes: [string, string][],
+/**
+ * What the user can do about it.
+ */
+choices: Array<NoticeChoice>,
+/**
+ * The notice for a person at the page, if `text` tells the user to type something.
+ */
+page_text: string | null, };
+export type NoticeChoice = {
+/**
+ * The words on its button.
+ */
+label: string,
+/**
+ * The line that does it. If that ends with a space, the user must complete it.
+ */
+command: string, };
 export type Item = {
 /**
  * Unique in its conversation.

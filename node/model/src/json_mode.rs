@@ -198,6 +198,8 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
                 object.field("code", code.to_string());
             }
             object.optional("count", notice.count()).field("text", notice.worded(names));
+            let choices = notice.choices(names);
+            object.optional("choices", (!choices.is_empty()).then_some(choices));
         }
         SessionEvent::Error { code, id, text, .. } => {
             object.field("code", code);

@@ -89,7 +89,7 @@ pub use key_notice::KeyNotice;
 pub use membership_notice::MembershipNotice;
 pub use message_ref::MessageRef;
 pub use name_pattern::{BadPattern, Pattern};
-pub use notice::Notice;
+pub use notice::{Notice, NoticeChoice};
 pub use notification::Notification;
 pub use obstacle::Obstacle;
 pub use origin::{Accepted, LiveDelivery, Origin};

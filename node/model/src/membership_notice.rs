@@ -15,8 +15,15 @@ pub enum MembershipNotice {
     /// The history of a group that the user has left has this handle, because another group has taken the second one.
     #[strum(serialize = "namesake")]
     HistoryRenamed(GroupName, GroupName),
-    /// The user is about to leave a group as its only admin. This member takes over, unless the user names another.
-    SuccessorAsked(GroupName, UserName),
+    /// The user is about to leave a group as its only admin.
+    SuccessorAsked {
+        /// The group.
+        group: GroupName,
+        /// The member who takes over, unless the user names another.
+        heir: UserName,
+        /// The other members who could.
+        others: Vec<UserName>,
+    },
     /// The user has left a group. These absent members get the last messages later: all, or only those that fit.
     Farewell(GroupName, Vec<UserName>, bool),
     /// This member continues a group under a new key, and invites the user.
@@ -34,7 +41,7 @@ impl MembershipNotice {
             Self::Namesake(group, _) | Self::HistoryRenamed(group, _) | Self::Farewell(group, ..) => {
                 (group, None)
             }
-            Self::SuccessorAsked(group, user)
+            Self::SuccessorAsked { group, heir: user, .. }
             | Self::Continued(group, user)
             | Self::Followed(group, user)
             | Self::InvitedAgain(group, user) => (group, Some(user)),
@@ -53,10 +60,10 @@ impl MembershipNotice {
                     "this #{name} is another group than the one you have left; !h {group} shows that one's messages"
                 )
             }
-            Self::SuccessorAsked(group, user) => format!(
+            Self::SuccessorAsked { group, heir, .. } => format!(
                 "only you can remove members from #{group}, so who takes over? Name someone with !admin USER. Otherwise it is \
                  {}, who joined first, and you leave in 20 seconds, or at once with !e {group}",
-                names.of(*user)
+                names.of(*heir)
             ),
             Self::Farewell(group, absent, is_whole) => format!(
                 "{} your last messages in #{group} go to those who are away, once this computer meets one of them or reaches \

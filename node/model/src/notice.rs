@@ -1,5 +1,6 @@
 //! Notices: information for the user that no command asked for.
 
+mod question;
 mod wording;
 
 use std::net::{IpAddr, SocketAddr};
@@ -23,6 +24,7 @@ use super::obstacle::Obstacle;
 use super::people_notice::PeopleNotice;
 use super::sync::SyncProgress;
 use super::upkeep::UpkeepNotice;
+pub use question::NoticeChoice;
 
 /// A notice for the user.
 #[derive(Clone, Debug, PartialEq, Eq, From, IntoStaticStr)]

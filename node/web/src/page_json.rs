@@ -122,6 +122,9 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
+    if let Some(text) = notice.for_page(snapshot.names()) {
+        fields.insert("page_text".to_owned(), json!(text));
+    }
     if lines::of(event, snapshot.names()).is_some() {
         fields.insert("logged".to_owned(), json!(true));
     }

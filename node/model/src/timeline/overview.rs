@@ -6,7 +6,7 @@ use serde::Serialize;
 use ts_rs::TS;
 
 use crate::rows::{Quote, Unread};
-use crate::{Alerts, Chat, Title, as_text};
+use crate::{Alerts, Chat, NoticeChoice, Title, as_text};
 
 /// A conversation in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
@@ -134,4 +134,8 @@ pub struct Standing {
     /// The new keys that the user can trust, each as its name for `!trust` and the code to compare.
     #[ts(type = "[string, string][]")]
     pub codes: Vec<(UserName, String)>,
+    /// What the user can do about it.
+    pub choices: Vec<NoticeChoice>,
+    /// The notice for a person at the page, if `text` tells the user to type something.
+    pub page_text: Option<String>,
 }

@@ -83,6 +83,8 @@ impl StandingNotices {
                 Notice::Key(KeyNotice::KeyConflict(_, claims)) => claims.clone(),
                 _ => Vec::new(),
             },
+            choices: notice.choices(names),
+            page_text: notice.for_page(names),
         };
         self.notices.iter().filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
     }

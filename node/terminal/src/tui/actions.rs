@@ -52,8 +52,8 @@ impl App {
             }
             Action::Person(user) => self.show(menus::person(&self.state, user)),
             Action::Answer(number) => {
-                let knock = self.state.scene.notices.iter().find(|notice| notice.number == number);
-                self.overlay = knock.and_then(menus::knock).map(Overlay::Menu);
+                let notice = self.state.scene.notices.iter().find(|notice| notice.number == number);
+                self.overlay = notice.map(menus::question).map(Overlay::Menu);
             }
             Action::Receipts(text) => self.overlay = Some(Overlay::sheet("Who has the message", text)),
             Action::Ask(question) => self.ask(question),
@@ -96,7 +96,7 @@ impl App {
         let listed = self.listed();
         let Some(Overlay::Menu(menu)) = &mut self.overlay else { return };
         menu.items = match menu.kind {
-            Kind::Plain | Kind::Knock(_) | Kind::Answer => return,
+            Kind::Plain | Kind::Standing(_) | Kind::Answer => return,
             Kind::Question { .. } => vec![("Continue".to_owned(), Action::Answered(menu.query.clone()))],
             Kind::Switcher => menus::conversations(&self.state, listed, &menu.query),
             Kind::Emoji(id) => menus::reactions(&self.state, id, &menu.query),

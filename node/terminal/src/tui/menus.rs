@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury_model::journal_record::FoundMessage;
 use decury_model::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
-use decury_model::{Alerts, Chat, FileState, fold};
+use decury_model::{Alerts, Chat, FileState, NoticeChoice, fold};
 
 use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
@@ -164,23 +164,41 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
     Menu::new(Kind::Plain, name, "", items)
 }
 
-/// The first item is the harmless one, because the user may be about to press Enter.
-pub(super) fn knock(notice: &Standing) -> Option<Menu> {
+/// Offers the choices of a notice. The first item is the harmless one, because the user may be about to press Enter.
+pub(super) fn question(notice: &Standing) -> Menu {
+    let choices = notice.choices.iter().map(|NoticeChoice { label, command }| match command.ends_with(' ') {
+        true => item(label, Action::Begin(command.clone())),
+        false => run(label, command.clone()),
+    });
+    let items = [item("Decide later", Action::Close)].into_iter().chain(choices).collect();
+    let kind = Kind::Standing(notice.number);
+    match knock(notice) {
+        Some(intro) => Menu::new(kind, "A visitor", intro, items),
+        None => Menu::new(kind, "A question", notice.text.clone(), items),
+    }
+}
+
+/// Describes the person who asks to join, if the notice is about one.
+fn knock(notice: &Standing) -> Option<String> {
     let (name, seat) = notice.knock.as_ref()?;
-    let user = notice.user?;
-    let Chat::Group(group) = notice.chat? else { return None };
-    let mut items =
-        vec![item("Decide later", Action::Close), run("Admit", format!("!admit {}", seat.unwrap_or(user)))];
-    items.extend(seat.map(|_| run(&format!("Someone else: add as {user}"), format!("!admit {user}"))));
-    items.push(run("Deny", format!("!deny {user}")));
-    let intro = match seat {
+    let (user, group) = (notice.user?, notice.chat?.group()?);
+    Some(match seat {
         None => format!("{name} wants to join #{group} as {user}."),
         Some(seat) => format!(
             "{name} wants to join #{group}, and has the name of your visitor {seat}. Admit gives that seat back, \
-             with its groups and private messages."
+             with its groups and private messages. Someone else joins as {user}."
         ),
+    })
+}
+
+/// Returns the item of the main menu that leads to a question.
+fn answering(state: &State, notice: &Standing) -> (String, Action) {
+    let label = match (&notice.knock, notice.user) {
+        (Some((name, _)), _) => format!("Answer {name}"),
+        (None, Some(user)) => format!("Answer the question about {}", state.model.short_name(user)),
+        (None, None) => "Answer the question".to_owned(),
     };
-    Some(Menu::new(Kind::Knock(notice.number), "A visitor", intro, items))
+    item(&label, Action::Answer(notice.number))
 }
 
 pub(super) fn confirmation(question: String, line: String) -> Menu {
@@ -219,8 +237,8 @@ pub(super) fn alerts(state: &State) -> Menu {
 /// Returns all that concerns the open conversation, and the program.
 pub(super) fn main(state: &State, is_attached: bool) -> Menu {
     let begin = |label: &str, line: &str| item(label, Action::Begin(line.to_owned()));
-    let mut items: Items =
-        state.knocks().map(|(it, name)| item(&format!("Answer {name}"), Action::Answer(it.number))).collect();
+    let questions = state.scene.notices.iter().filter(|notice| !notice.choices.is_empty());
+    let mut items: Items = questions.map(|notice| answering(state, notice)).collect();
     match (state.open, state.joined_group()) {
         (_, Some((group, Group { members, absent, .. }))) => {
             items.extend([

@@ -204,15 +204,15 @@ impl App {
         let last_knock = self.state.knocks().last().map_or(0, |(knock, _)| knock.number);
         self.state.scene.apply(update);
         self.state.model.meet(self.state.scene.people.iter().map(|person| person.user));
-        if let Some(Overlay::Menu(Menu { kind: Kind::Knock(number), .. })) = self.overlay
-            && self.state.knocks().all(|(knock, _)| knock.number != number)
+        if let Some(Overlay::Menu(Menu { kind: Kind::Standing(number), .. })) = self.overlay
+            && self.state.scene.notices.iter().all(|notice| notice.number != number)
         {
             self.overlay = None;
         }
         if let Some((knock, _)) = self.state.knocks().find(|(knock, _)| knock.number > last_knock) {
             self.outputs.push_back(Output::Bell);
             if self.draft.text().is_empty() && matches!(self.overlay, None | Some(Overlay::Code { .. })) {
-                self.overlay = menus::knock(knock).map(Overlay::Menu);
+                self.overlay = Some(Overlay::Menu(menus::question(knock)));
             }
         }
     }

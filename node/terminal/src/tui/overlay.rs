@@ -41,7 +41,7 @@ pub(super) enum Action {
     Fetch(u32),
     Jump(Chat, MessageId),
     Person(UserName),
-    /// Asks about the knock with this number.
+    /// Offers the choices of the standing notice with this number.
     Answer(u64),
     /// Shows this list of those who have a message.
     Receipts(String),
@@ -107,7 +107,7 @@ pub(super) enum Overlay {
 pub(super) enum Kind {
     Plain,
     /// It has come by itself, so typing closes it and goes on in the input.
-    Knock(u64),
+    Standing(u64),
     /// The same for the answer to a typed command.
     Answer,
     Switcher,
@@ -143,7 +143,7 @@ impl Menu {
     }
 
     pub(super) fn takes_text(&self) -> bool {
-        !matches!(self.kind, Kind::Plain | Kind::Knock(_) | Kind::Answer)
+        !matches!(self.kind, Kind::Plain | Kind::Standing(_) | Kind::Answer)
     }
 
     fn draw(&self, buffer: &mut Buffer, areas: &mut Areas) -> Option<Position> {

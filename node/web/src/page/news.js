@@ -7,7 +7,6 @@ import { query } from './link.js';
 import { named, withTitles } from './names.js';
 import { close, notice } from './notices.js';
 import { conversationOf, me, scene } from './scene.js';
-import { run } from './sheet.js';
 import { isolated } from './words.js';
 
 /** @import { Conversation, Standing } from 'timeline' */
@@ -58,12 +57,7 @@ function standingNotice(standing) {
   if (!knock) return common;
   const [name, seat] = knock;
   const again = `${chat}, and has the name of your visitor @${seat}. Admit makes this person that visitor, with the groups and private messages. Someone else joins as @${user}.`;
-  return {
-    ...common,
-    title: `${isolated(name)} wants to join`,
-    text: withTitles(seat ? again : `${chat} as @${user}.`),
-    choices: [['Admit', () => run(`!admit ${seat ?? user}`)], seat && ['Someone else', () => run(`!admit ${user}`)], ['Deny', () => run(`!deny ${user}`)]],
-  };
+  return { ...common, title: `${isolated(name)} wants to join`, text: withTitles(seat ? again : `${chat} as @${user}.`) };
 }
 
 /**
@@ -81,7 +75,7 @@ export function showPassing(event) {
   if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
   else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
   else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
-  else notice({ ...event, ...advise({ ...event, chat: group && `#${group}` }) });
+  else notice({ ...event, ...advise(event) });
 }
 
 /** @param {{ chat: string, title: string, body: string }} event */

@@ -38,9 +38,16 @@ struct Farewell {
 }
 
 impl Departures {
-    pub(crate) fn ask(&mut self, core: &mut Core, re: Option<u64>, group: GroupName, heir: UserName) {
+    pub(crate) fn ask(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        group: GroupName,
+        heir: UserName,
+        others: Vec<UserName>,
+    ) {
         self.asked.insert(group, core.now + ANSWER_WITHIN);
-        core.notice(re, MembershipNotice::SuccessorAsked(group, heir));
+        core.notice(re, MembershipNotice::SuccessorAsked { group, heir, others });
     }
 
     pub(crate) fn is_asked(&self, group: GroupName) -> bool {

@@ -22,9 +22,11 @@ impl Session {
         let is_person = self.is_aside || !core.config.input_can_wait;
         if is_person
             && !self.departures.is_asked(group)
-            && let [(key, name), _, ..] = self.facts.heirs(core, group)[..]
+            && let [(key, name), others @ ..] = &self.facts.heirs(core, group)[..]
+            && !others.is_empty()
         {
-            return self.departures.ask(core, re, group, core.name_of(name, key));
+            let others = others.iter().map(|&(key, name)| core.name_of(name, key)).collect();
+            return self.departures.ask(core, re, group, core.name_of(*name, *key), others);
         }
         self.act_on(re, Some(group), GroupAction::Leave);
     }

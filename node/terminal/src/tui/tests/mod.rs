@@ -78,7 +78,17 @@ fn found(re: Option<u64>, chat: Chat, count: u64) -> SessionEvent {
 }
 
 fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
-    Standing { number, kind: "", text: text.to_owned(), chat, user: None, knock: None, codes: Vec::new() }
+    Standing {
+        number,
+        kind: "",
+        text: text.to_owned(),
+        chat,
+        user: None,
+        knock: None,
+        codes: Vec::new(),
+        choices: Vec::new(),
+        page_text: None,
+    }
 }
 
 impl Stage {
@@ -213,9 +223,15 @@ impl Stage {
 
     fn knocks(&mut self, login: &str, name: &str, seat: Option<UserName>) {
         let knock = Some((name.to_owned(), seat));
+        let (camp, name) = ("camp".parse().unwrap(), name.parse().unwrap());
+        let notice = Notice::from(match seat {
+            None => decury_model::PeopleNotice::Knock(camp, user(login), name),
+            Some(seat) => decury_model::PeopleNotice::KnockAgain(camp, user(login), name, seat),
+        });
         self.scene.notices.push(Standing {
             user: Some(user(login)),
             knock,
+            choices: notice.choices(&Default::default()),
             ..standing(1, Some(group("camp")), "")
         });
         self.settle();

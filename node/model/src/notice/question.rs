@@ -1,0 +1,157 @@
+//! The notices that ask the user something, with the answers as data.
+//!
+//! Line mode reads a notice as a sentence with the commands in it. A screen shows a button for each choice instead, so it
+//! needs words without them.
+
+use serde::Serialize;
+use ts_rs::TS;
+
+use super::Notice;
+use crate::{DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice};
+
+/// Something that the user can do about a notice.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+pub struct NoticeChoice {
+    /// The words on its button.
+    pub label: String,
+    /// The line that does it. If that ends with a space, the user must complete it.
+    pub command: String,
+}
+
+fn choice(label: impl Into<String>, command: String) -> NoticeChoice {
+    NoticeChoice { label: label.into(), command }
+}
+
+impl Notice {
+    /// Returns what the user can do about the notice. Each command works in any conversation.
+    pub fn choices(&self, names: &Names) -> Vec<NoticeChoice> {
+        match self {
+            Notice::People(PeopleNotice::Knock(_, user, _) | PeopleNotice::LeftOut(_, user)) => {
+                vec![choice("Admit", format!("!admit {user}")), choice("Deny", format!("!deny {user}"))]
+            }
+            Notice::People(PeopleNotice::KnockAgain(_, user, _, seat)) => vec![
+                choice("Admit", format!("!admit {seat}")),
+                choice("Someone else", format!("!admit {user}")),
+                choice("Deny", format!("!deny {user}")),
+            ],
+            Notice::Membership(MembershipNotice::Continued(group, user)) => {
+                vec![choice("Follow", format!("!follow {group} {user}"))]
+            }
+            Notice::Membership(MembershipNotice::SuccessorAsked { group, heir, others }) => {
+                let candidates = [heir].into_iter().chain(others);
+                candidates.map(|user| choice(names.of(*user), format!("!admin {user} {group}"))).collect()
+            }
+            Notice::KeyChanged { user } | Notice::Key(KeyNotice::TrustNeeded(user)) => {
+                vec![choice("Compare codes", format!("!verify {user}"))]
+            }
+            Notice::Key(KeyNotice::KeyRetired(user, _)) => {
+                vec![choice("The codes match", format!("!trust {user}"))]
+            }
+            Notice::Key(KeyNotice::KeyConflict(_, claims)) => {
+                claims.iter().map(|(marked, code)| choice(code, format!("!trust {marked}"))).collect()
+            }
+            Notice::Device(DeviceNotice::Asking(_)) => {
+                vec![choice("It is mine", "!device ".to_owned()), choice("Refuse", "!device off".to_owned())]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the notice for a person at the page, if its usual words tell the user to type something.
+    pub fn for_page(&self, names: &Names) -> Option<String> {
+        match self {
+            Notice::Key(key) => of_key(key, names),
+            Notice::Membership(MembershipNotice::Continued(group, user)) => Some(format!(
+                "{} continues #{group} as its new founder. If you follow, its members get your history of the group.",
+                names.of(*user)
+            )),
+            Notice::Membership(MembershipNotice::SuccessorAsked { group, heir, .. }) => Some(format!(
+                "Only you can remove members from #{group}. Choose who takes over. In 20 seconds it is {}.",
+                names.of(*heir)
+            )),
+            Notice::People(PeopleNotice::LeftOut(group, user)) => Some(format!(
+                "{} joined #{group} while someone was being removed. Make sure that this is not the removed person under \
+                 another name.",
+                names.of(*user)
+            )),
+            Notice::KeyChanged { user } => Some(format!(
+                "{user} is not the {} you know, or has lost their data. Call them to find out.",
+                user.unmarked()
+            )),
+            Notice::Device(DeviceNotice::Asking(_)) => {
+                Some("A computer asks for your key and your messages.".to_owned())
+            }
+            Notice::NoLocalPeers { .. } => Some(
+                "No one else was found in your network. Some networks hide computers from each other; an invitation may \
+                 still work."
+                    .to_owned(),
+            ),
+            Notice::Verified { user } => Some(format!("You have confirmed that this is {}.", names.of(*user))),
+            _ => None,
+        }
+    }
+}
+
+fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
+    Some(match notice {
+        KeyNotice::KeyRetired(user, code) => format!(
+            "{} has a new key. A thief could have done that too, so call them. Under “Compare codes” at your name, they must \
+             see {code}.",
+            names.of(*user)
+        ),
+        KeyNotice::KeyConflict(user, _) => format!(
+            "Several new keys claim to be {}, so one may be a thief’s. Call them, and choose the code that they see under \
+             “Compare codes” at your name.",
+            names.of(*user)
+        ),
+        KeyNotice::TrustNeeded(user) => {
+            format!("{} has a new key. Your message waits until you have compared codes.", names.of(*user))
+        }
+        KeyNotice::KeyReplaced(_) => "You have a new key. Call your friends, and read each of them the code under “Compare \
+            codes” at their name. Then add your other computers again."
+            .to_owned(),
+        KeyNotice::OwnKeyRetired => "Your key was replaced on another computer, so this one gets no more messages. If you \
+            did that, add this computer again. If not, choose “Replace my key” in Settings, and warn your friends."
+            .to_owned(),
+        KeyNotice::AdminAwaited(group, _) => format!(
+            "You are back in #{group} once an admin has accepted your new key. If it has none, continue it as your group, \
+             under Advanced in its details."
+        ),
+        KeyNotice::RekeyAwaited(..) | KeyNotice::Rekeyed(..) | KeyNotice::Recalled { .. } => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::input::parse_typed;
+
+    #[test]
+    fn every_choice_is_a_command_that_names_its_group() {
+        let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
+        let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
+        let questions: [Notice; 10] = [
+            PeopleNotice::Knock(group, bob, name.clone()).into(),
+            PeopleNotice::KnockAgain(group, bob, name, cid).into(),
+            PeopleNotice::LeftOut(group, bob).into(),
+            MembershipNotice::Continued(group, bob).into(),
+            MembershipNotice::SuccessorAsked { group, heir: bob, others: vec![cid] }.into(),
+            Notice::KeyChanged { user: marked },
+            KeyNotice::TrustNeeded(bob).into(),
+            KeyNotice::KeyRetired(bob, "123".to_owned()).into(),
+            KeyNotice::KeyConflict(bob, vec![(marked, "123".to_owned())]).into(),
+            DeviceNotice::Asking(None).into(),
+        ];
+        let names = Names::default();
+        for question in questions {
+            let choices = question.choices(&names);
+            assert!(!choices.is_empty(), "{question:?}");
+            assert!(!question.for_page(&names).unwrap_or_default().contains('!'), "{question:?}");
+            for NoticeChoice { command, .. } in choices {
+                let mut parsed = parse_typed(&command, &names).unwrap();
+                assert_eq!(parsed.refusal(), None, "{command}");
+                assert_ne!(parsed.group_mut(), Some(&mut None), "{command}");
+            }
+        }
+    }
+}
