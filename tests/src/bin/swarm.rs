@@ -132,11 +132,17 @@ fn main() -> ExitCode {
         }
     });
     println!("{}", swarm.figures());
-    for (situation, count) in swarm.reached.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner()) {
+    let reached = swarm.reached.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
+    for (situation, count) in &reached {
         println!("{count:>9} {situation}");
     }
+    let runs = swarm.done.into_inner();
+    let untold = if swarm.args.household { household::untold(runs, &reached) } else { Vec::new() };
+    for story in &untold {
+        println!("no run has {story}");
+    }
     let failed = swarm.failed.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
-    if failed.is_empty() {
+    if failed.is_empty() && untold.is_empty() {
         return ExitCode::SUCCESS;
     }
     for (seed, what) in &failed {

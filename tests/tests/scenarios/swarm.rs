@@ -5,7 +5,8 @@ use std::ops::RangeInclusive;
 use std::path::Path;
 
 use decury_tests::sim::plan::{PinnedPlan, Plan};
-use decury_tests::sim::{age, people, report, run};
+use decury_tests::sim::run::RunOutcome;
+use decury_tests::sim::{age, household, people, replica, report, run};
 
 /// Runs a plan, which these options of `swarm` select.
 fn must_hold(plan: &Plan, options: &str) {
@@ -19,15 +20,39 @@ fn seeds_must_hold(seeds: RangeInclusive<u64>) {
     }
 }
 
+/// Judges runs of the kind that this option of `swarm` selects.
+fn kind_must_hold(option: &str, seeds: RangeInclusive<u64>, run: impl Fn(u64) -> RunOutcome) {
+    for seed in seeds {
+        let outcome = run(seed);
+        let replay = report::replay(&format!("{option} --seed {seed} --runs 1"));
+        assert!(outcome.violation.is_none() && outcome.delivered > 0, "{outcome:?}\n{replay}");
+    }
+}
+
+#[test]
+fn the_first_replicas_break_no_promise() {
+    kind_must_hold("--replicas", 1..=4, |seed| replica::run(seed, false).0);
+}
+
+#[test]
+fn the_first_people_break_no_promise() {
+    kind_must_hold("--people", 1..=1, |seed| people::run(seed, false).0);
+}
+
+#[test]
+fn the_first_households_break_no_promise() {
+    kind_must_hold("--household", 1..=2, |seed| household::run(seed, false).0);
+}
+
 #[test]
 fn the_first_seeds_break_no_promise() {
-    seeds_must_hold(1..=10);
+    seeds_must_hold(1..=6);
 }
 
 #[test]
 #[ignore = "long: scripts/release-check"]
 fn the_next_seeds_break_no_promise() {
-    seeds_must_hold(11..=60);
+    seeds_must_hold(7..=60);
 }
 
 #[test]
@@ -68,13 +93,14 @@ fn people_amend_messages_and_remove_each_other_under_faults() {
 }
 
 #[test]
-#[ignore = "long: scripts/release-check"]
 fn groups_outgrow_their_tables() {
-    for seed in 1..=3 {
-        let outcome = age::run(seed, false);
-        let replay = report::replay(&format!("--age --seed {seed} --runs 1"));
-        assert!(outcome.violation.is_none() && outcome.delivered > 0, "{outcome:?}\n{replay}");
-    }
+    kind_must_hold("--age", 1..=1, |seed| age::run(seed, false));
+}
+
+#[test]
+#[ignore = "long: scripts/release-check"]
+fn more_groups_outgrow_their_tables() {
+    kind_must_hold("--age", 2..=3, |seed| age::run(seed, false));
 }
 
 #[test]

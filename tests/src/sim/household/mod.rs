@@ -45,6 +45,31 @@ const CLOSED_FOR: Duration = Duration::from_secs(10_000 * 24 * 3_600);
 /// A broken promise, and how it is broken.
 type Verdict = Result<(), (&'static str, String)>;
 
+/// The number of runs in which each of the [`STORIES`] is sure to occur.
+const ALL_STORIES_WITHIN: u64 = 200;
+/// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
+const STORIES: [&str; 13] = [
+    "continuations",
+    "departures",
+    "errands",
+    "founders' new keys",
+    "invitations from a second computer",
+    "mail",
+    "members' new keys",
+    "namesakes by invitation",
+    "namesakes on two computers",
+    "removals",
+    "restored backups",
+    "second computers",
+    "successors",
+];
+
+/// Returns the stories that so many runs should have told, and have not. Their checks have then judged nothing.
+pub fn untold(runs: u64, reached: &Reached) -> Vec<&'static str> {
+    let is_missing = |story: &&str| runs >= ALL_STORIES_WITHIN && !reached.contains_key(story);
+    STORIES.into_iter().filter(is_missing).collect()
+}
+
 /// Runs the year of a seed.
 pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
     let (mut world, diary) = (World::new(seed), Rc::<RefCell<Diary>>::default());
@@ -303,5 +328,17 @@ impl HouseholdRun<'_> {
             (4 | 5, ..) => format!("{text} {}", self.setup.name(other)),
             _ => text,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_large_batch_must_tell_every_story() {
+        let reached = STORIES[1..].iter().map(|story| (*story, 1)).collect();
+        assert_eq!(untold(ALL_STORIES_WITHIN, &reached), [STORIES[0]]);
+        assert!(untold(4, &reached).is_empty());
     }
 }
