@@ -4,6 +4,9 @@
 //! unless a more specific source names the option or one that excludes it (`arg_conflicts`). The order is: the command
 //! line, the environment, the file. The option's own parser checks each setting separately, so that an error can name
 //! its source. Every option whose value is a `PathBuf` is read by [`typed_path`].
+//!
+//! clap's own `env` neither cleans values nor names the variable in an error, and a crate for configuration would need
+//! each option defined twice. An empty variable is an error, because the default could be another key or directory.
 
 pub mod address;
 mod arg_conflicts;

@@ -7,6 +7,8 @@
 //! - `durable` (default): [`ReplicaOptions::directory`], with the database redb.
 //! - `internals`: shows the layers below [`Endpoint`] in the documentation. They may change with every version.
 
+// The layers are hidden and not private, because the programs and the simulator use them. Making them private without
+// the feature would compile the library in two ways, one of them full of unused code.
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod base;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]

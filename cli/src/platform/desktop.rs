@@ -1,4 +1,7 @@
 //! Notifications on the user's desktop, through the program that each system has for them.
+//!
+//! A crate such as `notify-rust` always uses the bus of the process's own environment. A node outlives that desktop
+//! session, and a child process can be given another.
 
 use std::io;
 use std::process::{Command, Stdio};

@@ -1,6 +1,9 @@
 //! How programs of different versions get along.
 //!
 //! A protocol's version number changes only if old and new programs cannot talk at all. Everything else is a capability.
+//!
+//! Both handshakes carry the capabilities behind their payload, where release 0.1.0 ignores all bytes. So they are
+//! authenticated, and known before the first frame. A connection without encryption has none.
 
 use std::fmt;
 

@@ -1,6 +1,10 @@
 //! Keeps one network or one user from taking all of a node's sessions.
 //!
 //! No layer above keeps a node that has lost its session here. So these shares also apply to the tables of peers.
+//!
+//! In a full share, a silent node is replaced first. A node that no group or conversation needs gives way to a needed
+//! one, or to its user's next run, so that a restart need not wait until the former node is forgotten. Relayed nodes
+//! count as one network, or an attacker would have a share at every relay.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

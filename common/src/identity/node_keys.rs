@@ -1,4 +1,7 @@
 //! The keys of one running node, and the certificate by which its user vouches for them.
+//!
+//! A node's id is the first eight bytes of its key's hash, so frames need not carry keys. Impersonating a running node
+//! takes 2^64 attempts, and would still not yield its user's name.
 
 use std::fmt;
 

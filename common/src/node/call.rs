@@ -1,4 +1,6 @@
 //! Calls that wait: futures that need no runtime, and that a thread can also wait for.
+//!
+//! `docs/decisions/0045-calls-are-futures-that-can-block.md` says why there is one set of calls.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::{Pin, pin};

@@ -2,6 +2,10 @@
 //!
 //! The thread runs an [`Endpoint`]. The application talks to it through `queues`, so a [`Node`] and its
 //! [`Group`]s can be cloned and used from many threads and tasks.
+//!
+//! Leaving and closing wait for as long as the others make progress. A fixed deadline would drop the messages for a slow
+//! member, and without any a stuck one would keep the program from ending. Dropping a handle never waits, since that
+//! could block an async runtime.
 
 mod background;
 mod budget;

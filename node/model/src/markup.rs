@@ -3,6 +3,9 @@
 //!
 //! Text that is not clearly markup keeps every character. This is the only parser: the terminal shows its parts with
 //! escape codes, and the page gets them with each message. `tests/markup.json` has the examples for both.
+//!
+//! People paste commands and paths, where a missing asterisk changes what `rm` deletes. CommonMark would read
+//! `build/*/obj/*` and `__init__` as emphasis, so the parser is our own.
 
 mod code;
 mod links;

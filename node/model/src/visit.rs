@@ -1,4 +1,9 @@
 //! The tie between a visitor and the host on whose computer its node runs.
+//!
+//! A host has its visitors' keys, so removing the host must remove them, although the remover may never have met them. A
+//! visitor's card names its host, and a group's key only goes to a node whose card has arrived. The visitor also signs
+//! the tie, and members pass it on with the charter. So the host cannot reuse the key in an ordinary node, and no one can
+//! declare another user a visitor.
 
 use bytes::Bytes;
 use decury::identity::{Signature, UserKey, UserSecret};

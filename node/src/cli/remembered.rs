@@ -1,6 +1,8 @@
 //! The settings that `decury` remembers from one start to the next. Options still win.
 //!
 //! They are small files beside the store, because the name leads to the store, and a second start cannot open that.
+//!
+//! `node` never reads them, and no program writes the user's configuration file.
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::net::SocketAddr;

@@ -2,6 +2,9 @@
 //!
 //! A sealed key is encrypted with AES-256-GCM. Its key comes from the pass phrase by Argon2id, which needs 64 MiB of
 //! memory for each attempt to guess it.
+//!
+//! The format's version fixes these costs, so no file can demand more memory. The crate `age` would add about 80 packages
+//! for 48 bytes.
 
 use std::fmt;
 use std::str::FromStr;

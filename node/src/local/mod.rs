@@ -4,6 +4,11 @@
 //! thread, as a front end beside its own: `screen`, `send`, `tail` or `status`. Each has a `connection`, which submits
 //! commands, gets events and subscribes to the timeline. `server` is the main loop's end of these. `frames` says what
 //! travels, and `address` where.
+//!
+//! `decury stop` must work although files get deleted and disks fill up. So the node holds a lock on the empty file
+//! `%process`, by which the system names its process: a PID file would need room, and could name one that has ended. The
+//! node makes the socket and the locks again when it finds them gone. Where a directory cannot have a socket, Linux gets
+//! an abstract one. That has no permissions, so both ends check the other's user id.
 
 mod address;
 pub(crate) mod client;

@@ -1,4 +1,7 @@
 //! A visitor's session: a node of its own, with a page as its only front end.
+//!
+//! Its store is its own too, so its history and search cannot show the host's messages. It stays in its groups while the
+//! host runs, so a sleeping phone changes no view.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::ControlFlow;

@@ -1,4 +1,7 @@
 //! Does what screens ask of the program itself: backups, the restart with a backup, and the start at login.
+//!
+//! A restore unpacks and checks the backup while the node runs. The node then ends as usual, swaps the directories, and
+//! replaces its own process. So nothing in a session ever changes its user or its store.
 
 use std::io;
 use std::net::SocketAddr;

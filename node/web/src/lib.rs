@@ -7,6 +7,9 @@
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
 //! Two pages have no session, and share `small_server`: `welcome` serves the first start, and `lesson` `decury lesson`.
+//!
+//! `docs/decisions/0022-the-page-speaks-json-mode.md` says why there is no framework, and
+//! `docs/decisions/0062-a-pages-work-outlasts-its-socket.md` how lines and files survive a lost connection.
 
 mod access;
 mod certificate;

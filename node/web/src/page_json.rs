@@ -1,6 +1,8 @@
 //! The lines that a page gets: those of `--ui json`, with what the node has worked out for showing them.
 //!
 //! The page has no parser of its own for markup, links, mentions or commands, so it cannot disagree with the terminal.
+//!
+//! A second parser in JavaScript would agree only on tested cases, and WebAssembly would need a build step.
 
 use decury::base::id::{MessageId, UserName};
 use decury_model::input::command_table;

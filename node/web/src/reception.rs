@@ -1,5 +1,10 @@
 //! Decides who comes in from the network: the codes that visitors scan, those who have knocked, the admitted ones, and the
 //! link to the user's own page. It has no I/O.
+//!
+//! A visitor's only credential is a secret in the browser, which is lost with its storage or the host's address. So
+//! someone who knocks under a visitor's name waits under a new login name, and the host may give the old seat back. The
+//! notice names the new one, so a script that admits every knock gives no one's private messages away. Seats never
+//! expire, because that would delete messages.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;

@@ -1,4 +1,7 @@
 //! Decides who may use the tracker: its operator, the holders of its token, and no one who is banned.
+//!
+//! Names are free, so a ban names a key. It is an entry of its own in the store, which outlasts the account and covers
+//! guests. Keeping a person out of a closed tracker takes a ban and a new token.
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;

@@ -4,6 +4,10 @@
 //! disk delays no other client. Any database with conditional writes can stand behind [`DirectoryStore`]: here it is a
 //! file (`sqlite`, feature `io`), a cluster that many trackers share (`etcd`, too), or [`memory`], where
 //! nothing survives.
+//!
+//! SQL tables would need a second implementation for clusters. The file is SQLite's because the node has that anyway, and
+//! its behaviour on full or damaged disks is best known. A damaged file ends the start, since anyone could otherwise take
+//! a name.
 
 use std::path::PathBuf;
 

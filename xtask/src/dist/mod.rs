@@ -1,4 +1,6 @@
 //! The packages: for each system an archive and a wheel, and for Linux a Debian package. All have the same program.
+//!
+//! `docs/decisions/0043-all-packages-wrap-one-build.md` says why neither `cargo-deb` nor `maturin` packs them.
 
 mod compile;
 mod debian;

@@ -4,6 +4,9 @@
 //! Unread events stop a group's senders, this node included. So if no one reads while messages wait, the events are set
 //! aside in the inbox, and this node can send again. The other members still count them as unread, and slow down. Only if
 //! they have stopped reading as well, perhaps because they wait for this node, do they get the room too.
+//!
+//! Failing on every full queue would force a loop around each `send`, and always buffering would only postpone the
+//! deadlock.
 
 use std::task::Waker;
 use std::time::Duration;

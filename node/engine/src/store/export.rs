@@ -1,4 +1,7 @@
 //! Writes a conversation's messages to a new file, one by one. The file gets its name only when it is complete.
+//!
+//! A history can exceed the memory. So the export for ShiViz remembers only each author's latest clock, and 4 MiB of
+//! earlier ones. If an author lags by more, about 35,000 messages in a group of ten, the log lacks that arrow.
 
 use std::io::{self, BufWriter, ErrorKind};
 use std::path::Path;

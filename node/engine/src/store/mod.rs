@@ -7,6 +7,10 @@
 //!
 //! If the file cannot be written, the session gets one error and continues. Records that could not be written wait
 //! here, up to a limit, and are tried again.
+//!
+//! A durable write takes far longer than a delivery. So only events that promise something wait for their record: a join,
+//! a departure, and both ends of a private message. The last deliveries before a kill may be missing, and arrive again. A
+//! damaged, empty or newer file is refused, never replaced.
 
 mod accepting;
 mod amending;

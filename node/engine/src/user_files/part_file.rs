@@ -2,6 +2,9 @@
 //!
 //! Its name has the beginning of the hash, so it is only continued with the same content. It is locked while it is written,
 //! because several programs may get the same file into one directory. It outlives an interruption, but no failure.
+//!
+//! After a failure the user may never try again, and the file may be what fills the disk. Free space is checked first but
+//! not reserved, since the sender may never return.
 
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};

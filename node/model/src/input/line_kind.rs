@@ -2,6 +2,9 @@
 //!
 //! A command behind a space or an invisible character is ambiguous: people write it by accident, and programs that relay
 //! text write it to disarm the command. So it is neither run nor sent.
+//!
+//! An unknown command that may be `!j` or `!w` leaves no group current. Other unknown commands do not, or one `/tmp` in
+//! relayed text would silence a bot.
 
 use unicode_normalization::UnicodeNormalization as _;
 

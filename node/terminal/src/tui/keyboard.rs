@@ -2,6 +2,9 @@
 //!
 //! Not every terminal marks a paste, so a burst of several lines counts as one. Typed keys do not wait for that decision:
 //! only a line break or a tab within a burst does, and what follows it.
+//!
+//! The event reader of `crossterm` waits for the end of a paste without a time limit, and on Windows it loses emoji and
+//! Alt codes. So the screen reads bytes on every system, and `termina` parses them.
 
 use std::collections::VecDeque;
 use std::time::Duration;

@@ -5,6 +5,9 @@
 //! reads the input, and `actions` carries out what the user chooses. `frame`, `log`, `notices`, `order` and `overlay` draw.
 //! `keyboard` and `picture` translate from and to a terminal's bytes, [`display`] owns the real terminal, and `threads`
 //! joins them. `attached` does that for the terminal of another process.
+//!
+//! The screen holds a window around the user's position, and lays out only the rows that it shows. So time and memory do
+//! not depend on the length of the history, and there is no scroll bar.
 
 mod actions;
 pub mod attached;

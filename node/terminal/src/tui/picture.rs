@@ -2,6 +2,8 @@
 //!
 //! Terminals disagree about the width of emoji and of characters with marks. So the cursor is placed anew after each of them,
 //! and a row that has one is written as a whole.
+//!
+//! The diff of `ratatui` cannot do that: it assumes that the cursor moves as it has calculated, and its cells have no links.
 
 use std::io::{self, Write as _};
 use std::sync::Arc;

@@ -4,6 +4,9 @@
 //! messages that the user's mailbox may lack. The member with the lowest rank seals them at once and reports that to the
 //! others. If it does not, because it is gone or has no tracker, the next one does it a few seconds later. So some
 //! messages may be stored twice. The receiver merges them by their ids (`group_mail.rs`).
+//!
+//! The turns are those of SRM (Floyd et al., 1995), so a crash needs no special handling. If authors stored their own
+//! messages, those right before a crash would be lost. A shared mailbox could be read by all who ever had its key.
 
 mod absent;
 pub(super) mod group_mail;

@@ -3,6 +3,9 @@
 //! The rules in force are [`FaultRule`]s. They have the same effect as in the simulator's network
 //! (`decury::fault`), and use a seeded generator. Delayed datagrams wait here in the order of their arrival to
 //! come. Their total size is limited. Datagrams beyond the limit are lost, as in a real network.
+//!
+//! A rule stands for one link, so it matches the source address: a datagram that bob relays for ann counts as bob's. The
+//! first datagram from an unknown address therefore escapes `from=NAME`.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

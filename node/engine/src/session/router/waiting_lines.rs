@@ -1,4 +1,7 @@
 //! Input lines that wait until their commands are possible.
+//!
+//! A person expects a typed message to leave when the network is back. So until the node is in the group, it is stored
+//! with the group's key, and the next run joins and sends it. A script gets an error instead, and may try again itself.
 
 use std::collections::VecDeque;
 
