@@ -168,15 +168,28 @@ fn times(disk: &NodeDisk, chat: Chat) -> BTreeMap<MessageId, u64> {
     disk.listed(chat).into_iter().map(|listed| (listed.id, listed.sort_time)).collect()
 }
 
-impl Store<'_> {
-    /// Returns the floor that this store applies to another user.
-    fn floor_of(&self, setup: &Setup, other: &Store<'_>) -> u64 {
-        if self.name == other.name {
-            return 0;
-        }
-        let entry =
-            self.restored.rosters.get(&setup.group).and_then(|roster| roster.get(&other.restored.user.key()));
-        entry.and_then(|entry| entry.floor).unwrap_or(u64::MAX)
+/// Decides which messages sync owes to a member.
+struct Duty<'a> {
+    setup: &'a Setup,
+    diary: &'a Diary,
+    /// Whether the founder is there, who knows when each member has joined.
+    has_founder: bool,
+}
+
+impl Duty<'_> {
+    /// Whether `giver` must bring a message with this sort time to `taker`.
+    ///
+    /// The diary decides that for all evenings after both have joined, whatever the nodes believe. A node's own cutoff can
+    /// only add to this duty.
+    fn covers(&self, giver: &Store<'_>, taker: &Store<'_>, id: MessageId, time: u64) -> bool {
+        let has_joined = |evening| evening > giver.joined.max(taker.joined);
+        let is_later = self.diary.written.get(&id).is_some_and(|written| has_joined(written.evening));
+        let evenings_count = self.has_founder && !self.setup.has_wrong_clock();
+        let roster = giver.restored.rosters.get(&self.setup.group);
+        let cutoff = roster.and_then(|roster| roster.get(&taker.restored.user.key())?.floor);
+        giver.name == taker.name
+            || (is_later && evenings_count)
+            || cutoff.is_some_and(|cutoff| cutoff <= time)
     }
 }
 
@@ -189,9 +202,10 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
         let times = times(disk, Chat::Group(setup.group));
         stores.push(Store { host, name: setup.name(host), joined, disk, restored: disk.restored(), times });
     }
+    let duty = Duty { setup, diary, has_founder: members.contains(&FOUNDER) };
     for one in &stores {
         for other in stores.iter().filter(|other| other.host != one.host) {
-            same_group(setup, diary, one, other, members.contains(&FOUNDER))?;
+            same_group(&duty, one, other)?;
             // The other user's name differs on both sides, except between one user's computers.
             let chats = match one.name == other.name {
                 true => setup.hosts().map(|host| [Chat::User(setup.name(host)); 2]).collect(),
@@ -203,31 +217,20 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
             }
             withdrawals(one, other, Chat::Group(setup.group), Chat::Group(setup.group))?;
         }
-        causality(setup, diary, &stores, one)?;
+        causality(&duty, &stores, one)?;
     }
     Ok(())
 }
 
 /// Checks that the other member has all that it may read of one's messages, in the same order.
-fn same_group(
-    setup: &Setup,
-    diary: &Diary,
-    one: &Store<'_>,
-    other: &Store<'_>,
-    has_founder: bool,
-) -> Verdict {
-    let (floor, own_floor) = (one.floor_of(setup, other), other.floor_of(setup, one));
-    for (id, &time) in &one.times {
-        // Without a wrong clock, the evenings say what both may read, once the founder has told them who joined when.
-        let is_later =
-            diary.written.get(id).is_some_and(|written| written.evening > one.joined.max(other.joined));
-        if time < floor && (!is_later || !has_founder || setup.has_wrong_clock()) {
-            continue;
-        }
-        let Some(&theirs) = other.times.get(id) else {
+fn same_group(duty: &Duty<'_>, one: &Store<'_>, other: &Store<'_>) -> Verdict {
+    for (&id, &time) in one.times.iter().filter(|(id, time)| duty.covers(one, other, **id, **time)) {
+        let Some(&theirs) = other.times.get(&id) else {
             return Err(("same conversation", format!("{} lacks {id}, which {} has", other.host, one.host)));
         };
-        require(theirs == time || time.min(theirs) < floor.max(own_floor), "same order", || {
+        let lower = time.min(theirs);
+        let is_shared = duty.covers(one, other, id, lower) && duty.covers(other, one, id, lower);
+        require(theirs == time || !is_shared, "same order", || {
             format!("{} has {id} at {time}, and {} at {theirs}", one.host, other.host)
         })?;
     }
@@ -262,12 +265,9 @@ fn withdrawals(author: &Store<'_>, other: &Store<'_>, chat: Chat, there: Chat) -
 ///
 /// A receiver that lacks a cause goes by the author's clock, and these are minutes apart. Until the others have synced with that
 /// receiver, they have its lower times only for the messages that came from it. One that lacks the author's clock uses its own.
-fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'_>) -> Verdict {
-    let floor = stores
-        .iter()
-        .filter(|other| other.host != store.host)
-        .map(|other| other.floor_of(setup, store))
-        .max();
+fn causality(duty: &Duty<'_>, stores: &[Store<'_>], store: &Store<'_>) -> Verdict {
+    let Duty { setup, diary, .. } = *duty;
+    let is_synced = |id, time| stores.iter().all(|other| duty.covers(other, store, id, time));
     let was_everywhere = |cause, effect| diary.all_had.get(effect).is_some_and(|had| had.contains(cause));
     let unsynced = setup.hosts().filter(|host| stores.iter().all(|store| store.host != *host));
     let unsynced = unsynced.filter_map(|host| diary.users[host.0].disk.as_ref());
@@ -280,8 +280,8 @@ fn causality(setup: &Setup, diary: &Diary, stores: &[Store<'_>], store: &Store<'
             // Sync corrects no time from before a newcomer's floor (`docs/promises.md`).
             let mut elsewhere = stores.iter().filter_map(|other| other.times.get(cause));
             let is_before_joining =
-                setup.has_wrong_clock() && elsewhere.any(|&lower| Some(lower) < floor && lower < after);
-            let is_excused = Some(after) < floor || is_unsynced || is_before_joining;
+                setup.has_wrong_clock() && elsewhere.any(|&lower| !is_synced(*cause, lower) && lower < after);
+            let is_excused = !is_synced(*effect, after) || is_unsynced || is_before_joining;
             require(before < after || is_excused || diary.untimed.contains(cause), "causal order", || {
                 format!("{} has {effect} at {after}, and its cause {cause} at {before}", store.host)
             })?;
