@@ -9,6 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Parser;
+use decury_tests::sim::household::Year;
 use decury_tests::sim::people::{self, Reached};
 use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
@@ -52,12 +53,12 @@ struct SwarmArgs {
     #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas", "people"])]
     age: bool,
     /// Simulate a year of a group whose members are rarely together, and sync their stores.
-    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas", "people", "age"])]
+    #[arg(long, conflicts_with_all = ["shrink", "replicas", "people", "age"])]
     household: bool,
-    /// Run the plan in this file once, in place of seeds.
+    /// Run the plan or the household in this file once, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
-    /// Write the first failing plan to this new file, for tests/regressions.
+    /// Write the first failing plan or household to this new file, for tests/regressions.
     #[arg(long, value_name = "FILE")]
     pin: Option<PathBuf>,
 }
@@ -73,6 +74,14 @@ impl SwarmArgs {
         ];
         kinds.into_iter().find_map(|(kind, is_selected)| is_selected.then_some(kind))
     }
+
+    /// Returns the options that select the run of this seed, or else the pinned one.
+    fn selecting(&self, seed: u64) -> String {
+        match &self.plan {
+            Some(path) => format!("--plan {}", path.display()),
+            None => format!("--seed {seed} --runs 1"),
+        }
+    }
 }
 
 /// The state that all threads share.
@@ -83,6 +92,7 @@ struct Swarm {
     started: Instant,
     next: AtomicU64,
     stop: AtomicBool,
+    has_pinned: AtomicBool,
     done: AtomicU64,
     turns: AtomicU64,
     datagrams: AtomicU64,
@@ -94,7 +104,7 @@ struct Swarm {
 
 fn main() -> ExitCode {
     let mut args = SwarmArgs::parse();
-    let pinned = match args.plan.as_deref().map(read_plan).transpose() {
+    let pinned = match args.plan.as_deref().map(|path| read_plan(path, args.household)).transpose() {
         Ok(pinned) => pinned,
         Err(error) => {
             eprintln!("swarm: cannot read the plan: {error}");
@@ -109,6 +119,7 @@ fn main() -> ExitCode {
         started: Instant::now(),
         next: AtomicU64::new(0),
         stop: AtomicBool::new(false),
+        has_pinned: AtomicBool::new(false),
         done: AtomicU64::new(0),
         turns: AtomicU64::new(0),
         datagrams: AtomicU64::new(0),
@@ -152,9 +163,12 @@ fn main() -> ExitCode {
 }
 
 /// Returns the text of a valid plan. Threads cannot share the plan itself.
-fn read_plan(path: &Path) -> Result<String, PinError> {
+fn read_plan(path: &Path, is_household: bool) -> Result<String, PinError> {
     let text = fs::read_to_string(path)?;
-    PinnedPlan::parse(&text).map(|_| text)
+    match is_household {
+        true => Year::parse(&text).map(|_| text),
+        false => PinnedPlan::parse(&text).map(|_| text),
+    }
 }
 
 impl Swarm {
@@ -168,7 +182,7 @@ impl Swarm {
                 Some(plan) if print => run::run_printed(plan),
                 Some(plan) => run::run(plan),
                 None if self.args.people => self.count(people::run(seed, print)),
-                None if self.args.household => self.count(household::run(seed, print)),
+                None if self.args.household => self.run_household(seed, print),
                 None if self.args.age => age::run(seed, print),
                 None => self.count(replica::run(seed, print)),
             };
@@ -178,6 +192,27 @@ impl Swarm {
             self.delivered.fetch_add(outcome.delivered, Ordering::Relaxed);
             self.virtual_seconds.fetch_add(outcome.ended.as_micros() / 1_000_000, Ordering::Relaxed);
             self.judge(seed, plan.as_ref(), &outcome);
+        }
+    }
+
+    fn run_household(&self, seed: u64, is_printed: bool) -> RunOutcome {
+        if let Some(year) = self.pinned.as_deref().and_then(|text| Year::parse(text).ok()) {
+            return self.count(household::replay(&year, is_printed));
+        }
+        let (outcome, reached, year) = household::run(seed, is_printed);
+        if let Some(violation) = &outcome.violation {
+            self.pin(|file| year.write(&violation.to_string(), file));
+        }
+        self.count((outcome, reached))
+    }
+
+    /// Writes the file of `--pin`, unless an earlier failure has done that.
+    fn pin(&self, write: impl FnOnce(File) -> Result<(), PinError>) {
+        let Some(path) = &self.args.pin else { return };
+        if !self.has_pinned.swap(true, Ordering::Relaxed)
+            && let Err(error) = File::create_new(path).map_err(PinError::from).and_then(write)
+        {
+            eprintln!("swarm: cannot write {}: {error}", path.display());
         }
     }
 
@@ -204,7 +239,7 @@ impl Swarm {
         let kind = self.args.kind().unwrap_or_default();
         match plan {
             Some(plan) => self.print_outcome(plan, outcome, failed.is_empty()),
-            None => println!("{}\n", report::replay(&format!("--{kind} --seed {seed} --runs 1"))),
+            None => println!("{}\n", report::replay(&format!("--{kind} {}", self.args.selecting(seed)))),
         }
         failed.push((plan.map_or(seed, |plan| plan.seed), violation.to_string()));
     }
@@ -213,21 +248,11 @@ impl Swarm {
         let shrinks = self.args.shrink && is_first;
         let smaller = shrinks.then(|| shrink(plan, outcome, SHRINK_RUNS));
         let (plan, outcome) = smaller.as_ref().map_or((plan, outcome), |(plan, outcome)| (plan, outcome));
-        let options = match &self.args.plan {
-            Some(path) => format!("--plan {}", path.display()),
-            None => format!("--seed {} --runs 1", plan.seed),
-        };
+        let options = self.args.selecting(plan.seed);
         let options = if shrinks { options + " --shrink" } else { options };
         println!("{}{}\n", report::report(plan, outcome), report::replay(&options));
-        if let Some((path, violation)) =
-            self.args.pin.as_ref().filter(|_| is_first).zip(outcome.violation.as_ref())
-        {
-            let pinned = PinnedPlan { cause: violation.to_string(), plan: plan.clone() };
-            if let Err(error) =
-                File::create_new(path).map_err(PinError::from).and_then(|file| pinned.write(file))
-            {
-                eprintln!("swarm: cannot write {}: {error}", path.display());
-            }
+        if let Some(violation) = &outcome.violation {
+            self.pin(|file| PinnedPlan { cause: violation.to_string(), plan: plan.clone() }.write(file));
         }
         if shrinks && self.args.trace {
             println!("ALL OF THE SMALLER PLAN:");

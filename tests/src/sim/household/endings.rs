@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use decury::base::rng::Rng;
+
 use super::setup::FOUNDER;
+use super::year::Story;
 use super::{HouseholdRun, Verdict, checks};
 use crate::sim::HostId;
 
@@ -118,20 +121,19 @@ impl HouseholdRun<'_> {
         self.leave(leaver, FOUNDER)
     }
 
-    /// Plays one of the stories after which the founder no longer invites or removes anyone.
-    pub(super) fn ending(&mut self) -> Verdict {
+    /// Draws one of the stories after which the founder no longer invites or removes anyone, or none.
+    pub(super) fn draw_ending(&self, rng: &mut Rng) -> Option<Story> {
         let members = self.members();
         let stolen = self.setup.twin().filter(|twin| members.contains(twin));
         // A member whose program knows nothing of retired keys passes messages on to them.
         let stolen = stolen.filter(|_| self.setup.outdated.is_none_or(|host| !members.contains(&host)));
-        match (self.rng.below(6), stolen) {
-            _ if self.modern_people().len() < 2 => return Ok(()),
-            (0..3, Some(laptop)) => self.theft(laptop)?,
-            (0 | 3, _) => self.hand_over()?,
-            (1 | 4, _) => self.continuation()?,
-            _ => return Ok(()),
+        match (rng.below(6), stolen) {
+            _ if self.modern_people().len() < 2 => None,
+            (0..3, Some(laptop)) => Some(Story::Theft(laptop)),
+            (0 | 3, _) => Some(Story::HandOver),
+            (1 | 4, _) => Some(Story::Continuation),
+            _ => None,
         }
-        self.evening()
     }
 
     /// Whether a computer that has not heard of its user's departure may have brought the user back (`docs/promises.md`).
@@ -140,7 +142,7 @@ impl HouseholdRun<'_> {
     }
 
     /// The founder leaves without naming anyone, and the member who has joined first can remove others.
-    fn hand_over(&mut self) -> Verdict {
+    pub(super) fn hand_over(&mut self) -> Verdict {
         // That user could be the heir.
         if self.may_have_returned() {
             return Ok(());
@@ -165,7 +167,7 @@ impl HouseholdRun<'_> {
     }
 
     /// The founder vanishes. One member continues the group, the others follow one by one, and an unattended node by itself.
-    fn continuation(&mut self) -> Verdict {
+    pub(super) fn continuation(&mut self) -> Verdict {
         // That user would count for the majority.
         if self.may_have_returned() && self.setup.always_on.is_some() {
             return Ok(());
@@ -207,7 +209,7 @@ impl HouseholdRun<'_> {
     }
 
     /// A second computer is stolen, and its thief may be the first to make a new key. It keeps coming to the evenings.
-    fn theft(&mut self, laptop: HostId) -> Verdict {
+    pub(super) fn theft(&mut self, laptop: HostId) -> Verdict {
         let owner = self.setup.owner(laptop);
         let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != owner));
         let witness = self.pick(&others);

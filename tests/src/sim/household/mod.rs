@@ -1,7 +1,7 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! `setup` has what the seed decides, and `stories` and `endings` what takes several evenings. `host` runs a session, `diary` notes what
+//! A `year` is a `setup` and a list of `stories` and `endings`. `host` runs a session, `diary` notes what
 //! each user has typed and got, and `checks` has what must hold once members have met.
 
 mod checks;
@@ -11,6 +11,7 @@ mod host;
 mod notifications;
 mod setup;
 mod stories;
+mod year;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -32,6 +33,8 @@ use super::run::{RunOutcome, conduct_with};
 use super::{HostId, World, tracker};
 use diary::{Diary, marker};
 use setup::{FOUNDER, Setup};
+use year::Story;
+pub use year::Year;
 
 /// The capabilities of a program that does not sync.
 pub(super) const WITHOUT_SYNC: Capabilities =
@@ -70,15 +73,36 @@ pub fn untold(runs: u64, reached: &Reached) -> Vec<&'static str> {
     STORIES.into_iter().filter(is_missing).collect()
 }
 
-/// Runs the year of a seed.
-pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
+/// Runs the year of a seed. Also returns that year, as far as it has come.
+pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached, Year) {
+    let mut rng = Rng::from_seed(!seed);
+    let mut year = Year { seed, setup: Setup::draw(&mut rng), stories: Vec::new() };
+    let (outcome, reached) =
+        conduct(seed, year.setup.clone(), is_printed, |run| run.tell_any(&mut rng, &mut year.stories));
+    (outcome, reached, year)
+}
+
+/// Runs a year again.
+pub fn replay(year: &Year, is_printed: bool) -> (RunOutcome, Reached) {
+    let tell_all = |run: &mut HouseholdRun<'_>| year.stories.iter().try_for_each(|story| run.tell(*story));
+    conduct(year.seed, year.setup.clone(), is_printed, tell_all)
+}
+
+/// Founds a household's group, lets `stories` happen, and ends with a reunion.
+fn conduct(
+    seed: u64,
+    setup: Setup,
+    is_printed: bool,
+    stories: impl FnOnce(&mut HouseholdRun<'_>) -> Verdict,
+) -> (RunOutcome, Reached) {
     let (mut world, diary) = (World::new(seed), Rc::<RefCell<Diary>>::default());
     if is_printed {
         world.trace(0, true);
     }
     let (outcome, _) = conduct_with(world, |world| {
-        let mut run = HouseholdRun::new(seed, world, Rc::clone(&diary));
-        if let Err((promise, what)) = run.all() {
+        let mut run = HouseholdRun::new(Rc::new(setup), world, Rc::clone(&diary));
+        run.found();
+        if let Err((promise, what)) = stories(&mut run).and_then(|()| run.reunion()) {
             let what = format!("{what}; {:?}\n{}", run.setup, run.world.statuses());
             world.history.violate(Violation { at: world.now(), promise, what });
         }
@@ -90,6 +114,7 @@ pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
 
 struct HouseholdRun<'a> {
     world: &'a mut World,
+    /// Decides the details of the present story.
     rng: Rng,
     setup: Rc<Setup>,
     diary: Rc<RefCell<Diary>>,
@@ -98,9 +123,7 @@ struct HouseholdRun<'a> {
 }
 
 impl HouseholdRun<'_> {
-    fn new(seed: u64, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
-        let mut rng = Rng::from_seed(!seed);
-        let setup = Rc::new(Setup::draw(&mut rng));
+    fn new(setup: Rc<Setup>, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         world.is_sealed = true;
         diary.borrow_mut().users.resize_with(setup.hosts().count(), Default::default);
         for _ in setup.hosts() {
@@ -111,35 +134,73 @@ impl HouseholdRun<'_> {
         if setup.tracker.is_some() {
             world.add_host(Habits::default(), tracker::starter());
         }
-        world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(rng.below(4) as u32, 100))));
-        HouseholdRun { world, rng, setup, diary, serial: 0 }
+        world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(setup.loss, 100))));
+        HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, serial: 0 }
     }
 
-    fn all(&mut self) -> Verdict {
+    fn found(&mut self) {
         self.morning(&[FOUNDER]);
         self.type_line(FOUNDER, format!("!j {} {} --secret", self.setup.group, self.setup.order));
         self.diary.borrow_mut().users[FOUNDER.0].joined = Some(0);
-        self.invite(HostId(1))?;
-        self.invite(HostId(2))?;
-        for _ in 0..8 + self.rng.below(10) {
-            let mut strangers = self.setup.hosts().filter(|host| !self.has_joined(*host));
-            let stranger = strangers.find(|host| self.setup.twin() != Some(*host));
-            let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
-            let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
-            match (self.rng.below(18), stranger, twin) {
-                (0 | 1, Some(newcomer), _) => self.invite(newcomer)?,
-                (2, ..) if self.people().len() > 3 => self.remove()?,
-                (3 | 4, ..) if self.setup.has_backups => self.back_up_or_restore(),
-                (5, ..) => self.errand()?,
-                (6, ..) if self.setup.tracker.is_some() => self.mail()?,
-                (7..12, _, Some(twin)) => self.add_computer(twin)?,
-                (12, ..) => self.namesakes()?,
-                (13, ..) if self.people().len() > 3 => self.departure()?,
-                _ => self.evening()?,
-            }
+    }
+
+    /// Draws one story after another, and adds each to `told` before it begins.
+    fn tell_any(&mut self, rng: &mut Rng, told: &mut Vec<(Story, u64)>) -> Verdict {
+        let mut tell = |run: &mut Self, story: Story, rng: &mut Rng| {
+            let seeded = (story, rng.bits());
+            told.push(seeded);
+            run.tell(seeded)
+        };
+        for newcomer in [HostId(1), HostId(2)] {
+            tell(self, Story::Invitation(newcomer), rng)?;
         }
-        self.ending()?;
-        self.reunion()
+        for _ in 0..8 + rng.below(10) {
+            tell(self, self.draw_story(rng), rng)?;
+        }
+        if let Some(ending) = self.draw_ending(rng) {
+            tell(self, ending, rng)?;
+            tell(self, Story::Evening, rng)?;
+        }
+        Ok(())
+    }
+
+    fn draw_story(&self, rng: &mut Rng) -> Story {
+        let mut strangers = self.setup.hosts().filter(|host| !self.has_joined(*host));
+        let stranger = strangers.find(|host| self.setup.twin() != Some(*host));
+        let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
+        let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
+        match (rng.below(18), stranger, twin) {
+            (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
+            (2, ..) if self.people().len() > 3 => Story::Removal,
+            (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
+            (5, ..) => Story::Errand,
+            (6, ..) if self.setup.tracker.is_some() => Story::Mail,
+            (7..12, _, Some(twin)) => Story::SecondComputer(twin),
+            (12, ..) => Story::Namesakes,
+            (13, ..) if self.people().len() > 3 => Story::Departure,
+            _ => Story::Evening,
+        }
+    }
+
+    fn tell(&mut self, (story, seed): (Story, u64)) -> Verdict {
+        self.rng = Rng::from_seed(seed);
+        match story {
+            Story::Invitation(newcomer) => self.invite(newcomer),
+            Story::Removal => self.remove(),
+            Story::BackupOrRestore => {
+                self.back_up_or_restore();
+                Ok(())
+            }
+            Story::Errand => self.errand(),
+            Story::Mail => self.mail(),
+            Story::SecondComputer(twin) => self.add_computer(twin),
+            Story::Namesakes => self.namesakes(),
+            Story::Departure => self.departure(),
+            Story::Evening => self.evening(),
+            Story::Theft(laptop) => self.theft(laptop),
+            Story::HandOver => self.hand_over(),
+            Story::Continuation => self.continuation(),
+        }
     }
 
     /// Everyone who has ever joined comes, and all members must end with the same conversation.

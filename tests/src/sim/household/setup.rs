@@ -3,6 +3,8 @@
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::{HISTORY_MAX, STORE_MESSAGES};
 use decury::base::rng::Rng;
+use decury::order::Order;
+use serde::{Deserialize, Serialize};
 
 use super::DAY;
 use crate::sim::HostId;
@@ -11,10 +13,10 @@ use crate::sim::HostId;
 pub(super) const FOUNDER: HostId = HostId(0);
 
 /// The settings that all hosts of a run share. Everything else is as `decury` has it without options.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Setup {
     pub(super) group: GroupName,
-    pub(super) order: &'static str,
+    pub(super) order: Order,
     /// The number of messages that a member keeps for catching up.
     pub(super) store: usize,
     /// How far each computer's clock is ahead, in seconds.
@@ -29,6 +31,8 @@ pub(super) struct Setup {
     pub(super) has_backups: bool,
     /// The size of a text. Large ones make answers come in pieces.
     pub(super) size: usize,
+    /// The percentage of datagrams that the network loses.
+    pub(super) loss: u32,
 }
 
 impl Setup {
@@ -42,7 +46,7 @@ impl Setup {
         }
         Setup {
             group: "g".parse().unwrap_or_else(|error| unreachable!("{error}")),
-            order: ["fifo", "causal", "total", "safe"][rng.below(4) as usize],
+            order: [Order::Fifo, Order::Causal, Order::Total, Order::Safe][rng.below(4) as usize],
             store: if rng.chance(2, 3) { 3 + rng.below(12) as usize } else { STORE_MESSAGES },
             clocks,
             outdated: rng.chance(1, 4).then_some(HostId(2)),
@@ -51,6 +55,7 @@ impl Setup {
             tracker: rng.chance(1, 2).then_some(HostId(hosts)),
             has_backups: rng.chance(1, 2),
             size: if rng.chance(1, 8) { 9_000 } else { 0 },
+            loss: rng.below(4) as u32,
         }
     }
 
