@@ -22,6 +22,8 @@ use super::frames::Call;
 const STARTING: &str = "%starting";
 /// The file with the stderr of the latest node in the background.
 const LOG: &str = "%log";
+/// How often a client starts a node that is gone again before it can call.
+const STARTS_MAX: usize = 3;
 
 /// What starts a node.
 pub(crate) struct Launch {
@@ -39,7 +41,7 @@ struct Handover {
 }
 
 /// Gives a task to the node that runs in a data directory, and starts one with this command if there is none.
-pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Launch) -> Result<Client, ClientError> {
+pub(crate) fn call_or_start(directory: &Path, task: &Call, mut node: Launch) -> Result<Client, ClientError> {
     if let Some(client) = call(directory, task)? {
         return Ok(client);
     }
@@ -47,26 +49,32 @@ pub(crate) fn call_or_start(directory: &Path, task: &Call, node: Launch) -> Resu
     if let Some(client) = call(directory, task)? {
         return Ok(client);
     }
-    let (said, has_started) = start(directory, node)?;
-    // A node that has failed may have lost the directory to one in a terminal.
-    if let Some(mut client) = call(directory, task)? {
-        client.first_words = has_started.then_some(said);
-        return Ok(client);
+    // Other clients may use the new node first, and it may end with the last of them before this one has called.
+    for _ in 0..STARTS_MAX {
+        let (said, has_started) = start(directory, &mut node)?;
+        // A node that has failed may have lost the directory to one in a terminal.
+        if let Some(mut client) = call(directory, task)? {
+            client.first_words = has_started.then_some(said);
+            return Ok(client);
+        }
+        if !has_started {
+            return Err(failure(directory, &said));
+        }
     }
-    Err(failure(directory, if has_started { "" } else { &said }))
+    Err(failure(directory, ""))
 }
 
 /// Starts a process that has no socket, unless it `is_running`. Its log goes into this directory.
 pub(crate) fn start_once(
     directory: &Path,
     is_running: impl Fn() -> bool,
-    node: Launch,
+    mut node: Launch,
 ) -> Result<(), ClientError> {
     let _turn = take_turn(directory)?;
     if is_running() {
         return Ok(());
     }
-    let (said, has_started) = start(directory, node)?;
+    let (said, has_started) = start(directory, &mut node)?;
     if has_started { Ok(()) } else { Err(failure(directory, &said)) }
 }
 
@@ -92,12 +100,12 @@ fn take_turn(directory: &Path) -> Result<Option<File>, DataError> {
 }
 
 /// Starts the node, and waits until it is ready or has ended. Returns what it has said, and whether it is ready.
-fn start(directory: &Path, launch: Launch) -> io::Result<(String, bool)> {
-    let Launch { command: mut node, secret_arguments } = launch;
+fn start(directory: &Path, launch: &mut Launch) -> io::Result<(String, bool)> {
+    let (node, secret_arguments) = (&mut launch.command, launch.secret_arguments.clone());
     let log = directory.join(LOG);
     _ = fs::remove_file(&log);
     let log = private_file::open(&log, File::options().create(true).append(true));
-    daemon::detach(&mut node)?;
+    daemon::detach(node)?;
     node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.map_or_else(|_| Stdio::null(), Stdio::from));
     let mut child = node.spawn()?;
     if let Some(input) = child.stdin.take() {
@@ -127,4 +135,23 @@ pub(crate) fn arrive() -> Vec<OsString> {
     pipe::remember(pipes.into_iter().map(|(path, bytes)| (path.into(), bytes)));
     status::copy_to_starter();
     secret_arguments
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use decury_test_support::ScratchDir;
+
+    use super::super::frames::Task;
+    use super::*;
+
+    #[test]
+    fn a_node_that_has_ended_before_the_call_is_started_again() {
+        let scratch = ScratchDir::new();
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo >>\"$0\"; echo \"$1\""]).arg(scratch.join("starts")).arg(STARTED);
+        let launch = Launch { command, secret_arguments: Vec::new() };
+        let call = Call { task: Task::Start, directory: OsString::new(), joins: Vec::new(), desktop: None };
+        assert!(call_or_start(&scratch, &call, launch).is_err());
+        assert_eq!(fs::read_to_string(scratch.join("starts")).unwrap().lines().count(), STARTS_MAX);
+    }
 }
