@@ -35,11 +35,11 @@ impl Notice {
                 choice("Deny", format!("!deny {user}")),
             ],
             Notice::Membership(MembershipNotice::Continued(group, user)) => {
-                vec![choice("Follow", format!("!follow {group} {user}"))]
+                vec![choice("Follow", format!("!follow #{group} {user}"))]
             }
             Notice::Membership(MembershipNotice::SuccessorAsked { group, heir, others }) => {
                 let candidates = [heir].into_iter().chain(others);
-                candidates.map(|user| choice(names.of(*user), format!("!admin {user} {group}"))).collect()
+                candidates.map(|user| choice(names.of(*user), format!("!admin {user} #{group}"))).collect()
             }
             Notice::KeyChanged { user } | Notice::Key(KeyNotice::TrustNeeded(user)) => {
                 vec![choice("Compare codes", format!("!verify {user}"))]
