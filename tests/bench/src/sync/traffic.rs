@@ -61,8 +61,10 @@ pub(super) fn of_sync(stores: [&Path; 2], lacking: u64) -> Outcome<usize> {
 /// Returns the bytes of all datagrams, and the number of messages that sync has brought.
 fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
     let mut nodes = [start(0, stores[0])?, start(1, stores[1])?];
-    for rig in nodes.iter_mut().filter(|_| !syncs) {
-        rig.session.limit_capabilities(WITHOUT_SYNC);
+    if !syncs {
+        for rig in &mut nodes {
+            rig.session.limit_capabilities(WITHOUT_SYNC);
+        }
     }
     let (mut now, mut bytes, mut fetched) = (Instant::ZERO, 0, 0);
     let mut under_way = VecDeque::<(usize, Vec<u8>)>::new();

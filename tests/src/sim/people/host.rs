@@ -165,7 +165,8 @@ impl Person for Resister {
     fn on_task(&mut self, task: &StoreTask, session: &Session) {
         let mut journal = self.journal.borrow_mut();
         if matches!(task, StoreTask::Append(JournalRecord::Left { .. })) {
-            (self.is_stopped, journal.user(self.host).has_resisted) = (true, true);
+            self.is_stopped = true;
+            journal.user(self.host).has_resisted = true;
             journal.count("removals resisted");
         }
         if let StoreTask::Append(JournalRecord::Accepted(accepted)) = task
@@ -203,9 +204,11 @@ impl Person for Resister {
 
     fn after_commit(&mut self, disk: &NodeDisk, replies: &mut [StoreReply]) {
         // The forger's program takes every message for its user's own, and so amends those of others.
-        for reply in replies.iter_mut().filter(|_| self.host == self.setup.forger) {
-            if let StoreReply::LookedUp(Ok(LookedUp::Found(original, _))) = reply {
-                original.from = name(self.host);
+        if self.host == self.setup.forger {
+            for reply in replies {
+                if let StoreReply::LookedUp(Ok(LookedUp::Found(original, _))) = reply {
+                    original.from = name(self.host);
+                }
             }
         }
         self.journal.borrow_mut().user(self.host).disk = Some(disk.clone());
