@@ -9,12 +9,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use decury_tests::sim::household::Year;
-use decury_tests::sim::people::{self, Reached};
-use decury_tests::sim::plan::{PinError, PinnedPlan, Plan};
+use decury_tests::sim::checks::Violation;
+use decury_tests::sim::people::Reached;
+use decury_tests::sim::pinned::{Run, Unplanned};
+use decury_tests::sim::plan::{PinError, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{age, household, panics, replica, report};
+use decury_tests::sim::{household, panics, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -44,21 +45,21 @@ struct SwarmArgs {
     #[arg(long)]
     keep_going: bool,
     /// Simulate replicated state machines, and check that their use is linearizable.
-    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin"])]
+    #[arg(long, conflicts_with_all = ["shrink", "plan"])]
     replicas: bool,
     /// Simulate users of a secret group who amend messages and remove each other.
-    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas"])]
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "replicas"])]
     people: bool,
     /// Simulate a group that outgrows its tables of senders, stored messages and duplicates.
-    #[arg(long, conflicts_with_all = ["shrink", "plan", "pin", "replicas", "people"])]
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "replicas", "people"])]
     age: bool,
     /// Simulate a year of a group whose members are rarely together, and sync their stores.
-    #[arg(long, conflicts_with_all = ["shrink", "replicas", "people", "age"])]
+    #[arg(long, conflicts_with_all = ["shrink", "plan", "replicas", "people", "age"])]
     household: bool,
-    /// Run the plan or the household in this file once, in place of seeds.
+    /// Repeat the run in this file, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
-    /// Write the first failing plan or household to this new file, for tests/regressions.
+    /// Write the first failing run to this new file, for tests/regressions.
     #[arg(long, value_name = "FILE")]
     pin: Option<PathBuf>,
 }
@@ -77,10 +78,30 @@ impl SwarmArgs {
 
     /// Returns the options that select the run of this seed, or else the pinned one.
     fn selecting(&self, seed: u64) -> String {
-        match &self.plan {
-            Some(path) => format!("--plan {}", path.display()),
-            None => format!("--seed {seed} --runs 1"),
+        match (&self.plan, self.kind()) {
+            (Some(path), _) => format!("--plan {}", path.display()),
+            (None, Some(kind)) => format!("--{kind} --seed {seed} --runs 1"),
+            (None, None) => format!("--seed {seed} --runs 1"),
         }
+    }
+
+    /// Conducts the run of a seed.
+    fn draw(&self, seed: u64, is_printed: bool) -> (Run, RunOutcome, Reached) {
+        if self.household {
+            let (outcome, reached, year) = household::run(seed, is_printed);
+            return (Run::Household(year), outcome, reached);
+        }
+        let run = if self.replicas {
+            Run::Unplanned(Unplanned::Replicas(seed))
+        } else if self.people {
+            Run::Unplanned(Unplanned::People(seed))
+        } else if self.age {
+            Run::Unplanned(Unplanned::Age(seed))
+        } else {
+            Run::Planned(Box::new(Plan::from_seed(seed)))
+        };
+        let (outcome, reached) = run.conduct(is_printed);
+        (run, outcome, reached)
     }
 }
 
@@ -104,7 +125,7 @@ struct Swarm {
 
 fn main() -> ExitCode {
     let mut args = SwarmArgs::parse();
-    let pinned = match args.plan.as_deref().map(|path| read_plan(path, args.household)).transpose() {
+    let pinned = match args.plan.as_deref().map(read_plan).transpose() {
         Ok(pinned) => pinned,
         Err(error) => {
             eprintln!("swarm: cannot read the plan: {error}");
@@ -163,64 +184,50 @@ fn main() -> ExitCode {
 }
 
 /// Returns the text of a valid plan. Threads cannot share the plan itself.
-fn read_plan(path: &Path, is_household: bool) -> Result<String, PinError> {
+fn read_plan(path: &Path) -> Result<String, PinError> {
     let text = fs::read_to_string(path)?;
-    match is_household {
-        true => Year::parse(&text).map(|_| text),
-        false => PinnedPlan::parse(&text).map(|_| text),
-    }
+    Run::parse(&text)?;
+    Ok(text)
 }
 
 impl Swarm {
     fn work(&self) {
         while let Some(seed) = self.next_seed() {
-            let pinned = self.pinned.as_deref().and_then(|text| PinnedPlan::parse(text).ok());
-            let drawn = || self.args.kind().is_none().then(|| Plan::from_seed(seed));
-            let plan = pinned.map(|pinned| pinned.plan).or_else(drawn);
-            let print = self.args.trace && !self.args.shrink;
-            let outcome = match &plan {
-                Some(plan) if print => run::run_printed(plan),
-                Some(plan) => run::run(plan),
-                None if self.args.people => self.count(people::run(seed, print)),
-                None if self.args.household => self.run_household(seed, print),
-                None if self.args.age => age::run(seed, print),
-                None => self.count(replica::run(seed, print)),
+            let is_printed = self.args.trace && !self.args.shrink;
+            let (run, outcome, reached) = match self.pinned.as_deref().and_then(|text| Run::parse(text).ok())
+            {
+                Some(run) => {
+                    let (outcome, reached) = run.conduct(is_printed);
+                    (run, outcome, reached)
+                }
+                None => self.args.draw(seed, is_printed),
             };
+            self.count(reached);
             self.done.fetch_add(1, Ordering::Relaxed);
             self.turns.fetch_add(outcome.figures.turns, Ordering::Relaxed);
             self.datagrams.fetch_add(outcome.figures.sent, Ordering::Relaxed);
             self.delivered.fetch_add(outcome.delivered, Ordering::Relaxed);
             self.virtual_seconds.fetch_add(outcome.ended.as_micros() / 1_000_000, Ordering::Relaxed);
-            self.judge(seed, plan.as_ref(), &outcome);
+            self.judge(seed, &run, &outcome);
         }
-    }
-
-    fn run_household(&self, seed: u64, is_printed: bool) -> RunOutcome {
-        if let Some(year) = self.pinned.as_deref().and_then(|text| Year::parse(text).ok()) {
-            return self.count(household::replay(&year, is_printed));
-        }
-        let (outcome, reached, year) = household::run(seed, is_printed);
-        if let Some(violation) = &outcome.violation {
-            self.pin(|file| year.write(&violation.to_string(), file));
-        }
-        self.count((outcome, reached))
     }
 
     /// Writes the file of `--pin`, unless an earlier failure has done that.
-    fn pin(&self, write: impl FnOnce(File) -> Result<(), PinError>) {
+    fn pin(&self, run: &Run, cause: &Violation) {
         let Some(path) = &self.args.pin else { return };
         if !self.has_pinned.swap(true, Ordering::Relaxed)
-            && let Err(error) = File::create_new(path).map_err(PinError::from).and_then(write)
+            && let Err(error) = File::create_new(path)
+                .map_err(PinError::from)
+                .and_then(|file| run.write(&cause.to_string(), file))
         {
             eprintln!("swarm: cannot write {}: {error}", path.display());
         }
     }
 
     /// Adds up the situations that a run has reached.
-    fn count(&self, (outcome, reached): (RunOutcome, Reached)) -> RunOutcome {
+    fn count(&self, reached: Reached) {
         let mut all = self.reached.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
         reached.into_iter().for_each(|(situation, count)| *all.entry(situation).or_default() += count);
-        outcome
     }
 
     fn next_seed(&self) -> Option<u64> {
@@ -230,18 +237,19 @@ impl Swarm {
         go.then(|| self.args.seed.wrapping_add(number))
     }
 
-    fn judge(&self, seed: u64, plan: Option<&Plan>, outcome: &RunOutcome) {
+    fn judge(&self, seed: u64, run: &Run, outcome: &RunOutcome) {
         let Some(violation) = &outcome.violation else { return };
         let mut failed = self.failed.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
         if !self.args.keep_going {
             self.stop.store(true, Ordering::Relaxed);
         }
-        let kind = self.args.kind().unwrap_or_default();
-        match plan {
-            Some(plan) => self.print_outcome(plan, outcome, failed.is_empty()),
-            None => println!("{}\n", report::replay(&format!("--{kind} {}", self.args.selecting(seed)))),
+        if let Run::Planned(plan) = run {
+            self.print_outcome(plan, outcome, failed.is_empty());
+            return failed.push((plan.seed, violation.to_string()));
         }
-        failed.push((plan.map_or(seed, |plan| plan.seed), violation.to_string()));
+        println!("{}\n", report::replay(&self.args.selecting(seed)));
+        self.pin(run, violation);
+        failed.push((seed, violation.to_string()));
     }
 
     fn print_outcome(&self, plan: &Plan, outcome: &RunOutcome, is_first: bool) {
@@ -252,7 +260,7 @@ impl Swarm {
         let options = if shrinks { options + " --shrink" } else { options };
         println!("{}{}\n", report::report(plan, outcome), report::replay(&options));
         if let Some(violation) = &outcome.violation {
-            self.pin(|file| PinnedPlan { cause: violation.to_string(), plan: plan.clone() }.write(file));
+            self.pin(&Run::Planned(Box::new(plan.clone())), violation);
         }
         if shrinks && self.args.trace {
             println!("ALL OF THE SMALLER PLAN:");

@@ -16,6 +16,7 @@
 //!   everything must converge.
 //! - [`replica`]: runs of their own for replicated state machines.
 //! - [`people`], [`household`], [`age`]: runs in which people type lines, each at a `person_host`.
+//! - [`pinned`]: a run of any kind in a file.
 //! - [`report`], [`shrink`]: the report on a violation, and a smaller plan that shows it too.
 //! - [`scripted_world`]: a world for scripted scenarios that read like prose.
 //!
@@ -45,6 +46,7 @@ pub mod panics;
 pub mod payload;
 pub mod people;
 mod person_host;
+pub mod pinned;
 pub mod plan;
 pub mod program;
 mod queue;

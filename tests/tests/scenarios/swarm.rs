@@ -4,8 +4,8 @@ use std::fs;
 use std::ops::RangeInclusive;
 use std::path::Path;
 
-use decury_tests::sim::household::Year;
-use decury_tests::sim::plan::{PinnedPlan, Plan};
+use decury_tests::sim::pinned::Run;
+use decury_tests::sim::plan::Plan;
 use decury_tests::sim::run::RunOutcome;
 use decury_tests::sim::{age, household, people, replica, report, run};
 
@@ -46,7 +46,7 @@ fn the_first_household_breaks_no_promise_and_replays_from_its_file() {
         let (outcome, _, year) = household::run(seed, false);
         let mut file = Vec::new();
         year.write("a cause", &mut file).unwrap();
-        let (again, _) = household::replay(&Year::parse(str::from_utf8(&file).unwrap()).unwrap(), false);
+        let (again, _) = Run::parse(str::from_utf8(&file).unwrap()).unwrap().conduct(false);
         assert_eq!(again.fingerprint, outcome.fingerprint);
         outcome
     });
@@ -70,17 +70,9 @@ fn plans_that_broke_a_promise_once_do_not_any_more() {
     let files: Vec<_> = directory.map(|file| file.unwrap().path()).collect();
     assert!(!files.is_empty());
     for file in files {
-        let (text, options) = (fs::read_to_string(&file).unwrap(), format!("--plan {}", file.display()));
-        if let Ok(year) = Year::parse(&text) {
-            let (outcome, _) = household::replay(&year, false);
-            assert!(
-                outcome.violation.is_none(),
-                "{outcome:?}\n{}",
-                report::replay(&format!("--household {options}"))
-            );
-        } else {
-            must_hold(&PinnedPlan::parse(&text).unwrap().plan, &options);
-        }
+        let (outcome, _) = Run::parse(&fs::read_to_string(&file).unwrap()).unwrap().conduct(false);
+        let replay = report::replay(&format!("--plan {}", file.display()));
+        assert!(outcome.violation.is_none(), "{outcome:?}\n{replay}");
     }
 }
 
