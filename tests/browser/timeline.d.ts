@@ -215,7 +215,7 @@ choices: Array<NoticeChoice>,
 /**
  * The notice for a person at the page, if `text` tells the user to type something.
  */
-page_text: string | null, };
+page_text: string, };
 export type NoticeChoice = {
 /**
  * The words on its button.

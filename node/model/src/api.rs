@@ -338,7 +338,7 @@ pub enum SessionEvent {
         /// The id of the message that is affected, if any.
         id: Option<MessageId>,
         /// The error as a sentence for the user.
-        text: String,
+        text: crate::Sentence,
     },
     /// The tracker has refused the sign-in. The session ends.
     Refused {

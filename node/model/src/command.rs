@@ -251,14 +251,14 @@ pub enum Command {
         /// The error's code.
         code: ErrorCode,
         /// The error as a sentence for the user.
-        text: String,
+        text: crate::Sentence,
     },
     /// The same for a line that may be meant to make another group current. No group is current afterwards.
     RefuseJoin {
         /// The error's code.
         code: ErrorCode,
         /// The error as a sentence for the user.
-        text: String,
+        text: crate::Sentence,
     },
 }
 

@@ -203,7 +203,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         }
         SessionEvent::Error { code, id, text, .. } => {
             object.field("code", code);
-            object.optional("id", id.map(|id| id.to_string())).field("text", text);
+            object.optional("id", id.map(|id| id.to_string())).string("text", text);
         }
         SessionEvent::Refused { code, text } => _ = object.field("code", code).field("text", text),
         SessionEvent::Figures { figures, traffic, .. } => {

@@ -53,6 +53,7 @@ pub mod rows;
 #[doc(hidden)]
 pub mod sample;
 mod sanitise;
+mod sentence;
 mod short_text;
 mod store_task;
 pub mod subscription;
@@ -98,6 +99,7 @@ pub use person::{Names, Person};
 pub use program::Program;
 pub use review::Review;
 pub use sanitise::{is_invisible, sanitise, without_styles};
+pub use sentence::{Sentence, with_titles};
 pub use short_text::looks;
 pub use short_text::{BadGroupTitle, BadShortText, DisplayName, Emoji, Title};
 pub use store_task::{Backlog, StoreReply, StoreTask};

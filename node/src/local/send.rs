@@ -41,7 +41,7 @@ pub(super) fn run(
     // The parser drops this line break, and so keeps the text's own.
     let message = text.map(|text| input::as_text(&format!("{text}\n"), Some(chat)));
     if let Some(Command::Refuse { text, .. }) = message {
-        return Err(Stop::Refused(text));
+        return Err(Stop::Refused(text.into()));
     }
     let deadline = Instant::now() + wait;
     let mut posting = Posting::default();
@@ -119,14 +119,16 @@ impl Posting {
             SessionEvent::Info { id, members, .. } if members.iter().any(has_it) => self.confirm(id),
             SessionEvent::File { re, file } => self.handle_file(re, &file),
             SessionEvent::Error { re: Some(_), code: ErrorCode::NotAMember, text, .. } => {
-                return Err(Stop::Refused(chat.group().map_or(text, |group| surroundings.outside(group))));
+                return Err(Stop::Refused(
+                    chat.group().map_or(text.into(), |group| surroundings.outside(group)),
+                ));
             }
             SessionEvent::Error { re: Some(_), code: ErrorCode::NoSuchUser, text, .. } => {
-                return Err(Stop::Refused(text));
+                return Err(Stop::Refused(text.into()));
             }
             // A message with an id stays in the outbox, and one that the node's end interrupts in the store.
             SessionEvent::Error { re: Some(_), id: None, code, text } if code != ErrorCode::Abandoned => {
-                return Err(Stop::Refused(text));
+                return Err(Stop::Refused(text.into()));
             }
             _ => {}
         }

@@ -214,6 +214,6 @@ fn only_decury() -> Refusal {
 fn answer(re: Option<u64>, outcome: Result<UpkeepNotice, Refusal>) -> SessionEvent {
     match outcome {
         Ok(notice) => SessionEvent::Notice { re, notice: notice.into() },
-        Err((code, text)) => SessionEvent::Error { re, code, id: None, text },
+        Err((code, text)) => SessionEvent::Error { re, code, id: None, text: text.into() },
     }
 }

@@ -198,7 +198,7 @@ impl StatusLines {
             SessionEvent::Error { re: Some(re), text, .. } if !self.settings.interactive => {
                 format!("line {re}: {text}")
             }
-            SessionEvent::Error { text, .. } => text.clone(),
+            SessionEvent::Error { text, .. } => text.to_string(),
             SessionEvent::Bye { figures, why } => {
                 model.me().map(|_| self.farewell(figures, why.as_deref()))?
             }

@@ -150,9 +150,8 @@ fn size(queued: &Queued) -> usize {
     let Read::Request(InputLine { command, .. }) = &queued.read else { return 0 };
     let text = match command {
         Command::Send { text, .. } | Command::Private { text, .. } => text.len(),
-        Command::Help { text, .. } | Command::Refuse { text, .. } | Command::RefuseJoin { text, .. } => {
-            text.len()
-        }
+        Command::Help { text, .. } => text.len(),
+        Command::Refuse { text, .. } | Command::RefuseJoin { text, .. } => text.len(),
         _ => 0,
     };
     size_of::<Queued>() + text + queued.source.as_ref().map_or(0, Vec::len)

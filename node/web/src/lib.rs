@@ -219,7 +219,12 @@ impl Pages {
             && let Err(error) = self.serve()
         {
             let text = format!("cannot serve the page: {error}");
-            return Some(SessionEvent::Error { re, code: ErrorCode::WebUnavailable, id: None, text });
+            return Some(SessionEvent::Error {
+                re,
+                code: ErrorCode::WebUnavailable,
+                id: None,
+                text: text.into(),
+            });
         }
         match (&self.running, event) {
             // Pages see these in their scenes. So many events would make a slow page reconnect.

@@ -13,7 +13,9 @@ use decury_model::markup::{self, Style, StyledPart};
 use decury_model::mentions::Me;
 use decury_model::rows::Key;
 use decury_model::timeline::{Update, lines};
-use decury_model::{Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text};
+use decury_model::{
+    Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text, with_titles,
+};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -60,6 +62,10 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
             about_message(snapshot, *id, *from, &Text::plain(text.clone()))
         }
         SessionEvent::Notice { notice, .. } => about_notice(snapshot, event, notice),
+        SessionEvent::Error { text, .. } => {
+            let text = with_titles(text.fact(), |group| snapshot.title(group));
+            PageFields::from_iter([("page_text".to_owned(), json!(text))])
+        }
         SessionEvent::Help { topic: None, .. } => {
             PageFields::from_iter([("commands".to_owned(), json!(command_table::listed()))])
         }
@@ -124,9 +130,8 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
-    if let Some(text) = notice.for_page(snapshot.names()) {
-        fields.insert("page_text".to_owned(), json!(text));
-    }
+    let text = notice.for_page(snapshot.names(), |group| snapshot.title(group));
+    fields.insert("page_text".to_owned(), json!(text));
     if lines::of(event, snapshot.names()).is_some() {
         fields.insert("logged".to_owned(), json!(true));
     }

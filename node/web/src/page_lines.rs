@@ -228,5 +228,5 @@ fn for_page(mut command: Command, places: PagePlaces<'_>) -> Command {
 }
 
 fn refuse(code: ErrorCode, text: &str) -> Command {
-    Command::Refuse { code, text: text.to_owned() }
+    Command::Refuse { code, text: text.into() }
 }

@@ -14,6 +14,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::identity::SecretRng;
+use decury_model::Sentence;
 use decury_model::{DisplayName, ErrorCode, fold};
 use serde::{Deserialize, Serialize};
 
@@ -269,7 +270,8 @@ impl Reception {
             let logins = joined(&concerned, " and ");
             return Err((
                 ErrorCode::BadCommand,
-                format!("{logins} ask for the seat of {name}; !deny all but one first"),
+                Sentence::advising(format!("{logins} ask for the seat of {name}"), "!deny all but one first")
+                    .into(),
             ));
         };
         let groups = self.register.groups_of(name);
@@ -306,7 +308,7 @@ impl Reception {
         let own: Vec<UserName> = visitors.iter().filter(|it| it.group == group).map(|it| it.name).collect();
         let coming = own.iter().filter(|name| !members.contains(name)).count();
         let mut absent = absent.to_vec();
-        let (code, mut text) = if members.len() + coming >= MEMBERS_MAX {
+        let (code, fact) = if members.len() + coming >= MEMBERS_MAX {
             absent.retain(|name| own.contains(name));
             (ErrorCode::GroupFull, format!("#{group} is full (limit: ten members); {name} keeps waiting"))
         } else if visitors.len() >= VISITORS_MAX {
@@ -314,13 +316,14 @@ impl Reception {
         } else {
             return Ok(());
         };
+        let mut text = Sentence::from(fact);
         if code == ErrorCode::Busy || !own.is_empty() {
-            text += ". !deny NAME sends a visitor away";
+            text = text.with_advice(". !deny NAME sends a visitor away");
         }
         if !absent.is_empty() {
-            text += &format!(" (not connected: {})", joined(&absent, ", "));
+            text = text.with_advice(&format!(" (not connected: {})", joined(&absent, ", ")));
         }
-        Err((code, text))
+        Err((code, text.into()))
     }
 
     /// Removes the matching people. `matches` learns whether each is admitted, and when its wait ends if not.

@@ -47,7 +47,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
     }
     let groups = Vec::from_iter(own.iter().map(GroupName::as_str)).join(", #");
     let text = format!("a visitor cannot do this; you can talk in #{groups} and with the members");
-    Command::Refuse { code: ErrorCode::NotAllowed, text }
+    Command::Refuse { code: ErrorCode::NotAllowed, text: text.into() }
 }
 
 /// Returns an event as a visitor of these groups may see it, if at all. `home` is the visitor's directory at the host.
@@ -60,7 +60,7 @@ pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> 
     match &mut event {
         SessionEvent::File { file, .. } => hide_file(file),
         SessionEvent::Files { files, .. } => files.iter_mut().for_each(hide_file),
-        SessionEvent::Error { text, .. } => hide(text),
+        SessionEvent::Error { text, .. } => text.replace_all(&home.to_string_lossy(), "..."),
         SessionEvent::Members { members, .. } => members.iter_mut().for_each(|member| member.obstacle = None),
         // The session takes a moment to leave a group that the visitor has lost.
         SessionEvent::Message(Arrival { chat: Chat::Group(group), .. }) if !own.contains(group) => {

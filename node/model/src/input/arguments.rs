@@ -54,14 +54,14 @@ fn safe_text(text: &str) -> Result<Bytes, CommandError> {
         (false, false) => Err(too_long()),
         (false, true) => {
             let (code, why) = too_long();
-            Err((code, format!("with its control characters replaced, the text is {why}")))
+            Err((code, format!("with its control characters replaced, the text is {why}").into()))
         }
     }
 }
 
 /// Creates the error for a text that is too long.
 pub(super) fn too_long() -> CommandError {
-    (ErrorCode::TooLong, format!("longer than {MESSAGE_MAX} bytes; message not sent"))
+    (ErrorCode::TooLong, format!("longer than {MESSAGE_MAX} bytes; message not sent").into())
 }
 
 pub(super) fn manage(group: Option<GroupName>, what: Management) -> Command {
@@ -90,7 +90,7 @@ impl<'a> Arguments<'a> {
     }
 
     pub(super) fn wrong(&self, reason: &str) -> CommandError {
-        (ErrorCode::BadCommand, format!("{reason}; usage: {}", self.usage))
+        (ErrorCode::BadCommand, crate::Sentence::advising(reason, format!("usage: {}", self.usage)))
     }
 
     fn unexpected(&self, word: &str) -> CommandError {
@@ -289,7 +289,7 @@ impl<'a> Arguments<'a> {
             // A group may be called like the prefix, and have an order behind it.
             (Err(BadInvitation::Damaged), [word, ..]) if name_and_order(word).is_some() => {}
             (Err(BadInvitation::Other), _) => {}
-            (Err(bad), _) => return Err((ErrorCode::BadCommand, bad.to_string())),
+            (Err(bad), _) => return Err((ErrorCode::BadCommand, bad.to_string().into())),
         }
         let (secret, mut words): (Vec<&str>, Vec<&str>) =
             words.into_iter().partition(|word| is_secret_option(word));
@@ -336,7 +336,7 @@ impl<'a> Arguments<'a> {
             (Ok(group), _) if rest.is_empty() => Ok((group, None)),
             (_, Ok((group, title))) => Ok((group, Some(title))),
             (Err(error), Err(bad)) if bad == BadGroupTitle::Word || first.starts_with("--") => Err(error),
-            (_, Err(bad)) => Err((ErrorCode::BadName, bad.to_string())),
+            (_, Err(bad)) => Err((ErrorCode::BadName, bad.to_string().into())),
         }
     }
 
@@ -446,8 +446,8 @@ impl<'a> Arguments<'a> {
             "" => Err(self.wrong("no text given")),
             "-" => Ok(None),
             text => text.parse().map(Some).map_err(|bad: BadShortText| match bad {
-                BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_string()),
-                _ => (code, bad.to_string()),
+                BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_string().into()),
+                _ => (code, bad.to_string().into()),
             }),
         }
     }

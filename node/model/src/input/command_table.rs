@@ -765,7 +765,7 @@ fn group_changes() -> impl Iterator<Item = &'static str> {
 
 /// Creates the error for a command of a later version.
 fn not_yet(usage: &str, about: &str) -> CommandError {
-    (ErrorCode::NotInThisVersion, format!("{usage} ({about}) is not available in this version"))
+    (ErrorCode::NotInThisVersion, format!("{usage} ({about}) is not available in this version").into())
 }
 
 /// Returns the help for one command, or the list of all commands.
@@ -818,7 +818,7 @@ fn unknown(sign: char, name: &str) -> CommandError {
         suggestion(&name.to_lowercase(), names()).unwrap_or_else(|| "!help lists all commands".to_owned());
     let name = shortened(name);
     let text = format!("unknown command {sign}{name}; {hint} ({sign}{sign}{name} sends it as text)");
-    (ErrorCode::BadCommand, text)
+    (ErrorCode::BadCommand, text.into())
 }
 
 #[cfg(test)]

@@ -42,7 +42,7 @@ pub fn parse_typed(line: &str, names: &Names) -> Option<Command> {
 
 /// Parses a line of a script, which may also use these display names.
 pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
-    let not_text = |why: &str| (ErrorCode::BadText, why.to_owned());
+    let not_text = |why: &str| (ErrorCode::BadText, why.into());
     let (bytes, error) = match line {
         // Half of a line feed, which is all that remains of the last line.
         InputText::Whole([0]) => return None,
@@ -112,7 +112,7 @@ pub(super) fn message_in(chat: Chat, reply_to: Option<MessageRef>, text: bytes::
 pub fn held_command(text: &str) -> Option<Command> {
     text.lines().skip(1).any(line_kind::chooses_readers).then(|| Command::Refuse {
         code: ErrorCode::LooksLikeCommand,
-        text: "a later line looks like a command for other readers, so nothing was sent".to_owned(),
+        text: "a later line looks like a command for other readers, so nothing was sent".into(),
     })
 }
 
@@ -142,7 +142,7 @@ fn parse_text(line: &str, naming: Naming<'_>) -> Option<Command> {
                 "this looks like a command, but has {what}, so it was neither run nor sent; correct it, or send it as text \
                  with !p #GROUP in front"
             );
-            Err((ErrorCode::LooksLikeCommand, text))
+            Err((ErrorCode::LooksLikeCommand, text.into()))
         }
     };
     Some(parsed.unwrap_or_else(|error| refusal(line, error)))
@@ -163,7 +163,7 @@ pub fn held_invitation(text: &str) -> Option<Command> {
             Ok(Invitation { group, tracker_token: Some(_), .. }) => format!("an invitation to #{group} with a tracker's token"),
             Ok(Invitation { group, .. }) if is_alone => format!("an invitation to #{group}"),
             Err(bad @ BadInvitation::Device(_)) => {
-                return Some(Command::Refuse { code: ErrorCode::LooksLikeInvitation, text: format!("not sent: {bad}") });
+                return Some(Command::Refuse { code: ErrorCode::LooksLikeInvitation, text: format!("not sent: {bad}").into() });
             }
             Err(_) if is_alone || range.len() >= DAMAGED_MIN => "an invitation, or a part of one".to_owned(),
             _ => return None,
@@ -172,13 +172,14 @@ pub fn held_invitation(text: &str) -> Option<Command> {
         let text = format!(
             "not sent, because this is {what}; put !j in front to accept it, or !p USER or !p #GROUP to pass it on"
         );
-        Some(if is_alone || found.is_err() { Command::RefuseJoin { code, text } } else { Command::Refuse { code, text } })
+        Some(if is_alone || found.is_err() { Command::RefuseJoin { code, text: text.into() } } else { Command::Refuse { code, text: text.into() } })
     })
 }
 
 /// Parses the rest of a line that started with `>>`.
 fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
-    let wrong = |reason: &str| (ErrorCode::BadCommand, format!("{reason}; usage: >> USER: text"));
+    let wrong =
+        |reason: &str| (ErrorCode::BadCommand, crate::Sentence::advising(reason, "usage: >> USER: text"));
     let (user, text) = line.split_once([':', '\u{ff1a}']).ok_or_else(|| wrong("missing colon"))?;
     let text = text.strip_prefix(char::is_whitespace).unwrap_or(text);
     match (user.trim(), text.trim()) {
@@ -196,8 +197,8 @@ fn refusal(line: &str, (code, text): CommandError) -> Command {
     let text = sanitise(&text).into_owned();
     let is_secret = line.split_whitespace().any(is_secret_option);
     match is_secret || line_kind::may_change_group(line) || Invitation::find_all(line).next().is_some() {
-        true => Command::RefuseJoin { code, text },
-        false => Command::Refuse { code, text },
+        true => Command::RefuseJoin { code, text: text.into() },
+        false => Command::Refuse { code, text: text.into() },
     }
 }
 

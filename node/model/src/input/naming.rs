@@ -103,7 +103,10 @@ impl Naming<'_> {
                 None if word.trim_start_matches('@').starts_with(is_quote)
                     && word.matches(is_quote).count() == 1 =>
                 {
-                    let text = "no known user has the name in quotation marks; !u lists the login names";
+                    let text = crate::Sentence::advising(
+                        "no known user has the name in quotation marks",
+                        "!u lists the login names",
+                    );
                     return Err((ErrorCode::BadName, text.to_owned()));
                 }
                 found => found,
@@ -201,7 +204,7 @@ impl Naming<'_> {
         };
         let users: Vec<_> = readings.keys().take(4).map(both).collect();
         let text = format!("this could mean {}; put the login name in quotation marks", users.join(" or "));
-        Err((ErrorCode::BadName, text))
+        Err((ErrorCode::BadName, text.into()))
     }
 }
 

@@ -41,7 +41,7 @@ fn only_the_zeros_of_utf16_are_blamed_on_it() {
 
 fn refused(line: &[u8]) -> (ErrorCode, String) {
     match parse(InputText::Whole(line)) {
-        Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text),
+        Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text.into()),
         other => panic!("not refused: {other:?}"),
     }
 }
@@ -594,7 +594,7 @@ proptest! {
     #[test]
     fn any_line_gets_a_message_that_is_safe_or_an_error_of_one_line(line in "(?s)([!/]|>>)?[a-z]{0,6} ?.{0,40}") {
         match parse(InputText::Whole(line.as_bytes())) {
-            Some(Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) => prop_assert_eq!(sanitise(&text), text.as_str()),
+            Some(Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) => prop_assert_eq!(sanitise(&text), &*text),
             Some(Command::Send { text, .. } | Command::Private { text, .. }) => {
                 prop_assert!(str::from_utf8(&text).unwrap().split('\n').all(|line| sanitise(line) == line));
             }

@@ -29,7 +29,7 @@ impl Typed<'_> {
             return Some(match input::parse_typed(text, names)? {
                 Command::Send { group: None, .. } => Command::Refuse {
                     code: ErrorCode::NoCurrentGroup,
-                    text: "no conversation is open, so this was not sent; choose one first".to_owned(),
+                    text: "no conversation is open, so this was not sent; choose one first".into(),
                 },
                 command => command,
             });

@@ -3,10 +3,10 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 
-use crate::{Chat, DisplayName, ErrorCode, fold, is_invisible};
+use crate::{Chat, DisplayName, ErrorCode, Sentence, fold, is_invisible};
 
 /// The error for an invalid line: a code, and a sentence for the user.
-pub(super) type CommandError = (ErrorCode, String);
+pub(super) type CommandError = (ErrorCode, Sentence);
 
 /// Whether a character is a quotation mark.
 pub(super) fn is_quote(c: char) -> bool {
@@ -29,7 +29,7 @@ pub(super) fn is_secret_option(word: &str) -> bool {
 }
 
 fn bad_name(kind: &str, word: &str, name: &str) -> CommandError {
-    (ErrorCode::BadName, format!("invalid {kind} name {}: {}", shortened(word), BadName.explain(name)))
+    (ErrorCode::BadName, format!("invalid {kind} name {}: {}", shortened(word), BadName.explain(name)).into())
 }
 
 /// Parses a group's name. A `#` before it is allowed, since groups are shown that way.
@@ -43,12 +43,12 @@ pub(super) fn user_name(word: &str) -> Result<UserName, CommandError> {
     name.parse().map_err(|_| match name.parse().ok().as_ref().and_then(DisplayName::login) {
         // Anyone can show any name, so only the user knows whether this login name is meant.
         Some(login) if !name.is_ascii() => {
-            let hint = if fold(name).is_ascii() {
-                format!("; did you mean {login}?")
-            } else {
-                "; !lm lists the members".to_owned()
+            let fact = format!("no one here is called {}", shortened(word));
+            let text = match fold(name).is_ascii() {
+                true => format!("{fact}; did you mean {login}?").into(),
+                false => Sentence::advising(fact, "!lm lists the members"),
             };
-            (ErrorCode::BadName, format!("no one here is called {}{hint}", shortened(word)))
+            (ErrorCode::BadName, text)
         }
         _ => bad_name("user", word, name),
     })

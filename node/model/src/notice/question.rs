@@ -3,11 +3,12 @@
 //! Line mode reads a notice as a sentence with the commands in it. A screen shows a button for each choice instead, so it
 //! needs words without them.
 
+use decury::base::id::GroupName;
 use serde::Serialize;
 use ts_rs::TS;
 
 use super::Notice;
-use crate::{DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice};
+use crate::{DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, Title, with_titles};
 
 /// Something that the user can do about a notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
@@ -57,8 +58,13 @@ impl Notice {
         }
     }
 
-    /// Returns the notice for a person at the page, if its usual words tell the user to type something.
-    pub fn for_page(&self, names: &Names) -> Option<String> {
+    /// Returns the notice for a person at the page, who types no commands and knows groups by their titles.
+    pub fn for_page<'a>(&self, names: &Names, title_of: impl Fn(GroupName) -> Option<&'a Title>) -> String {
+        with_titles(&self.without_commands(names).unwrap_or_else(|| self.worded(names)), title_of)
+    }
+
+    /// Returns other words, if the usual ones tell the user to type something.
+    fn without_commands(&self, names: &Names) -> Option<String> {
         match self {
             Notice::Key(key) => of_key(key, names),
             Notice::Membership(MembershipNotice::Continued(group, user)) => Some(format!(
@@ -74,6 +80,25 @@ impl Notice {
                  another name.",
                 names.of(*user)
             )),
+            Notice::People(PeopleNotice::Knock(group, user, name)) => {
+                Some(format!("{name} wants to join #{group} as @{user}."))
+            }
+            Notice::People(PeopleNotice::KnockAgain(group, user, name, seat)) => Some(format!(
+                "{name} wants to join #{group}, and has the name of your visitor @{seat}. Admit makes this person that \
+                 visitor, with the groups and private messages. Someone else joins as @{user}."
+            )),
+            Notice::People(PeopleNotice::PageAddress(Some(ip))) => {
+                Some(format!("Phones now reach this computer at {ip}, and must scan a new code."))
+            }
+            Notice::People(PeopleNotice::KeysFull(user)) => Some(format!(
+                "You know too many people for the key of {user} to be remembered, so another could take that name unnoticed."
+            )),
+            Notice::People(PeopleNotice::CharterFull(group)) => Some(format!(
+                "#{group} has no room for all removals that its admins have made, so some do not count here."
+            )),
+            Notice::Membership(MembershipNotice::HistoryRenamed(_, name)) => {
+                Some(format!("This #{name} is another group than the one you have left."))
+            }
             Notice::KeyChanged { user } => Some(format!(
                 "{user} is not the {} you know, or has lost their data. Call them to find out.",
                 user.unmarked()
@@ -117,7 +142,11 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
             "You are back in #{group} once an admin has accepted your new key. If it has none, continue it as your group, \
              under Advanced in its details."
         ),
-        KeyNotice::RekeyAwaited(..) | KeyNotice::Rekeyed(..) | KeyNotice::Recalled { .. } => return None,
+        KeyNotice::RekeyAwaited(group, user) => format!(
+            "The old key of {} is shut out of #{group}, but knows the group’s key until an admin’s computer replaces that.",
+            names.of(*user)
+        ),
+        KeyNotice::Rekeyed(..) | KeyNotice::Recalled { .. } => return None,
     })
 }
 
@@ -127,7 +156,7 @@ mod tests {
     use crate::input::parse_typed;
 
     #[test]
-    fn every_choice_is_a_command_that_names_its_group() {
+    fn every_choice_is_a_command_that_names_its_group_and_that_line_mode_offers() {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
         let questions: [Notice; 10] = [
@@ -146,8 +175,10 @@ mod tests {
         for question in questions {
             let choices = question.choices(&names);
             assert!(!choices.is_empty(), "{question:?}");
-            assert!(!question.for_page(&names).unwrap_or_default().contains('!'), "{question:?}");
+            assert!(!question.for_page(&names, |_| None).contains('!'), "{question:?}");
             for NoticeChoice { command, .. } in choices {
+                let name = command.split(' ').next().unwrap();
+                assert!(question.worded(&names).contains(name), "line mode does not offer {command}");
                 let mut parsed = parse_typed(&command, &names).unwrap();
                 assert_eq!(parsed.refusal(), None, "{command}");
                 assert_ne!(parsed.group_mut(), Some(&mut None), "{command}");

@@ -18,7 +18,7 @@ use crate::mentions::Me;
 use crate::roster::AwayMember;
 use crate::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::rows::{Key, Receipt, Unread};
-use crate::{AlertRules, Chat, FileOffer, FileReport, MemberSummary, Names, Text};
+use crate::{AlertRules, Chat, FileOffer, FileReport, MemberSummary, Names, Text, Title};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -104,10 +104,14 @@ impl Drawing<'_> {
             nearby: nearby
                 .map(|it| NearbyGroup { chat: Chat::Group(it.name), members: it.members })
                 .collect(),
-            notices: reported.notices.shown(&present.names, present.is_visitor),
+            notices: reported.notices.shown(&present.names, |group| self.title_of(group), present.is_visitor),
             window,
             items,
         }
+    }
+
+    fn title_of(&self, group: GroupName) -> Option<&Title> {
+        self.reported.groups.get(&group)?.title.as_ref()
     }
 
     pub(super) fn unread(&self, chat: Chat, coming: &BTreeSet<Key>) -> Unread {
@@ -215,7 +219,8 @@ impl Drawing<'_> {
         for row in &window.rows {
             items.push(match row {
                 &Row::Line { number, at, ref line } => {
-                    Item { key: Key::Line(number), at, content: lines::content(line, names, blocked) }
+                    let content = lines::content(line, names, |group| self.title_of(group), blocked);
+                    Item { key: Key::Line(number), at, content }
                 }
                 Row::Message(row) => {
                     let entry = &row.entry;

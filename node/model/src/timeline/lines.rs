@@ -5,7 +5,7 @@ use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
 use crate::rows::SystemLine;
-use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent};
+use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title, with_titles};
 
 /// Returns the line to store for an event.
 pub fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
@@ -50,7 +50,12 @@ pub fn is_kept(notice: &Notice) -> bool {
     }
 }
 
-pub(super) fn content(line: &SystemLine, names: &Names, blocked: &[UserName]) -> Content {
+pub(super) fn content<'a>(
+    line: &SystemLine,
+    names: &Names,
+    title_of: impl Fn(GroupName) -> Option<&'a Title>,
+    blocked: &[UserName],
+) -> Content {
     let (user, words) = match line {
         SystemLine::Joined(user) => (user, "joined"),
         SystemLine::Away(user) => (user, "is away"),
@@ -60,7 +65,7 @@ pub(super) fn content(line: &SystemLine, names: &Names, blocked: &[UserName]) ->
         SystemLine::Titled(user, Some(title)) => (user, &*format!("named the group “{title}”")),
         SystemLine::Titled(user, None) => (user, "removed the title"),
         SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
-        SystemLine::Notice(text) => return Content::System(text.clone()),
+        SystemLine::Notice(text) => return Content::System(with_titles(text, title_of)),
     };
     Content::System(format!("{} {words}", names.of(*user)))
 }

@@ -136,6 +136,6 @@ pub struct Standing {
     pub codes: Vec<(UserName, String)>,
     /// What the user can do about it.
     pub choices: Vec<NoticeChoice>,
-    /// The notice for a person at the page, if `text` tells the user to type something.
-    pub page_text: Option<String>,
+    /// The notice for a person at the page, who types no commands.
+    pub page_text: String,
 }

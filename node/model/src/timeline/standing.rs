@@ -1,9 +1,11 @@
 //! Notices about a state that lasts. Screens show them until it is over, also those that open later.
 
-use decury::base::id::UserName;
+use decury::base::id::{GroupName, UserName};
 
 use super::overview::Standing;
-use crate::{Chat, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent};
+use crate::{
+    Chat, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title,
+};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -61,7 +63,12 @@ impl StandingNotices {
     }
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
-    pub(super) fn shown(&self, names: &Names, is_visitor: bool) -> Vec<Standing> {
+    pub(super) fn shown<'a>(
+        &self,
+        names: &Names,
+        title_of: impl Fn(GroupName) -> Option<&'a Title>,
+        is_visitor: bool,
+    ) -> Vec<Standing> {
         let is_for_all = |it: &Notice| {
             matches!(it, Notice::PeerSuspected { .. } | Notice::StoreTrouble { .. } | Notice::Syncing(_))
         };
@@ -84,7 +91,7 @@ impl StandingNotices {
                 _ => Vec::new(),
             },
             choices: notice.choices(names),
-            page_text: notice.for_page(names),
+            page_text: notice.for_page(names, &title_of),
         };
         self.notices.iter().filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
     }

@@ -152,9 +152,9 @@ impl LineEditor {
                 Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
                     let (code, text) = (ErrorCode::BadText, NOT_UTF8.to_owned());
                     let refusal = if is_command {
-                        Command::RefuseJoin { code, text }
+                        Command::RefuseJoin { code, text: text.into() }
                     } else {
-                        Command::Refuse { code, text }
+                        Command::Refuse { code, text: text.into() }
                     };
                     self.pass_on(vec![(String::new(), refusal)], &requests)
                 }

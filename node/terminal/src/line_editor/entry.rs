@@ -112,7 +112,7 @@ fn continued<'a>(first: &Command, mut lines: impl Iterator<Item = &'a str>) -> V
                 }
                 _ => "the command takes one line, so the pasted lines after it were not sent",
             };
-            let refusal = Command::Refuse { code: ErrorCode::BadCommand, text: text.to_owned() };
+            let refusal = Command::Refuse { code: ErrorCode::BadCommand, text: text.into() };
             return lines.next().map(|_| (String::new(), refusal)).into_iter().collect();
         }
     };

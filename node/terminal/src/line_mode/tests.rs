@@ -213,7 +213,12 @@ fn private_messages_are_marked_and_only_late_receipts_are_shown() {
         SessionEvent::Message(Arrival { again: true, ..sample::private(bob, name("ann"), id, text.clone()) }),
         SessionEvent::PrivateSent { re: Some(3), to: bob, id },
         SessionEvent::Receipt { id, by: bob, late: None },
-        SessionEvent::Error { re: Some(4), code: ErrorCode::NotHere, id: Some(id), text: late.clone() },
+        SessionEvent::Error {
+            re: Some(4),
+            code: ErrorCode::NotHere,
+            id: Some(id),
+            text: late.clone().into(),
+        },
         SessionEvent::Receipt { id, by: bob, late: Some(text) },
     ];
     assert_eq!(

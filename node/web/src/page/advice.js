@@ -1,7 +1,6 @@
 // Gives the node's questions their buttons.
 
 import { compareCodes, showDeviceCode } from './computers.js';
-import { reworded, withTitles } from './names.js';
 import { groupOf, scene } from './scene.js';
 import { run } from './sheet.js';
 
@@ -21,12 +20,12 @@ function choose(command, user) {
 
 /**
  * Returns the words and buttons for a notice of the node.
- * @param {{ text: string, page_text?: string | null, user?: string | null, choices?: NoticeChoice[] }} notice
+ * @param {{ text: string, page_text?: string, user?: string | null, choices?: NoticeChoice[] }} notice
  * @returns {Pick<Notice, 'text' | 'choices'>}
  */
 export function advise({ text, page_text: pageText, user, choices = [] }) {
   const buttons = choices.map(({ label, command }) => [label, () => choose(command, user ?? '')]);
-  return { text: pageText ? withTitles(pageText) : reworded(text), choices: buttons.length ? buttons : undefined };
+  return { text: pageText ?? text, choices: buttons.length ? buttons : undefined };
 }
 
 /**

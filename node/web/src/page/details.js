@@ -7,13 +7,12 @@ import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { canInvite, invite, inviteButton } from './invite.js';
 import { ask } from './link.js';
-import { avatar, nameOf, named, reworded, titleOf, visitorMark, withTitles } from './names.js';
-import { notice } from './notices.js';
+import { avatar, nameOf, named, titleOf, visitorMark } from './names.js';
 import { toggleOrder } from './order.js';
 import { READERS_THROUGH_VISITORS, readersOfVisitor } from './privacy.js';
 import { groupOf, isFormer, isGroup, me, personOf, scene } from './scene.js';
 import { notifications } from './settings.js';
-import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, run, showSheet, table } from './sheet.js';
+import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, report, run, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 import { open } from './view.js';
 
@@ -142,10 +141,10 @@ function blocking(user) {
  */
 function remove(chat, user) {
   return ask(`!remove ${user} ${chat}`).catch((error) => {
-    if (error.code !== 'not_secret') return notice({ ...error, text: reworded(error.text) });
+    if (error.code !== 'not_secret') return report(error);
     const why = groupOf(chat)?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
     const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except ${named(user)}.`;
-    confirmFirst({ title: withTitles(`Make ${chat} secret?`), text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
+    confirmFirst({ title: `Make ${groupOf(chat)?.title ?? chat} secret?`, text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
   });
 }
 

@@ -4,7 +4,6 @@ import { $, make, update } from './dom.js';
 import { welcome } from './header.js';
 import { isConnected } from './link.js';
 import { messageRow, waitingRow } from './message.js';
-import { withTitles } from './names.js';
 import { pastOfPicked } from './order.js';
 import { waiting } from './outbox.js';
 import { drawReading } from './reading.js';
@@ -152,7 +151,7 @@ function itemRows(items) {
     } else if (content.kind === 'unread_marker') {
       addLine(key, shown()?.window.has_end ? `${items.slice(index).filter(isNews).length} new` : 'New', { class: 'new soft' });
     } else {
-      addLine(key, withTitles(content.value), { class: content.kind === 'gap' ? 'soft wrong' : 'soft', 'data-key': at && key });
+      addLine(key, content.value, { class: content.kind === 'gap' ? 'soft wrong' : 'soft', 'data-key': at && key });
     }
   }
   return rows;

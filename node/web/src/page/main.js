@@ -12,7 +12,6 @@ import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
 import { recall, remember, rememberFor } from './memory.js';
-import { reworded } from './names.js';
 import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
@@ -20,7 +19,7 @@ import { openOutbox } from './outbox.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, me, scene, subscribe } from './scene.js';
 import { isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
-import { drawSheet } from './sheet.js';
+import { drawSheet, report } from './sheet.js';
 import { drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
 import { showDigits, showWelcome } from './welcome.js';
@@ -81,7 +80,7 @@ const INSIDE = {
   private: askAboutInvitation,
   notice: showPassing,
   error(event) {
-    if (!event.id && !event.re) notice({ ...event, text: reworded(event.text) });
+    if (!event.id && !event.re) report(event);
   },
 };
 

@@ -3,7 +3,7 @@
 import { hue, make } from './dom.js';
 import { recall } from './memory.js';
 import { groupOf, isFormer, isGroup, personOf } from './scene.js';
-import { isolated, withoutCommands } from './words.js';
+import { isolated } from './words.js';
 
 /** @param {string} user */
 export const nameOf = (user) => personOf(user)?.name ?? user;
@@ -19,20 +19,6 @@ const formerTitle = (chat) => (isFormer(chat) ? recall(`title ${chat}`) : undefi
 
 /** @param {string} chat */
 export const titleOf = (chat) => (isGroup(chat) ? groupOf(chat)?.title ?? formerTitle(chat) ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
-
-/**
- * Calls the user's groups by their titles. The node's words have their names in commands. What they quote is a user's text.
- * @param {string} text
- */
-export function withTitles(text) {
-  return text.replace(/“.*”|"[^"]*"|#[\w.-]*\w/g, (found) => (isGroup(found) ? isolated(groupOf(found)?.title ?? formerTitle(found) ?? found) : found));
-}
-
-/**
- * Adapts the node's words to a person who has typed no command.
- * @param {string} text
- */
-export const reworded = (text) => withTitles(withoutCommands(text));
 
 /** @param {string} chat */
 export const faceOf = (chat) => avatar(chat.replace(/^@/, ''), titleOf(chat));

@@ -4,9 +4,9 @@ import { advise } from './advice.js';
 import { notify } from './attention.js';
 import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
-import { named, withTitles } from './names.js';
+import { named } from './names.js';
 import { close, notice } from './notices.js';
-import { conversationOf, me, scene } from './scene.js';
+import { conversationOf, groupOf, me, scene } from './scene.js';
 import { isolated } from './words.js';
 
 /** @import { Conversation, Standing } from 'timeline' */
@@ -56,8 +56,9 @@ function standingNotice(standing) {
   const common = { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, ...advise(standing) };
   if (!knock) return common;
   const [name, seat] = knock;
-  const again = `${chat}, and has the name of your visitor @${seat}. Admit makes this person that visitor, with the groups and private messages. Someone else joins as @${user}.`;
-  return { ...common, title: `${isolated(name)} wants to join`, text: withTitles(seat ? again : `${chat} as @${user}.`) };
+  const group = groupOf(chat ?? '')?.title ?? chat;
+  const again = `${group}, and has the name of your visitor @${seat}. Admit makes this person that visitor, with the groups and private messages. Someone else joins as @${user}.`;
+  return { ...common, title: `${isolated(name)} wants to join`, text: seat ? again : `${group} as @${user}.` };
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import { $, make, update } from './dom.js';
 import { ask } from './link.js';
-import { reworded } from './names.js';
 import { notice } from './notices.js';
 import { capitalised } from './words.js';
 
@@ -153,7 +152,7 @@ export function form(fields, words, act) {
     event.preventDefault();
     wrong.textContent = '';
     button.disabled = true;
-    await act().catch((/** @type {Failure} */ { text }) => { wrong.textContent = capitalised(reworded(text)); });
+    await act().catch((/** @type {Failure} */ error) => { wrong.textContent = capitalised(error.page_text ?? error.text); });
     button.disabled = false;
   };
   return make('form', { onsubmit, oninput: () => wrong.replaceChildren() }, ...fields, wrong, button);
@@ -184,5 +183,5 @@ export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).c
  */
 export const run = (line) => ask(line).catch(report);
 
-/** @param {Failure} error */
-const report = (error) => notice({ ...error, text: reworded(error.text) });
+/** @param {Failure} error It concerns no command that the user has typed. */
+export const report = (error) => notice({ ...error, text: error.page_text ?? error.text });

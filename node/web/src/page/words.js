@@ -38,12 +38,3 @@ export const isolated = (text) => (RIGHT_TO_LEFT.test(text) ? `\u2068${text}\u20
 
 /** @param {string} text */
 export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-
-/**
- * Drops the advice to type a command from the node's words, for a person who has typed none.
- * @param {string} text
- */
-export function withoutCommands(text) {
-  const [first, ...clauses] = text.split(/(?=[;.] )/);
-  return first + clauses.filter((clause) => !/\s![a-z]/.test(clause)).join('');
-}

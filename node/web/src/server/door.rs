@@ -67,7 +67,7 @@ impl PageServer {
     }
 
     pub(crate) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
-        self.report(SessionEvent::Error { re, code, id: None, text });
+        self.report(SessionEvent::Error { re, code, id: None, text: text.into() });
     }
 
     pub(crate) fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {

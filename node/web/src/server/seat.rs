@@ -158,7 +158,7 @@ impl Seat {
         let command = visitor_rules::command(groups, command);
         match self.reserve(line, &command) {
             Ok(()) => command,
-            Err(why) => Command::Refuse { code: ErrorCode::TooLong, text: why.to_owned() },
+            Err(why) => Command::Refuse { code: ErrorCode::TooLong, text: why.into() },
         }
     }
 

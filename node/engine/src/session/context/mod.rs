@@ -47,7 +47,9 @@ use decury_model::payload::group_codec;
 use decury_model::rows::{MessageRange, Receipt};
 use decury_model::timeline::{Timeline, lines};
 use decury_model::times::Times;
-use decury_model::{Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, SessionEvent};
+use decury_model::{
+    Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, Sentence, SessionEvent,
+};
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamProtection;
@@ -289,7 +291,7 @@ impl Core {
         self.events.insert(place, (0, event));
     }
 
-    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: impl Into<String>) {
+    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: impl Into<Sentence>) {
         self.emit(SessionEvent::Error { re, code, id: None, text: text.into() });
     }
 

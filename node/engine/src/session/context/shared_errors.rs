@@ -2,12 +2,12 @@
 
 use decury::base::id::GroupName;
 use decury::order::Order;
-use decury_model::{ErrorCode, Notice};
+use decury_model::{ErrorCode, Notice, Sentence};
 
 use super::Core;
 
 /// The code and the text with which a line is refused.
-pub(crate) type Refusal = (ErrorCode, String);
+pub(crate) type Refusal = (ErrorCode, Sentence);
 
 impl Core {
     /// Rejects a line for a group that only members can use.
@@ -21,14 +21,20 @@ impl Core {
     pub(crate) fn not_inside(&mut self, re: Option<u64>, group: GroupName, exists: bool, leaves: bool) {
         let code = if exists { ErrorCode::NotAMember } else { ErrorCode::NoSuchGroup };
         let text = match (leaves, exists) {
-            (true, _) => format!("you are not in #{group}"),
-            (false, true) => format!("you are not in #{group}; join it with !j {group}"),
-            (false, false) if self.seen().keys().any(|user| user.as_str() == group.as_str()) => {
-                format!(
-                    "unknown group #{group}; create it with !j {group}, or talk to that user with !w @{group}"
-                )
+            (true, _) => format!("you are not in #{group}").into(),
+            (false, true) => {
+                Sentence::advising(format!("you are not in #{group}"), format!("join it with !j {group}"))
             }
-            (false, false) => format!("unknown group #{group}; create it with !j {group}"),
+            (false, false) => {
+                let text = Sentence::advising(
+                    format!("unknown group #{group}"),
+                    format!("create it with !j {group}"),
+                );
+                match self.seen().keys().any(|user| user.as_str() == group.as_str()) {
+                    true => text.with_advice(&format!(", or talk to that user with !w @{group}")),
+                    false => text,
+                }
+            }
         };
         self.error(re, code, text);
     }

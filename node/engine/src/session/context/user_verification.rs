@@ -6,6 +6,7 @@
 
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::{Certificate, UserKey};
+use decury_model::Sentence;
 use decury_model::journal_record::KnownUser;
 use decury_model::{ErrorCode, JournalRecord, Notice, PeopleNotice};
 
@@ -83,14 +84,18 @@ impl Core {
         self.meet_absent(user);
         let user = self.known_users.current_name(user);
         if user == self.config.name {
-            let text = format!("you are {user}; !verify compares a code with another user");
+            let text =
+                Sentence::advising(format!("you are {user}"), "!verify compares a code with another user");
             self.error(re, ErrorCode::NoSuchUser, text);
             return None;
         }
         let in_reach =
             || self.endpoint.certificates().find(|known| known.name == user).map(|known| known.user);
         let Some(key) = self.known_users.key(user).or_else(in_reach) else {
-            let text = format!("{user} has not been here yet; !verify works once you have met");
+            let text = Sentence::advising(
+                format!("{user} has not been here yet"),
+                "!verify works once you have met",
+            );
             self.error(re, ErrorCode::NoSuchUser, text);
             return None;
         };

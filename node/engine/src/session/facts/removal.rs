@@ -3,6 +3,7 @@
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
+use decury_model::Sentence;
 use decury_model::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
 use decury_model::group_facts::GroupFacts;
 use decury_model::invitation_line;
@@ -60,7 +61,10 @@ impl Facts {
                 if core.secrets.contains(group) { "has no known founder" } else { "is open to any new name" };
             let offer =
                 format!("!secret {user} continues it as your secret group, and invites all other members");
-            return Err((ErrorCode::NotSecret, format!("#{group} {why}, so no one can be removed; {offer}")));
+            return Err((
+                ErrorCode::NotSecret,
+                Sentence::advising(format!("#{group} {why}, so no one can be removed"), offer),
+            ));
         };
         let left_out = self.groups.get(&group).into_iter().flat_map(|known| known.left_out(core, group));
         let mut users = request.users(facts).into_iter().chain(left_out);
@@ -71,22 +75,23 @@ impl Facts {
         let Some(key) = listed.or_else(|| core.known_users.key(user).filter(may_have_key)) else {
             return Err((
                 ErrorCode::NoSuchUser,
-                format!("{} is no member of #{group}", core.names().of(user)),
+                format!("{} is no member of #{group}", core.names().of(user)).into(),
             ));
         };
         let is_founder = charter.founder() == core.me;
         let why = if key == core.me {
-            format!("you are {user}; !e leaves the group")
+            Sentence::advising(format!("you are {user}"), "!e leaves the group")
         } else if !charter.may_remove(core.me) {
-            format!(
-                "only the founder of #{group} and its admins can remove members; !block {user} hides this user from you"
+            Sentence::advising(
+                format!("only the founder of #{group} and its admins can remove members"),
+                format!("!block {user} hides this user from you"),
             )
         } else if !is_founder && charter.may_remove(key) {
-            format!("{user} is the founder or an admin of #{group}, whom no admin can remove")
+            format!("{user} is the founder or an admin of #{group}, whom no admin can remove").into()
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
-            format!(
-                "#{group} has had its {CHARTER_MAX} removals and admins; its founder can renew it with !secret, or \
-                 without this user with !secret {user}"
+            Sentence::advising(
+                format!("#{group} has had its {CHARTER_MAX} removals and admins"),
+                format!("its founder can renew it with !secret, or without this user with !secret {user}"),
             )
         } else {
             return Ok((charter.clone(), key));

@@ -9,6 +9,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
+use decury_model::Sentence;
 use decury_model::charter::{Charter, Decision, ROSTER_MAX};
 use decury_model::conversation::Continuation;
 use decury_model::invitation::SECRET_NAME_MAX;
@@ -138,7 +139,7 @@ impl Facts {
         if is_managed {
             return Err((
                 ErrorCode::NotAllowed,
-                format!("#{group} is secret already; its founder can use !remove USER"),
+                Sentence::advising(format!("#{group} is secret already"), "its founder can use !remove USER"),
             ));
         }
         Ok(())
@@ -255,8 +256,9 @@ impl Facts {
         match (&offers[..], founder.and_then(|key| core.rosters.get(group, key))) {
             (&[(by, name)], _) if name.is_marked() && core.retirements.is_successor(by) => {
                 let name = name.unmarked();
-                let text = format!(
-                    "{name} continues #{group} with a new key; compare codes, and accept it with !trust {name}"
+                let text = Sentence::advising(
+                    format!("{name} continues #{group} with a new key"),
+                    format!("compare codes, and accept it with !trust {name}"),
                 );
                 core.error(re, ErrorCode::KeyMismatch, text);
             }
@@ -279,7 +281,10 @@ impl Facts {
                 core.error(
                     re,
                     ErrorCode::BadCommand,
-                    format!("several members continue #{group}; type {}", choices.join(" or ")),
+                    Sentence::advising(
+                        format!("several members continue #{group}"),
+                        format!("type {}", choices.join(" or ")),
+                    ),
                 );
             }
         }

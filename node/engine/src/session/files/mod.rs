@@ -25,6 +25,7 @@ use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
+use decury_model::Sentence;
 use decury_model::{
     Arrival, Chat, ErrorCode, FileHash, FileNote, FileOffer, FileReport, FileState, JournalRecord, Notice,
     Origin, Original, SessionEvent,
@@ -204,13 +205,11 @@ impl Files {
             return no_such_file(core, re, number);
         };
         let why = match file.state {
-            FileState::Offered if file.is_sent_by(me) => "this is your own file".to_owned(),
-            FileState::Running => "this file is on its way already".to_owned(),
+            FileState::Offered if file.is_sent_by(me) => "this is your own file".into(),
+            FileState::Running => "this file is on its way already".into(),
             FileState::Complete => {
-                format!(
-                    "{} has arrived already; to get it again, type !cancel {} first",
-                    file.offer.name, file.number
-                )
+                let advice = format!("to get it again, type !cancel {} first", file.number);
+                Sentence::advising(format!("{} has arrived already", file.offer.name), advice)
             }
             FileState::Offered | FileState::Cancelled | FileState::Failed => {
                 // The path of the user's own file is no part of a download.
@@ -595,8 +594,8 @@ fn report_forgotten(core: &mut Core, file: FileReport) {
 
 fn no_such_file(core: &mut Core, re: Option<u64>, number: Option<u32>) {
     let text = match number {
-        Some(number) => format!("there is no file {number}; !files lists them"),
-        None => "no one has offered you a file".to_owned(),
+        Some(number) => Sentence::advising(format!("there is no file {number}"), "!files lists them"),
+        None => "no one has offered you a file".into(),
     };
     core.error(re, ErrorCode::NoSuchFile, text);
 }

@@ -2,6 +2,7 @@
 
 use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
+use decury_model::Sentence;
 use decury_model::{Chat, ErrorCode, Invitation, Notice};
 
 use super::Groups;
@@ -17,7 +18,8 @@ impl Groups {
     ) -> Option<GroupName> {
         let group = group.or(self.current());
         if group.is_none() {
-            let text = "no current group; use !j GROUP to join one, or !w GROUP to switch";
+            let text =
+                Sentence::advising("no current group", "use !j GROUP to join one, or !w GROUP to switch");
             core.error(re, ErrorCode::NoCurrentGroup, text);
         }
         group

@@ -262,7 +262,7 @@ impl Groups {
             JoinError::Already => ErrorCode::AlreadyJoined,
             JoinError::TooManyGroups => ErrorCode::TooManyGroups,
         };
-        self.fail(core, group, intent, (code, format!("cannot join #{group}: {error}")))
+        self.fail(core, group, intent, (code, format!("cannot join #{group}: {error}").into()))
     }
 
     fn refresh(&mut self, core: &mut Core, group: GroupName, contacts: &[NodeContact]) {
@@ -318,7 +318,7 @@ impl Groups {
             membership::Refusal::NameTaken => {
                 let user = core.config.name;
                 let text = format!("#{group} already has a member called {user}; group not joined");
-                (ErrorCode::NameTaken, text)
+                (ErrorCode::NameTaken, text.into())
             }
             membership::Refusal::NotHere => {
                 core.endpoint.doubt_groups(core.now, core.public_name(group));
@@ -347,7 +347,7 @@ impl Groups {
         if *until <= core.now {
             let intent = *intent;
             let text = format!("no answer from the members of #{group}; group not joined");
-            return self.abort(core, group, intent, (ErrorCode::Unreachable, text));
+            return self.abort(core, group, intent, (ErrorCode::Unreachable, text.into()));
         }
         *refresh = None;
         let order = *order;
@@ -396,7 +396,7 @@ pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
 
 fn full(group: GroupName) -> Refusal {
     let text = format!("#{group} is full (limit: ten members); try again when a member has left");
-    (ErrorCode::GroupFull, text)
+    (ErrorCode::GroupFull, text.into())
 }
 
 /// Translates the tracker's refusal of a join into an error.
@@ -408,5 +408,5 @@ fn refused(group: GroupName, failure: QuestionFailure) -> Refusal {
         }
         failure => (ErrorCode::TrackerUnavailable, failure.to_string()),
     };
-    (code, format!("cannot join #{group}: {why}"))
+    (code, format!("cannot join #{group}: {why}").into())
 }

@@ -120,7 +120,7 @@ pub(crate) fn offered_key(core: &Core, user: UserName) -> Result<Option<UserKey>
     if user.is_marked() && core.retirements.is_retired(key) {
         return Err((
             ErrorCode::NotAllowed,
-            format!("the key of {user} is retired, and cannot be trusted again"),
+            format!("the key of {user} is retired, and cannot be trusted again").into(),
         ));
     }
     if user.is_marked() {
@@ -132,7 +132,7 @@ pub(crate) fn offered_key(core: &Core, user: UserName) -> Result<Option<UserKey>
             claims.iter().map(|key| format!("!trust {}", core.name_of(user, *key))).collect();
         let text =
             format!("several new keys claim to be {user}; compare codes, and type {}", marked.join(" or "));
-        return Err((ErrorCode::KeyMismatch, text));
+        return Err((ErrorCode::KeyMismatch, text.into()));
     }
     Ok(claims.first().copied())
 }

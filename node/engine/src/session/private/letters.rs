@@ -71,7 +71,7 @@ impl PrivateMessages {
                 "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
                  !verify {to}"
             );
-            return self.refuse_unsent(core, to, (ErrorCode::KeyMismatch, text));
+            return self.refuse_unsent(core, to, (ErrorCode::KeyMismatch, text.into()));
         }
         self.accept(core, to);
         self.queues.pause(core.now, to);
@@ -117,7 +117,12 @@ impl PrivateMessages {
                     let text = format!(
                         "a storage limit at the tracker is reached; the message will be sent when {to} is back"
                     );
-                    core.emit(SessionEvent::Error { re, code: ErrorCode::MailboxFull, id: Some(id), text });
+                    core.emit(SessionEvent::Error {
+                        re,
+                        code: ErrorCode::MailboxFull,
+                        id: Some(id),
+                        text: text.into(),
+                    });
                 }
             }
             Err(QuestionFailure::Refused(TrackerRefusal::NotSaved)) => {

@@ -35,6 +35,7 @@ use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError, StoredMessage};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
+use decury_model::Sentence;
 use decury_model::invitation_line;
 use decury_model::journal_record::{UnconfirmedMessage, UnsentLine};
 use decury_model::obstacle::AbsenceCause;
@@ -116,7 +117,10 @@ impl PrivateMessages {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
         } else if core.retirements.is_retired(core.me) && re.is_some() {
-            let text = "this computer's key is retired, so others drop what it writes; type !newkey first";
+            let text = Sentence::advising(
+                "this computer's key is retired, so others drop what it writes",
+                "type !newkey first",
+            );
             core.error(re, ErrorCode::NotAllowed, text);
         } else if core.config.host.is_some() && core.known_users.key(to).is_none() {
             core.error(
@@ -128,7 +132,10 @@ impl PrivateMessages {
             core.error(
                 re,
                 ErrorCode::NotAllowed,
-                format!("you have blocked {to}; to write, first type !unblock {to}"),
+                Sentence::advising(
+                    format!("you have blocked {to}"),
+                    format!("to write, first type !unblock {to}"),
+                ),
             );
         } else if self.queues.is_full(to, text.len()) {
             let text = format!("too many messages are waiting for {to}; message not sent");
@@ -264,7 +271,7 @@ impl PrivateMessages {
             Whereabouts::Namesake(other) if core.is_rejected(other) => return self.hold(core, to),
             Whereabouts::Namesake(other) => other_key(to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
-                (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}"))
+                (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}").into())
             }
             Whereabouts::OutOfReach(None, Silent)
             | Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::Away)) => not_here(to),
@@ -276,7 +283,7 @@ impl PrivateMessages {
             }
             Whereabouts::Unknown(_) => (
                 ErrorCode::TrackerUnavailable,
-                format!("{to} is in none of your groups, and no tracker answers; message not sent"),
+                format!("{to} is in none of your groups, and no tracker answers; message not sent").into(),
             ),
         };
         self.refuse_unsent(core, to, refusal);
@@ -290,7 +297,12 @@ impl PrivateMessages {
         {
             let text = format!("unknown user {to}; {} is given up", private_codec::text(id, text).excerpt());
             core.give_up_private(to, id);
-            core.emit(SessionEvent::Error { re, code: ErrorCode::NoSuchUser, id: Some(id), text });
+            core.emit(SessionEvent::Error {
+                re,
+                code: ErrorCode::NoSuchUser,
+                id: Some(id),
+                text: text.into(),
+            });
         }
     }
 
@@ -311,7 +323,12 @@ impl PrivateMessages {
             core.give_up_private(by, id);
             let text = private_codec::text(id, text).excerpt();
             let text = format!("{by} may not get {text}, because this computer's key is retired");
-            return core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
+            return core.emit(SessionEvent::Error {
+                re,
+                code: ErrorCode::Abandoned,
+                id: Some(id),
+                text: text.into(),
+            });
         }
         let is_late = matches!(status, KnownStatus::Unconfirmed | KnownStatus::Carried | KnownStatus::Stored);
         let late = is_late.then(|| private_codec::text(id, text));
@@ -325,14 +342,19 @@ impl PrivateMessages {
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; it will be sent again when {to} is back");
-            core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text });
+            core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text: text.into() });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
             core.give_up_private(to, id);
             let text = private_codec::text(id, text).excerpt();
             let to = core.names().of(to);
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
-            core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
+            core.emit(SessionEvent::Error {
+                re,
+                code: ErrorCode::Abandoned,
+                id: Some(id),
+                text: text.into(),
+            });
         }
     }
 
@@ -350,7 +372,12 @@ impl PrivateMessages {
             core.give_up_private(to, id);
             if payload::hidden(Chat::User(to), &text).is_none() {
                 let text = format!("{said} has not reached {to}, and is deleted");
-                core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(id), text });
+                core.emit(SessionEvent::Error {
+                    re: None,
+                    code: ErrorCode::Abandoned,
+                    id: Some(id),
+                    text: text.into(),
+                });
                 self.withdraw(core, to, id);
                 lines.push(id);
             }
@@ -383,7 +410,12 @@ impl PrivateMessages {
                     format!("{to} has not confirmed {text}; it will be sent again at the next start")
                 }
             };
-            core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
+            core.emit(SessionEvent::Error {
+                re,
+                code: ErrorCode::Abandoned,
+                id: Some(id),
+                text: text.into(),
+            });
         }
     }
 }
@@ -444,20 +476,21 @@ fn may_show_card(core: &Core, node: Incarnation) -> bool {
 }
 
 fn other_key(to: UserName, other: UserName) -> Refusal {
-    let text = format!(
-        "{other} has a different key from the {to} you know; message not sent. Write to {other} if you mean that user, or \
-         compare codes with !verify {other}"
-    );
+    let text =
+        Sentence::from(format!("{other} has a different key from the {to} you know; message not sent"))
+            .with_advice(&format!(
+                ". Write to {other} if you mean that user, or compare codes with !verify {other}"
+            ));
     (ErrorCode::KeyMismatch, text)
 }
 
 fn not_found(core: &Core, to: UserName) -> Refusal {
     match core.seen().contains(&to) {
         true => not_here(to),
-        false => (ErrorCode::NoSuchUser, format!("unknown user {to}; message not sent")),
+        false => (ErrorCode::NoSuchUser, format!("unknown user {to}; message not sent").into()),
     }
 }
 
 fn not_here(to: UserName) -> Refusal {
-    (ErrorCode::NotHere, format!("{to} is away; message not sent"))
+    (ErrorCode::NotHere, format!("{to} is away; message not sent").into())
 }

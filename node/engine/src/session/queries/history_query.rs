@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use decury_model::Sentence;
 use decury_model::journal_record::{Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble};
 use decury_model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
 
@@ -72,8 +73,10 @@ impl HistoryQueries {
             Ok(None) => match chats.iter().copied().find(is_mine) {
                 Some(chat) => core.emit(SessionEvent::History { re, chat, messages: Vec::new() }),
                 None => {
-                    let text =
-                        "no stored messages of that group or user; usage: !h [GROUP|USER] [N]".to_owned();
+                    let text = Sentence::advising(
+                        "no stored messages of that group or user",
+                        "usage: !h [GROUP|USER] [N]",
+                    );
                     core.error(re, ErrorCode::NoSuchGroup, text);
                 }
             },

@@ -2,6 +2,7 @@
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
+use decury_model::Sentence;
 use decury_model::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::payload::extra::Extra;
 use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
@@ -94,22 +95,22 @@ fn is_private(message: MessageRef) -> String {
 fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refusal> {
     let from = original.from;
     Some(match response {
-        _ if original.is_withdrawn => {
-            (ErrorCode::NoSuchMessage, "this message has been withdrawn".to_owned())
-        }
+        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been withdrawn".into()),
         Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => (
             ErrorCode::NotAllowed,
             format!(
                 "this message is from {}; only its author can edit or withdraw it",
                 core.names().of(from)
-            ),
+            )
+            .into(),
         ),
-        Response::Amend(Change::Edit(_)) if !original.is_text => {
-            (ErrorCode::NotAllowed, "the offer of a file cannot be edited; !unsend withdraws it".to_owned())
-        }
+        Response::Amend(Change::Edit(_)) if !original.is_text => (
+            ErrorCode::NotAllowed,
+            Sentence::advising("the offer of a file cannot be edited", "!unsend withdraws it"),
+        ),
         Response::Amend(Change::Edit(text)) | Response::Reply(text) if text.len() > RESPONSE_MAX => (
             ErrorCode::TooLong,
-            format!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent"),
+            format!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent").into(),
         ),
         _ => return None,
     })

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
+use decury_model::Sentence;
 use decury_model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use decury_model::payload::group_codec;
 use decury_model::{
@@ -187,7 +188,7 @@ impl Session {
                 self.core.error(
                     re,
                     ErrorCode::NoSuchUser,
-                    format!("you have met no one called {user}; !u lists the users"),
+                    Sentence::advising(format!("you have met no one called {user}"), "!u lists the users"),
                 );
             }
             _ => {
@@ -236,7 +237,7 @@ impl Session {
     fn query_history(&mut self, re: Option<u64>, mut chats: Vec<Chat>, last: usize, part: HistoryPart) {
         if chats.is_empty() {
             let Some(current) = self.groups.current_chat() else {
-                let text = "no current group; use !h GROUP or !h USER";
+                let text = Sentence::advising("no current group", "use !h GROUP or !h USER");
                 return self.core.error(re, ErrorCode::NoCurrentGroup, text);
             };
             chats.push(current);

@@ -2,6 +2,7 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
+use decury_model::Sentence;
 use decury_model::journal_record::Lookup;
 use decury_model::payload::note::Note;
 use decury_model::payload::stamp::Stamp;
@@ -112,7 +113,7 @@ impl Session {
             return self.core.error(
                 re,
                 missing,
-                "no current conversation; use !w GROUP or !w @USER".to_owned(),
+                Sentence::advising("no current conversation", "use !w GROUP or !w @USER"),
             );
         }
         let is_behind = match chat {

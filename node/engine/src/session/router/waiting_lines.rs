@@ -154,7 +154,7 @@ impl Part for WaitingLines {
                         re: line.re(),
                         code: ErrorCode::Abandoned,
                         id: None,
-                        text,
+                        text: text.into(),
                     });
                 }
                 _ => core.abandoned(line.re()),

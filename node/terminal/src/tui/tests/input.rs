@@ -84,7 +84,7 @@ fn text_after_a_change_never_reaches_the_former_conversation() {
         re,
         code: ErrorCode::GroupFull,
         id: None,
-        text: "#attic is full".to_owned(),
+        text: "#attic is full".into(),
     });
     stage.shows("#attic is full\n > mo▏");
 
@@ -117,7 +117,7 @@ fn a_message_that_the_node_refuses_returns_to_the_input() {
         re,
         code: ErrorCode::Busy,
         id: None,
-        text: "too many lines wait".to_owned(),
+        text: "too many lines wait".into(),
     });
     stage.shows("too many lines wait\n #camp> hello▏");
 }
@@ -214,7 +214,7 @@ fn no_note_quotes_a_private_message_that_waits() {
         re,
         code: ErrorCode::NotHere,
         id: Some(id),
-        text: "\"oops\" waits".to_owned(),
+        text: "\"oops\" waits".into(),
     });
     stage.shows("bob is away");
     stage.lacks("oops");

@@ -87,7 +87,7 @@ fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
         knock: None,
         codes: Vec::new(),
         choices: Vec::new(),
-        page_text: None,
+        page_text: String::new(),
     }
 }
 

@@ -134,7 +134,7 @@ fn a_repeated_line_runs_once_and_each_attempt_gets_its_answer() {
 
     let (mut early, _) = test.lean_page();
     test.types(&mut early, &hello("a", &mark));
-    test.happens(SessionEvent::Error { re, code: ErrorCode::NotAMember, id: None, text: "no".to_owned() });
+    test.happens(SessionEvent::Error { re, code: ErrorCode::NotAMember, id: None, text: "no".into() });
     let (mut late, _) = test.lean_page();
     test.types(&mut late, &hello("a", &mark));
     let events = test.events(&mut early);
