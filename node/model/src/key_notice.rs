@@ -78,7 +78,7 @@ impl KeyNotice {
                 )
             }
             Self::TrustNeeded(user) => {
-                format!("{} has a new key; your message waits here until you type !trust {user}", names.of(*user))
+                format!("{} has a new key; your message waits here until you have compared codes with !verify {user}", names.of(*user))
             }
             Self::AdminAwaited(group, admins) if admins.is_empty() => {
                 format!("no one in #{group} can accept your new key; !secret continues the group with you as its founder")
