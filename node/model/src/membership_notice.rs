@@ -60,9 +60,10 @@ impl MembershipNotice {
                     "this #{name} is another group than the one you have left; !h {group} shows that one's messages"
                 )
             }
-            Self::SuccessorAsked { group, heir, .. } => format!(
-                "only you can remove members from #{group}, so who takes over? Name someone with !admin USER. Otherwise it is \
-                 {}, who joined first, and you leave in 20 seconds, or at once with !e {group}",
+            Self::SuccessorAsked { group, heir, others } => format!(
+                "only you can remove members from #{group}, so who takes over? Choose with !admin {heir}, or {}. Otherwise it \
+                 is {}, who joined first, and you leave in 20 seconds, or at once with !e {group}",
+                Vec::from_iter(others.iter().map(|other| format!("!admin {other}"))).join(", or "),
                 names.of(*heir)
             ),
             Self::Farewell(group, absent, is_whole) => format!(

@@ -7,7 +7,8 @@ use decury::endpoint::Cause;
 use decury_model::qr_code;
 use decury_model::timeline::lines;
 use decury_model::{
-    AlertRules, Arrival, Chat, HostName, Invitation, Notice, Origin, Program, SessionEvent, UserSummary,
+    AlertRules, Arrival, Chat, HostName, Invitation, MembershipNotice, Notice, Origin, Program, SessionEvent,
+    UserSummary,
 };
 use decury_tracker::protocol::figures::Figures;
 
@@ -86,6 +87,11 @@ impl StatusLines {
         if let SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } = *event {
             self.leaving.insert((group, user));
         }
+        if let SessionEvent::Notice { notice: Notice::Membership(notice), .. } = event
+            && let MembershipNotice::SuccessorAsked { group, .. } = notice
+        {
+            self.leaving.extend(model.me().map(|me| (*group, me)));
+        }
         let is_in_view = |&(group, user): &(GroupName, UserName)| {
             model.group(group).is_some_and(|group| group.members.contains(&user))
         };
@@ -155,8 +161,10 @@ impl StatusLines {
             SessionEvent::View { group, joined, left, cause, .. } => {
                 self.changes(model, *group, joined, left, *cause)?
             }
-            // Only a command leaves a group for good.
-            SessionEvent::Left { re: None, group } => {
+            // Only a command leaves a group for good, perhaps after the question about a successor.
+            SessionEvent::Left { re: None, group }
+                if !model.me().is_some_and(|me| self.leaving.contains(&(*group, me))) =>
+            {
                 format!("you are no longer connected to #{group}")
             }
             SessionEvent::Left { group, .. } => format!("you have left #{group}"),

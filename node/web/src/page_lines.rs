@@ -19,7 +19,7 @@ use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
 
-const NAME_THE_GROUP: &str = "name the group, as in !p #lobby hello";
+const NAME_THE_GROUP: &str = "no group is open here; open one, or name it, as in #lobby";
 
 /// The places of the files that a page may name.
 #[derive(Debug)]

@@ -40,10 +40,15 @@ impl Notice {
             }
             Notice::Membership(MembershipNotice::SuccessorAsked { group, heir, others }) => {
                 let candidates = [heir].into_iter().chain(others);
-                candidates.map(|user| choice(names.of(*user), format!("!admin {user} #{group}"))).collect()
+                let candidates =
+                    candidates.map(|user| choice(names.of(*user), format!("!admin {user} #{group}")));
+                candidates.chain([choice("Leave now", format!("!e {group}"))]).collect()
             }
             Notice::KeyChanged { user } | Notice::Key(KeyNotice::TrustNeeded(user)) => {
                 vec![choice("Compare codes", format!("!verify {user}"))]
+            }
+            Notice::VerifyCode { user, code } => {
+                vec![choice("The codes match", format!("!verify {user} {code}"))]
             }
             Notice::Key(KeyNotice::KeyRetired(user, _)) => {
                 vec![choice("The codes match", format!("!trust {user}"))]

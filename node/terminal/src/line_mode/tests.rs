@@ -265,6 +265,16 @@ fn a_member_who_leaves_for_good_gets_one_line_and_may_go_away_later() {
 }
 
 /// Creates a later view of the lobby.
+#[test]
+fn the_user_has_left_a_group_after_the_question_about_a_successor() {
+    let (group, heir, others) = (name("lobby"), name("bob"), vec![name("cid")]);
+    let notice = decury_model::MembershipNotice::SuccessorAsked { group, heir, others }.into();
+    let asked = SessionEvent::Notice { re: Some(1), notice };
+    let left = SessionEvent::Left { re: None, group };
+    let (out, _) = shown(true, &[ready(None), joined(&["alice", "bob", "cid"], true), asked, left]);
+    assert!(out.contains("!admin bob, or !admin cid") && out.contains("you have left #lobby"), "{out}");
+}
+
 fn view(members: &[&str], joined: &[&str], left: &[&str], cause: Cause) -> SessionEvent {
     let SessionEvent::Joined { group, view, .. } = self::joined(members, true) else { panic!() };
     let names = |names: &[&str]| names.iter().map(|text| name(text)).collect();

@@ -10,7 +10,7 @@ import { showInvitation } from './invite.js';
 import { close, notice } from './notices.js';
 import { post } from './outbox.js';
 import { findMessage, me } from './scene.js';
-import { command } from './sheet.js';
+import { command, report } from './sheet.js';
 import { changed, open, shut, toEnd, view } from './view.js';
 
 /** @import { Answer } from './answers.js' */
@@ -91,6 +91,7 @@ function show({ chat, text }, answer) {
   const [, first, rest = ''] = text.trim().match(/^\S+\s*(\S*)\s*(.*)/s) ?? [];
   if (event === 'invite') showInvitation(answer.text, first ? `#${first.replace(/^#/, '')}` : chat);
   else if (kind === 'exported') downloadExport(rest.replace(/^(["'])(.*)\1$/, '$2'));
+  else if (user && text.startsWith('!invite ')) notice({ text: `The invitation goes to ${user}.` });
   else if (user && `@${user}` !== chat) open(`@${user}`);
   // Opening the group would send it the next line, which may be meant for one person.
   else if (event === 'sent' && group && `#${group}` !== chat) notice({ text: `Sent to #${group}.` });
@@ -125,7 +126,10 @@ export function refused(entry, error) {
     notice({ kind: 'question', text: warning, choices: [!me.host && ['Join', instead(`!j ${text}`, {})], send] });
   } else if (send && (error.code === 'looks_like_command' || (how.pasted && error.code === 'bad_command'))) {
     notice({ kind: 'question', text: error.text, choices: [send] });
-  } else notice(error);
+  } else if (text.startsWith('!')) {
+    // A user who types commands gets advice about commands. A typed name keeps its small letters.
+    notice({ ...error, user: text.split(/\s+@?/).find((word) => error.text.startsWith(`${word} `)) });
+  } else report(error);
 }
 
 /**
