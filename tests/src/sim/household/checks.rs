@@ -55,6 +55,29 @@ pub(super) fn has_not_followed(diary: &Diary, host: HostId) -> Verdict {
     })
 }
 
+/// Checks that a computer has company in the group, or that its user is told why not.
+pub(super) fn is_in_or_told(diary: &Diary, host: HostId) -> Verdict {
+    let user = &diary.users[host.0];
+    let has_company = user.view.as_ref().is_some_and(|(_, users)| users.len() > 1);
+    let is_told = ["following", "place_taken", "unreachable"].iter().any(|kind| user.notices.contains(kind));
+    require(has_company || is_told, "cut off", || format!("{host} is alone, and is not told why"))
+}
+
+/// Checks that a change of the group's key has left a list of its members in the conversation.
+pub(super) fn has_seen_who_stays(diary: &Diary, host: HostId) -> Verdict {
+    let is_list = |line: &String| line.contains("goes on with") || line.contains("invitation goes to");
+    require(diary.users[host.0].lines.iter().any(is_list), "who stays", || {
+        format!("{host} does not see who has the new key")
+    })
+}
+
+pub(super) fn has_left(setup: &Setup, diary: &Diary, host: HostId) -> Verdict {
+    let mut places = diary.users[host.0].disk.iter().flat_map(|disk| disk.restored().groups);
+    require(places.all(|place| place.group != setup.group), "departures", || {
+        format!("{host} is still in the group")
+    })
+}
+
 /// Checks that no history has both of these texts.
 pub(super) fn are_apart(diary: &Diary, host: HostId, texts: [u64; 2]) -> Verdict {
     let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };

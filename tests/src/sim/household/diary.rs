@@ -9,7 +9,9 @@ use decury::base::limits::STORE_MESSAGES;
 use decury::identity::UserKey;
 use decury_engine::rig::NodeDisk;
 use decury_model::journal_record::HistoryEntry;
-use decury_model::{Arrival, Change, Chat, KeyNotice, Notice, Origin, PeopleNotice, SessionEvent, Text};
+use decury_model::{
+    Arrival, Change, Chat, KeyNotice, Names, Notice, Origin, PeopleNotice, SessionEvent, Text,
+};
 
 use super::Verdict;
 use super::notifications::Desktop;
@@ -52,6 +54,14 @@ pub(super) struct User {
     knows_retirement: bool,
     /// The kinds of this run's notices.
     pub(super) notices: BTreeSet<&'static str>,
+    /// Those among them that offer answers.
+    pub(super) questions: Vec<Notice>,
+    /// The notices that have ever stayed in a conversation.
+    pub(super) lines: Vec<String>,
+    /// The last admin that this computer has reported.
+    pub(super) admin: Option<HostId>,
+    /// Whether the user has confirmed a thief's code, and not corrected that yet.
+    pub(super) is_misled: bool,
     pub(super) view: Option<(ViewId, BTreeSet<HostId>)>,
     pub(super) disk: Option<NodeDisk>,
     backup: Option<NodeDisk>,
@@ -118,6 +128,10 @@ pub(super) struct Diary {
     /// The computer that a thief has, and the texts whose writers knew that its key is retired.
     pub(super) stolen: Option<HostId>,
     barred: BTreeSet<u64>,
+    /// The user who has made each key.
+    owners: BTreeMap<UserKey, HostId>,
+    /// The user who has lost all data. Until a member has accepted the new key, it takes the old one's end for a removal.
+    pub(super) afresh: Option<HostId>,
     pub(super) reached: Reached,
     pub(super) ledger: Rc<RefCell<Ledger>>,
 }
@@ -132,11 +146,16 @@ impl Diary {
         match user.backup.take() {
             None => user.backup = user.disk.clone(),
             backup => {
-                user.restored = backup;
-                user.got.clear();
+                self.restore(host, backup);
                 self.count("restored backups");
             }
         }
+    }
+
+    /// Lets the next run of a host begin with this disk.
+    pub(super) fn restore(&mut self, host: HostId, disk: Option<NodeDisk>) {
+        self.users[host.0].restored = disk;
+        self.users[host.0].got.clear();
     }
 
     pub(super) fn note_invitation(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {
@@ -155,7 +174,8 @@ impl Diary {
         let line = String::from_utf8_lossy(line);
         let text =
             line.rsplit_once("text").and_then(|(_, rest)| rest.split_once("end")?.0.parse::<u64>().ok());
-        if self.users[host.0].knows_retirement && self.stolen != Some(host) {
+        let user = &self.users[host.0];
+        if user.knows_retirement && !user.is_misled && self.stolen != Some(host) {
             self.barred.extend(text);
         }
     }
@@ -194,10 +214,13 @@ impl Diary {
         user.read_here.contains(&id) || is_read_elsewhere
     }
 
-    pub(super) fn begin_run(&mut self, host: HostId, disk: NodeDisk, is_new: bool) {
+    pub(super) fn begin_run(&mut self, setup: &Setup, host: HostId, disk: NodeDisk, is_new: bool) {
+        let restored = disk.restored();
+        self.owners.entry(restored.user.key()).or_insert(setup.owner(host));
         let user = &mut self.users[host.0];
-        user.knows_retirement = !disk.restored().retirements.is_empty();
+        user.knows_retirement = !restored.retirements.is_empty();
         user.notices.clear();
+        user.questions.clear();
         user.disk = Some(disk);
         user.view = None;
         user.placed = None;
@@ -212,13 +235,16 @@ impl Diary {
     }
 
     pub(super) fn note_event(&mut self, setup: &Setup, host: HostId, event: &SessionEvent) -> Verdict {
-        let host_of = |user: UserName| setup.hosts().find(|other| setup.name(*other) == user.unmarked());
+        let host_of = |user: UserName| setup.all_hosts().find(|other| setup.name(*other) == user.unmarked());
         if let SessionEvent::Message(arrival) = event {
             self.check_audience(setup, host, &arrival.message.text)?;
         }
         let user = &mut self.users[host.0];
         if let SessionEvent::Notice { notice, .. } = event {
             user.notices.insert(notice.kind());
+            if !notice.choices(&Names::default()).is_empty() {
+                user.questions.push(notice.clone());
+            }
             user.knows_retirement |=
                 matches!(notice, Notice::Key(key) if !matches!(key, KeyNotice::Recalled { .. }));
         }
@@ -237,14 +263,21 @@ impl Diary {
             SessionEvent::Invite { text, .. } => user.asked_invitation.clone_from(text),
             SessionEvent::Notice { notice: Notice::Key(KeyNotice::KeyReplaced(key)), .. } => {
                 user.new_key = Some(*key);
+                self.owners.insert(*key, setup.owner(host));
                 user.view = None;
             }
             SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
-                user.view = Some((view.id, view.names().filter_map(host_of).collect()));
+                let owners = view.members.iter().filter_map(|member| self.owners.get(&member.key?));
+                user.view = Some((view.id, owners.copied().collect()));
                 user.placed = None;
             }
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(_, removed)), .. } => {
-                user.removed.extend(host_of(*removed));
+                user.removed.extend(host_of(*removed).filter(|host| Some(*host) != self.afresh));
+            }
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Admin(group, admin)), .. }
+                if *group == setup.group =>
+            {
+                user.admin = host_of(*admin);
             }
             SessionEvent::PrivateSent { id, .. } => {
                 user.last_private = Some(*id);

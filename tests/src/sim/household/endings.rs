@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use decury::base::rng::Rng;
 
-use super::setup::FOUNDER;
+use super::setup::{FOUNDER, NAMESAKE};
 use super::year::Story;
-use super::{HouseholdRun, Verdict, checks};
+use super::{DAY, HouseholdRun, Verdict, checks};
 use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
     /// Returns the members whose programs sync, in the order in which they have joined.
-    fn modern_people(&self) -> Vec<HostId> {
+    pub(super) fn modern_people(&self) -> Vec<HostId> {
         let mut people = self.people();
         people.retain(|host| Some(*host) != self.setup.outdated);
         people
@@ -26,18 +26,23 @@ impl HouseholdRun<'_> {
     }
 
     /// Waits until a host has reported a notice of this kind in its present run.
-    fn await_notice(&mut self, host: HostId, kind: &'static str, promise: &'static str) -> Verdict {
+    pub(super) fn await_notice(
+        &mut self,
+        host: HostId,
+        kind: &'static str,
+        promise: &'static str,
+    ) -> Verdict {
         self.wait(|_, diary| checks::has_notice(diary, host, kind, promise))
     }
 
     /// Types a line, and lets it take effect.
-    fn run_line(&mut self, host: HostId, line: String) {
+    pub(super) fn run_line(&mut self, host: HostId, line: String) {
         self.type_line(host, line);
         self.world.run_for(Duration::from_secs(4));
     }
 
     /// Writes a text that only these users may ever get.
-    fn write_for(&mut self, host: HostId, command: &str, audience: &[HostId]) -> u64 {
+    pub(super) fn write_for(&mut self, host: HostId, command: &str, audience: &[HostId]) -> u64 {
         let text = self.write(host, command, "");
         self.diary.borrow_mut().audiences.insert(text, BTreeSet::from_iter(audience.iter().copied()));
         text
@@ -117,40 +122,82 @@ impl HouseholdRun<'_> {
         if Some(leaver) == self.setup.always_on {
             return Ok(());
         }
+        let computers = self.computers(leaver);
+        if computers.len() > 1 {
+            self.meet(&computers)?;
+        }
         self.count("departures");
-        self.leave(leaver, FOUNDER)
+        self.leave(leaver, FOUNDER)?;
+        match computers[..] {
+            // An outdated program would let the other computer in.
+            [_, other] if !self.has_outdated_member() => self.return_unaware(other),
+            _ => Ok(()),
+        }
+    }
+
+    /// A computer starts that has not heard of its user's departure. It must get nothing new, and leave too.
+    fn return_unaware(&mut self, computer: HostId) -> Verdict {
+        self.meet(&self.members())?;
+        self.write_for(FOUNDER, "", &self.people());
+        self.morning(&[computer]);
+        self.wait(|run, diary| checks::has_left(&run.setup, diary, computer))?;
+        self.count("computers of a user who has left");
+        self.night();
+        Ok(())
     }
 
     /// Draws one of the stories after which the founder no longer invites or removes anyone, or none.
     pub(super) fn draw_ending(&self, rng: &mut Rng) -> Option<Story> {
         let members = self.members();
         let stolen = self.setup.twin().filter(|twin| members.contains(twin));
-        // A member whose program knows nothing of retired keys passes messages on to them.
-        let stolen = stolen.filter(|_| self.setup.outdated.is_none_or(|host| !members.contains(&host)));
-        match (rng.below(6), stolen) {
+        let has_one_computer = |user| self.computers(user).len() == 1;
+        match (rng.below(8), stolen) {
             _ if self.modern_people().len() < 2 => None,
+            (3, _) => Some(Story::HandOver),
+            (4, _) => Some(Story::Continuation),
+            // A member whose program knows nothing of retired keys passes messages on to them.
+            _ if self.has_outdated_member() => {
+                [Some(Story::HandOver), Some(Story::Continuation), None][rng.below(3) as usize]
+            }
             (0..3, Some(laptop)) => Some(Story::Theft(laptop)),
-            (0 | 3, _) => Some(Story::HandOver),
-            (1 | 4, _) => Some(Story::Continuation),
+            (0 | 5, _) if has_one_computer(NAMESAKE) => Some(Story::FreshStart),
+            (1 | 6, _) if has_one_computer(FOUNDER) && self.people().len() > 3 => Some(Story::OldBackup),
             _ => None,
         }
     }
 
-    /// Whether a computer that has not heard of its user's departure may have brought the user back (`docs/promises.md`).
+    /// Whether an outdated program may have let in a computer that has not heard of its user's departure.
     fn may_have_returned(&self) -> bool {
-        self.setup.twin_of.is_some_and(|user| self.diary.borrow().users[user.0].is_removed)
+        self.setup.outdated.is_some()
+            && self.setup.twin_of.is_some_and(|user| self.diary.borrow().users[user.0].is_removed)
     }
 
-    /// The founder leaves without naming anyone, and the member who has joined first can remove others.
+    /// The founder leaves without naming anyone, and the person who has joined first can remove others.
     pub(super) fn hand_over(&mut self) -> Verdict {
         // That user could be the heir.
         if self.may_have_returned() {
             return Ok(());
         }
-        let heir = self.modern_people()[1];
+        let mut people = self.modern_people();
+        people.retain(|host| *host != FOUNDER && Some(*host) != self.setup.pi());
+        let Some(&first) = people.first() else { return Ok(()) };
         self.meet(&self.members())?;
         self.night();
-        self.leave(FOUNDER, heir)?;
+        self.leave(FOUNDER, first)?;
+        // A desktop that is always on counts as a person's once someone has written on one of that user's screens.
+        let heir = self.diary.borrow().users[FOUNDER.0].admin;
+        let is_due = |heir: &HostId| {
+            *heir == first || (self.setup.always_on == Some(first) && people.get(1) == Some(heir))
+        };
+        let Some(heir) = heir.filter(is_due) else {
+            return match (heir, &people[..]) {
+                (None, &[only]) if self.setup.always_on == Some(only) => Ok(()),
+                _ => Err(("succession", format!("the office has passed to {heir:?}, and not to {first}"))),
+            };
+        };
+        if self.setup.pi() == Some(HostId(1)) {
+            self.count("a Pi that joined first");
+        }
         self.meet(&self.members())?;
         let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != heir));
         if others.len() > 1 {
@@ -173,14 +220,16 @@ impl HouseholdRun<'_> {
             return Ok(());
         }
         self.meet(&self.members())?;
-        self.night();
+        let is_same_evening = self.rng.chance(1, 2);
+        if !is_same_evening {
+            self.night();
+        }
         for host in self.computers(FOUNDER) {
             self.world.kill(host);
             self.diary.borrow_mut().users[host.0].joined = None;
         }
         let mut people = self.modern_people();
-        let unattended =
-            people.iter().position(|host| Some(*host) == self.setup.always_on && people.len() > 1);
+        let unattended = people.iter().position(|host| Some(*host) == self.setup.pi() && people.len() > 1);
         let unattended = unattended.map(|place| people.remove(place));
         let founder = people[0];
         self.meet(&[founder])?;
@@ -194,12 +243,14 @@ impl HouseholdRun<'_> {
             }
             self.night();
             self.morning(&[founder, member]);
-            self.await_notice(member, "continued", "following")?;
-            self.type_line(member, "!follow".to_owned());
+            self.press(member, "Follow")?;
             self.wait(|run, diary| checks::together(&run.setup, diary, &[founder, member]))?;
             self.world.run_for(Duration::from_secs(2));
         }
         if let Some(host) = unattended {
+            if people.len() == 1 {
+                self.follow_one_person(host, founder, is_same_evening)?;
+            }
             self.await_notice(host, "followed", "following")?;
             self.count("unattended followers");
         }
@@ -208,47 +259,15 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
-    /// A second computer is stolen, and its thief may be the first to make a new key. It keeps coming to the evenings.
-    pub(super) fn theft(&mut self, laptop: HostId) -> Verdict {
-        let owner = self.setup.owner(laptop);
-        let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != owner));
-        let witness = self.pick(&others);
-        self.meet(&self.members())?;
+    /// An unattended node follows a single person only once the founder has been away for a week.
+    fn follow_one_person(&mut self, unattended: HostId, person: HostId, is_same_evening: bool) -> Verdict {
+        if is_same_evening {
+            self.world.run_for(Duration::from_secs(10));
+            checks::has_not_followed(&self.diary.borrow(), unattended)?;
+        }
         self.night();
-        self.diary.borrow_mut().steal(laptop);
-        if self.rng.chance(1, 3) {
-            self.morning(&[laptop, witness]);
-            self.type_line(laptop, "!newkey".to_owned());
-            self.wait(|_, diary| checks::knows_key(diary, witness, laptop))?;
-            self.count("thieves with new keys");
-            self.night();
-        }
-        self.morning(&[owner, witness]);
-        if self.rng.chance(1, 2) {
-            self.morning(&[laptop]);
-        }
-        self.world.run_for(self.rng.between(Duration::ZERO, Duration::from_secs(4)));
-        self.type_line(owner, "!newkey".to_owned());
-        self.wait(|_, diary| checks::knows_key(diary, witness, owner))?;
-        let texts = [self.write(witness, "", ""), self.write(witness, &format!("!p {owner} "), "")];
-        self.world.run_for(Duration::from_secs(8));
-        self.night();
-        self.evening()?;
-        self.evening()?;
-
-        self.morning(&[&self.members()[..], &[laptop]].concat());
-        let key = self.diary.borrow().users[owner.0].new_key;
-        for host in self.members().into_iter().filter(|host| *host != owner) {
-            self.wait(|_, diary| checks::knows_key(diary, host, owner))?;
-            let name = self.setup.name(owner).marked(key.map_or(0, |key| key.mark()));
-            self.type_line(host, format!("!trust {name}"));
-        }
-        for text in texts {
-            self.wait(|_, diary| checks::has_amended_text(diary, owner, text, "a new key"))?;
-        }
-        self.meet(&[])?;
-        self.count(if owner == FOUNDER { "founders' new keys" } else { "members' new keys" });
-        self.night();
+        self.world.run_for(7 * DAY);
+        self.morning(&[person]);
         Ok(())
     }
 }

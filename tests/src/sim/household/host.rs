@@ -12,6 +12,7 @@ use decury::identity::NodeKeys;
 use decury_engine::rig::{NodeDisk, Rig};
 use decury_engine::session::{Session, SessionConfig, TrackerChoice};
 use decury_model::journal_record::SENDERS_MAX;
+use decury_model::rows::SystemLine;
 use decury_model::{JournalRecord, Notification, SessionEvent, StoreReply, StoreTask};
 use decury_node::cli::DecuryArgs;
 use decury_node::runtime::config_of_options;
@@ -53,16 +54,18 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
 
 pub(super) fn start(mut boot: Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>) -> Box<dyn HostProgram> {
     let host = boot.host;
-    if setup.twin() == Some(host) {
+    if setup.twin() == Some(host) || host == setup.stranger() {
         boot = boot.for_user_of(setup.owner(host), setup.name(host));
     }
     let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
-    let epoch = Duration::from_secs((EPOCH + setup.clocks[host.0]).unsigned_abs());
+    let epoch = Duration::from_secs((EPOCH + setup.clocks.get(host.0).unwrap_or(&0)).unsigned_abs());
     let restored = disk.restart();
     // The user's key may have changed.
     let random = Rng::from_seed(boot.seed ^ boot.incarnation().0).bits().to_le_bytes().repeat(4);
     let keys = NodeKeys::new(&restored.user, boot.name, random.try_into().unwrap_or_default());
-    if !restored.retirements.is_empty() {
+    let is_first_key =
+        matches!(&boot.protection, Protection::Sealed(it) if it.certificate().user == restored.user.key());
+    if !restored.retirements.is_empty() || !is_first_key {
         boot.protection = Protection::Sealed(Box::new(keys));
     }
     let config = SessionConfig {
@@ -77,7 +80,7 @@ pub(super) fn start(mut boot: Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>)
         rig.session.limit_capabilities(WITHOUT_SYNC);
     }
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
-    diary.borrow_mut().begin_run(host, rig.store.clone(), is_new);
+    diary.borrow_mut().begin_run(&setup, host, rig.store.clone(), is_new);
     let mut program = PersonHost::new(Member { setup, diary, host }, rig, screens, Rng::from_seed(boot.seed));
     program.epoch = epoch;
     Box::new(program)
@@ -114,8 +117,12 @@ impl Person for Member {
         let user = &mut self.diary.borrow_mut().users[self.host.0];
         // The program may be killed before it reports what the user has read.
         for task in tasks {
-            if let StoreTask::Append(JournalRecord::Read { chat, id }) = *task {
-                user.note_read(chat, id);
+            match task {
+                &StoreTask::Append(JournalRecord::Read { chat, id }) => user.note_read(chat, id),
+                StoreTask::Append(JournalRecord::Line { line: SystemLine::Notice(text), .. }) => {
+                    user.lines.push(text.clone());
+                }
+                _ => {}
             }
         }
         user.disk = None;

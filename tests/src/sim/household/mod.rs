@@ -1,16 +1,20 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of `stories` and `endings`. `host` runs a session, `diary` notes what
-//! each user has typed and got, and `checks` has what must hold once members have met.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `strangers`, `lost_keys` and other `endings`. `host` runs a
+//! session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, and `checks` has what
+//! must hold once members have met.
 
+mod answers;
 mod checks;
 mod diary;
 mod endings;
 mod host;
+mod lost_keys;
 mod notifications;
 mod setup;
 mod stories;
+mod strangers;
 mod year;
 
 use std::cell::RefCell;
@@ -51,20 +55,28 @@ type Verdict = Result<(), (&'static str, String)>;
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 13] = [
+const STORIES: [&str; 21] = [
+    "a Pi that joined first",
+    "accomplices",
+    "computers of a user who has left",
     "continuations",
     "departures",
     "errands",
     "founders' new keys",
+    "fresh starts",
     "invitations from a second computer",
     "mail",
     "members' new keys",
     "namesakes by invitation",
     "namesakes on two computers",
+    "old backups",
     "removals",
     "restored backups",
     "second computers",
+    "strangers with a known name",
     "successors",
+    "trips",
+    "wrong codes",
 ];
 
 /// Returns the stories that so many runs should have told, and have not. Their checks have then judged nothing.
@@ -125,14 +137,15 @@ struct HouseholdRun<'a> {
 impl HouseholdRun<'_> {
     fn new(setup: Rc<Setup>, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         world.is_sealed = true;
-        diary.borrow_mut().users.resize_with(setup.hosts().count(), Default::default);
-        for _ in setup.hosts() {
+        diary.borrow_mut().users.resize_with(setup.accomplice().0 + 1, Default::default);
+        for host in (0..=setup.accomplice().0).map(HostId) {
+            if setup.tracker == Some(host) {
+                world.add_host(Habits::default(), tracker::starter());
+                continue;
+            }
             let (setup, diary) = (setup.clone(), diary.clone());
             let starter = move |boot| host::start(boot, setup.clone(), diary.clone());
             world.add_host(Habits::default(), Rc::new(starter));
-        }
-        if setup.tracker.is_some() {
-            world.add_host(Habits::default(), tracker::starter());
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(setup.loss, 100))));
         HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, serial: 0 }
@@ -169,7 +182,7 @@ impl HouseholdRun<'_> {
         let stranger = strangers.find(|host| self.setup.twin() != Some(*host));
         let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
         let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
-        match (rng.below(18), stranger, twin) {
+        match (rng.below(20), stranger, twin) {
             (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
             (2, ..) if self.people().len() > 3 => Story::Removal,
             (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
@@ -178,6 +191,10 @@ impl HouseholdRun<'_> {
             (7..12, _, Some(twin)) => Story::SecondComputer(twin),
             (12, ..) => Story::Namesakes,
             (13, ..) if self.people().len() > 3 => Story::Departure,
+            (14, ..) => Story::Stranger,
+            (15 | 16, ..) if self.setup.twin().is_some_and(|twin| self.members().contains(&twin)) => {
+                Story::Trip
+            }
             _ => Story::Evening,
         }
     }
@@ -200,6 +217,10 @@ impl HouseholdRun<'_> {
             Story::Theft(laptop) => self.theft(laptop),
             Story::HandOver => self.hand_over(),
             Story::Continuation => self.continuation(),
+            Story::Stranger => self.stranger(),
+            Story::Trip => self.trip(),
+            Story::FreshStart => self.fresh_start(),
+            Story::OldBackup => self.old_backup(),
         }
     }
 
@@ -251,6 +272,11 @@ impl HouseholdRun<'_> {
             .collect()
     }
 
+    /// Whether a member's program is too old for most of what concerns people.
+    fn has_outdated_member(&self) -> bool {
+        self.setup.outdated.is_some_and(|host| self.members().contains(&host))
+    }
+
     fn pick(&mut self, hosts: &[HostId]) -> HostId {
         hosts[self.rng.below(hosts.len() as u64) as usize]
     }
@@ -295,7 +321,7 @@ impl HouseholdRun<'_> {
     ///
     /// The computers that stay on are stopped too, since simulating their heartbeats for days would take too long.
     fn night(&mut self) {
-        let mut hosts: Vec<HostId> = self.setup.hosts().filter(|host| self.is_awake(*host)).collect();
+        let mut hosts: Vec<HostId> = self.setup.all_hosts().filter(|host| self.is_awake(*host)).collect();
         hosts.retain(|host| Some(*host) != self.setup.always_on);
         for &host in &hosts {
             match self.rng.below(6) {
@@ -385,7 +411,11 @@ impl HouseholdRun<'_> {
                 self.diary.borrow_mut().deleted.extend(diary::serial(&target.text));
                 format!("!unsend {}", target.id)
             }
-            (_, _, Chat::User(user)) if user != self.setup.name(host) => format!("!p {user} {text}"),
+            (_, _, Chat::User(user)) if user != self.setup.name(host) => {
+                let audience = [host, other].map(|host| self.setup.owner(host));
+                self.diary.borrow_mut().audiences.insert(self.serial, audience.into());
+                format!("!p {user} {text}")
+            }
             (4 | 5, ..) => format!("{text} {}", self.setup.name(other)),
             _ => text,
         }

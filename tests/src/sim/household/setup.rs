@@ -12,6 +12,9 @@ use crate::sim::HostId;
 /// The founder invites and removes the others, and has a sound disk.
 pub(super) const FOUNDER: HostId = HostId(0);
 
+/// The member whose name a stranger has too.
+pub(super) const NAMESAKE: HostId = HostId(3);
+
 /// The settings that all hosts of a run share. Everything else is as `decury` has it without options.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Setup {
@@ -64,6 +67,26 @@ impl Setup {
         (0..self.clocks.len()).map(HostId)
     }
 
+    /// Returns the computer of someone who has the name of [`NAMESAKE`].
+    pub(super) fn stranger(&self) -> HostId {
+        HostId(self.clocks.len() + usize::from(self.tracker.is_some()))
+    }
+
+    /// Returns the computer of a thief's friend.
+    pub(super) fn accomplice(&self) -> HostId {
+        HostId(self.stranger().0 + 1)
+    }
+
+    /// Returns the people's computers, and those of the two outsiders.
+    pub(super) fn all_hosts(&self) -> impl Iterator<Item = HostId> + use<> {
+        self.hosts().chain([self.stranger(), self.accomplice()])
+    }
+
+    /// Returns the member that is always on, unless it is the desktop of a person who also has a laptop.
+    pub(super) fn pi(&self) -> Option<HostId> {
+        self.always_on.filter(|host| self.twin_of != Some(*host))
+    }
+
     pub(super) fn twin(&self) -> Option<HostId> {
         self.twin_of.and(self.hosts().last())
     }
@@ -78,7 +101,8 @@ impl Setup {
 
     /// Returns the name of a host's user.
     pub(super) fn name(&self, host: HostId) -> UserName {
-        self.owner(host).to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
+        let user = if host == self.stranger() { NAMESAKE } else { self.owner(host) };
+        user.to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
     }
 
     pub(super) fn has_wrong_clock(&self) -> bool {

@@ -27,6 +27,10 @@ pub(super) enum Story {
     Theft(HostId),
     HandOver,
     Continuation,
+    Stranger,
+    Trip,
+    FreshStart,
+    OldBackup,
 }
 
 /// All that decides a run.
