@@ -47,6 +47,15 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await button(dialog(page), name).click();
   }
 
+  async function pair(first, second) {
+    await setting(first, 'Add a computer');
+    await second.getByLabel('Code', { exact: true }).fill(await dialog(first).locator('code').textContent());
+    await Promise.all([isAccessible(first), isAccessible(second)]);
+    await second.keyboard.press('Enter');
+    await first.getByLabel('Six digits').fill(await second.getByText(/^\d{3} \d{3}$/).textContent());
+    await button(first, 'Confirm').click();
+  }
+
   async function backUp(page, phrase) {
     await setting(page, 'Make a backup');
     await page.getByLabel('Pass phrase').fill(phrase);
@@ -82,12 +91,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await isAccessible(laptop);
     await button(laptop, 'I already use Decury').click();
     await button(laptop, 'Connect to my other computer').click();
-    await setting(ann, 'Add a computer');
-    await laptop.getByRole('textbox').fill(await dialog(ann).locator('code').textContent());
-    await Promise.all([isAccessible(ann), isAccessible(laptop)]);
-    await laptop.keyboard.press('Enter');
-    await ann.getByLabel('Six digits').fill(await laptop.getByText(/^\d{3} \d{3}$/).textContent());
-    await button(ann, 'Confirm').click();
+    await pair(ann, laptop);
     await Promise.all([showsPhoto(laptop), says(laptop, 'Our tent')]);
     assert.deepEqual(await laptop.getByRole('status').locator('p').allTextContents(), [], 'nothing is wrong with a second computer');
 
@@ -183,13 +187,33 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await button(bob.locator('#people'), 'Invite ann').click();
     await button(ann.getByRole('status'), 'Join').click();
     await sees(bob, 'ann', 'bob');
+    const laptop = await steps.world.page(await computer(t).open());
+    await button(laptop, 'I already use Decury').click();
+    await button(laptop, 'Connect to my other computer').click();
+    await pair(ann, laptop);
+    await button(laptop, 'Camp').waitFor();
+    const stolen = ann.url();
     await setting(ann, 'Replace my key');
     await button(ann, 'Replace my key').click();
-    await button(bob.getByRole('status'), 'The codes match').waitFor();
+    await button(bob.getByRole('status'), 'It is ann').waitFor();
     assert.doesNotMatch(await bob.getByRole('status').textContent() + await ann.getByRole('status').textContent(), /![a-z]/);
-    await button(bob.getByRole('status'), 'The codes match').click();
+    await button(bob.getByRole('status'), 'It is ann').click();
+    await button(dialog(bob), 'Someone else').waitFor();
+    await isAccessible(bob);
+    await button(dialog(bob), 'The codes match').click();
     await write(bob, 'welcome back');
     await says(ann, 'welcome back');
+    assert.notEqual(ann.url(), stolen);
+    assert.equal((await own.open()).url, ann.url());
+    await ann.reload();
+    await says(ann, 'welcome back');
+
+    await laptop.getByRole('status').getByText('Your key was replaced').waitFor();
+    await setting(laptop, 'Connect to my other computer');
+    await pair(ann, laptop);
+    await button(laptop, 'Camp').click();
+    await says(laptop, 'welcome back');
+    await ann.keyboard.press('Escape');
 
     await button(ann, 'Settings').click();
     await ann.getByLabel('Start at login').check();
@@ -217,11 +241,12 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await sees(bob, 'ann', 'bob', 'cid');
     await write(bob, 'before');
     await says(cid, 'before');
-    const answer = async (words) => {
+    const answer = async (words, next) => {
       await button(cid.getByRole('status').locator('div', { has: button(cid, words) }), 'Dismiss').click();
       await button(cid, 'A question waits').click();
       await isAccessible(cid);
       await button(dialog(cid), words).click();
+      if (next) await button(dialog(cid), next).click();
       await cid.locator('#questions').waitFor({ state: 'hidden' });
       await cid.keyboard.press('Escape');
     };
@@ -239,7 +264,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await button(bob, 'Replace my key').click();
     const stranger = button(cid.getByRole('navigation'), /bob~.*1 new/);
     await stranger.waitFor();
-    await answer('The codes match');
+    await answer('It is bob', 'The codes match');
     await write(cid, 'with the new key');
     await Promise.all([says(bob, 'with the new key'), says(cid, 'before')]);
     assert.doesNotMatch(await cid.getByRole('log').textContent(), /#mum/);

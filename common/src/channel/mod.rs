@@ -20,11 +20,11 @@ use std::net::SocketAddr;
 
 use thiserror::Error;
 
-use crate::base::id::Incarnation;
+use crate::base::id::{Incarnation, UserName};
 use crate::base::limits::PeerLimits;
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
-use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng};
+use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng, UserKey};
 use crate::machine::Transmit;
 use crate::wire::{DatagramKind, DecodeError, Header, Packer};
 pub use cast::{CastOpener, CastSealer};
@@ -242,6 +242,13 @@ impl Channel {
         }
     }
 
+    /// Announces a further capability in handshakes. Call this before the first datagram.
+    pub fn add_capability(&mut self, capability: Capabilities) {
+        if let Some(sessions) = &mut self.sessions {
+            sessions.capabilities = sessions.capabilities.with(capability);
+        }
+    }
+
     /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
     pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
         self.sessions.as_ref()?.shared_capabilities(node)
@@ -265,6 +272,11 @@ impl Channel {
     /// Iterates over the certificates of all nodes that have proven them.
     pub fn certificates(&self) -> impl Iterator<Item = &Certificate> {
         self.sessions.iter().flat_map(|sessions| sessions.certificates())
+    }
+
+    /// Returns the nodes that have proven this user's certificate, each with the name in it.
+    pub fn nodes_of(&self, user: UserKey) -> impl Iterator<Item = (Incarnation, UserName)> {
+        self.sessions.iter().flat_map(move |sessions| sessions.nodes_of(user))
     }
 
     /// Whether datagrams are protected, so that every node has a certificate.

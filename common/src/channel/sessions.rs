@@ -18,11 +18,11 @@ use super::origin::PeerOrigin;
 use super::peer_sessions::PeerSessions;
 use super::session::PeerSession;
 use super::shares::{PeerNeed, SessionShares};
-use crate::base::id::Incarnation;
+use crate::base::id::{Incarnation, UserName};
 use crate::base::limits::{HANDSHAKE_ANSWERS_MAX, PeerLimits, SESSIONS_MAX};
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
-use crate::identity::{Certificate, NodeKeys, PublicNodeKey, SecretRng};
+use crate::identity::{Certificate, NodeKeys, PublicNodeKey, SecretRng, UserKey};
 use crate::machine::Transmit;
 use crate::wire::{CAPABILITIES, DatagramKind, Header};
 
@@ -202,6 +202,12 @@ impl Sessions {
     }
 
     /// Iterates over the certificates of all peers.
+    pub(super) fn nodes_of(&self, user: UserKey) -> impl Iterator<Item = (Incarnation, UserName)> {
+        let certified =
+            self.peers.iter().filter_map(|(node, peer)| Some((*node, peer.certificate.as_ref()?)));
+        certified.filter(move |(_, its)| its.user == user).map(|(node, its)| (node, its.name))
+    }
+
     pub(super) fn certificates(&self) -> impl Iterator<Item = &Certificate> {
         self.peers.values().filter_map(|peer| peer.certificate.as_ref())
     }

@@ -26,6 +26,10 @@ pub(super) struct Cards {
 }
 
 impl Cards {
+    pub(super) fn watched(&self) -> impl Iterator<Item = UserKey> {
+        self.user.iter().chain(&self.others).copied()
+    }
+
     pub(super) fn watches(&self, user: UserKey) -> bool {
         self.user == Some(user) || self.others.contains(&user)
     }

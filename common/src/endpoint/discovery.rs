@@ -75,7 +75,7 @@ impl Endpoint {
             for listing in peer.groups() {
                 let Some(group) = self.open_group(listing.group) else { continue };
                 let Some(view) = group.view() else { continue };
-                let other = view.members.iter().find(|member| member.name == peer.name());
+                let other = view.members.iter().find(|member| member.name.unmarked() == peer.name());
                 let lives = other.is_some_and(|other| {
                     // A restarted node has its former address, and is no second person.
                     let is_restarted = self.mesh.next_hop(other.id.incarnation) == peer.address();
@@ -237,7 +237,27 @@ impl Endpoint {
                 nodes.push(Correspondent { name, incarnation, addresses: peer.addresses() });
             }
         }
+        for (incarnation, name) in self.channel.nodes_of(user).filter(|(node, _)| self.is_behind_relay(*node))
+        {
+            let name = self.translated(incarnation, name);
+            nodes.push(Correspondent { name, incarnation, addresses: Addresses::new() });
+        }
         nodes
+    }
+
+    /// Whether a node is in reach, although gossip does not know it: that needs a direct way.
+    pub(super) fn is_behind_relay(&self, node: Incarnation) -> bool {
+        let is_in_reach = self.mesh.has_met(node) && !self.mesh.suspects(node) && !self.mesh.has_ended(node);
+        is_in_reach && self.gossip.peers().all(|(peer, _)| peer != node)
+    }
+
+    /// Looks for a node for a few seconds, also by way of a peer that reaches it.
+    #[doc(hidden)]
+    pub fn look_behind(&mut self, now: Instant, peer: Incarnation, node: &NodeContact) {
+        // The datagram is empty. It keeps the node wanted.
+        if self.send_datagram(now, node, bytes::Bytes::new()) {
+            self.mesh.try_relay(now, node.incarnation, peer);
+        }
     }
 
     pub(super) fn find_peer(&self, name: UserName) -> Option<Correspondent> {
@@ -255,6 +275,8 @@ impl Endpoint {
         if let MeshEvent::Suspected(node) = event {
             self.gossip.doubt(now, node);
         }
+        let (MeshEvent::Met(node) | MeshEvent::Back(node) | MeshEvent::Suspected(node)) = event;
+        self.gossip.note_relayed(node);
     }
 
     pub(super) fn handle_gossip(

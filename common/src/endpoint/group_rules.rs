@@ -12,6 +12,8 @@ use crate::identity::UserKey;
 pub(super) struct GroupRules {
     public_names: BTreeMap<GroupName, GroupName>,
     shunned: BTreeMap<GroupName, BTreeSet<UserKey>>,
+    /// The node of such a user that a group has last ignored, until the application asks.
+    pub(super) turned_away: Option<(GroupName, Incarnation)>,
 }
 
 impl GroupRules {
@@ -52,5 +54,11 @@ impl Endpoint {
         } else {
             self.rules.shunned.insert(group, users);
         }
+    }
+
+    /// Returns the node of a shunned user that has tried to enter a group with the last datagram.
+    #[doc(hidden)]
+    pub fn take_turned_away(&mut self) -> Option<(GroupName, Incarnation)> {
+        self.rules.turned_away.take()
     }
 }

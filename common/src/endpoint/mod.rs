@@ -14,6 +14,7 @@ mod flow;
 mod former_groups;
 mod group_history;
 mod group_rules;
+mod handles;
 mod inspection;
 mod opening;
 mod reachability;
@@ -45,6 +46,8 @@ pub use api::{
     Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, Traffic, UnreadableDatagram,
 };
 pub use app_datagrams::ReceivedDatagram;
+#[doc(hidden)]
+pub use handles::Handles;
 pub use inspection::LastAudit;
 pub use opening::{Listing, Opening, founding_delay};
 pub use versions::ForeignDatagram;
@@ -406,7 +409,9 @@ impl Endpoint {
     ///
     /// Returns nothing for a message from before the current view. All who were members then have it.
     pub fn spread(&self, group: GroupName, id: MessageId) -> Vec<(UserName, Spread)> {
-        self.group(group).map(|group| group.spread(id)).unwrap_or_default()
+        let mut spread = self.group(group).map(|group| group.spread(id)).unwrap_or_default();
+        spread.iter_mut().for_each(|(name, _)| self.names.translate(group, name));
+        spread
     }
 
     /// Returns the counters since the start.
@@ -520,9 +525,12 @@ impl Machine for Endpoint {
         self.conversations.advance(now, &mut self.mesh);
         self.datagrams.handle_timeout(now);
         let (groups, conversations, datagrams) = (&self.groups, &self.conversations, &self.datagrams);
+        let watched = self.cards.watched().flat_map(|user| self.channel.nodes_of(user));
+        let relayed =
+            Vec::from_iter(watched.map(|(node, _)| node).filter(|node| self.is_behind_relay(*node)));
         let is_watched = |node| {
             self.channel.certificate(node).is_some_and(|its| self.cards.watches(its.user))
-                && self.gossip.peers().any(|(peer, _)| peer == node)
+                && (self.gossip.peers().any(|(peer, _)| peer == node) || relayed.contains(&node))
         };
         let is_needed = |node| conversations.knows(node) || datagrams.knows(node) || is_watched(node);
         self.mesh.retain(now, |node| is_needed(node) || groups.values().any(|group| group.knows(node)));

@@ -171,7 +171,9 @@ impl Endpoint {
             };
             let received = Received { from, arrival, section, frame };
             match self.groups.get_mut(&section.group) {
-                Some(group) if self.rules.shuns(group.name(), &self.channel, from) => {}
+                Some(group) if self.rules.shuns(group.name(), &self.channel, from) => {
+                    self.rules.turned_away = Some((group.name(), from));
+                }
                 Some(group) => {
                     if !group.handle_frame(now, &self.mesh, received) {
                         self.schedule.handle_traffic();

@@ -7,7 +7,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Delivery, Endpoint, Event, HeldMessage, Message, OrderState, VectorClock, ViewInfo, ViewMember, WaitsFor,
+    Delivery, Endpoint, Event, Handles, HeldMessage, Message, OrderState, VectorClock, ViewInfo, ViewMember,
+    WaitsFor,
 };
 use crate::base::id::{GroupName, Incarnation, MessageId, UserName};
 use crate::identity::{Member, UserKey};
@@ -15,14 +16,14 @@ use crate::identity::{Member, UserKey};
 /// The users that names belong to, and the members that are shown under another name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct UserNames {
-    owners: BTreeMap<UserName, UserKey>,
+    handles: Handles,
     /// The last reported view of each group, as its members see it.
     views: BTreeMap<GroupName, Vec<ViewMember>>,
     /// The other names of members in these views. Usually there are none.
     marked: BTreeMap<GroupName, MarkedNames>,
 }
 
-/// The members of a view that have marks: their names without and with them.
+/// The members of a view that have marks: their names in the view, and for the application.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MarkedNames(Vec<(UserName, UserName)>);
 
@@ -37,10 +38,7 @@ impl MarkedNames {
 impl UserNames {
     /// Returns what the application calls the user with this name and this key.
     pub(super) fn of(&self, name: UserName, key: Option<UserKey>) -> UserName {
-        match (self.owners.get(&name), key) {
-            (Some(owner), Some(key)) if *owner != key => name.marked(key.mark()),
-            _ => name,
-        }
+        key.map_or(name, |key| self.handles.of(name, key))
     }
 
     pub(super) fn of_member(&self, member: &Member) -> UserName {
@@ -49,16 +47,16 @@ impl UserNames {
 
     fn marked_in(&self, members: &[ViewMember]) -> MarkedNames {
         let names = members.iter().map(|member| (member.name, self.of(member.name, member.key)));
-        MarkedNames(names.filter(|(plain, name)| plain != name).collect())
+        MarkedNames(names.filter(|(plain, name)| plain != name || name.is_marked()).collect())
     }
 
     fn translate_view(&self, view: &mut ViewInfo) {
         view.members.iter_mut().for_each(|member| member.name = self.of(member.name, member.key));
     }
 
-    /// Gives a name to the user with this key.
-    fn give(&mut self, name: UserName, key: UserKey) {
-        self.owners.insert(name, key);
+    /// Gives a name to the user with this key, or to no one.
+    fn give(&mut self, name: UserName, key: Option<UserKey>) {
+        self.handles.give(name, key);
         for (group, members) in std::mem::take(&mut self.views) {
             self.note_view(group, members);
         }
@@ -73,7 +71,7 @@ impl UserNames {
         self.views.insert(group, members);
     }
 
-    fn translate(&self, group: GroupName, name: &mut UserName) {
+    pub(super) fn translate(&self, group: GroupName, name: &mut UserName) {
         if let Some(marked) = self.marked.get(&group) {
             marked.translate(name);
         }
@@ -132,9 +130,11 @@ impl UserNames {
         }
         let Some(marked) = self.marked.get(&group) else { return };
         // The author of an earlier message may be another user who had the name before. Its signature tells.
-        let members = self.views.get(&group).into_iter().flatten();
-        if members.into_iter().any(|member| member.id.incarnation == id.sender.incarnation) {
-            marked.translate(from);
+        let mut members = self.views.get(&group).into_iter().flatten();
+        if let Some(member) = members.find(|member| member.id.incarnation == id.sender.incarnation)
+            && member.name.unmarked() == from.unmarked()
+        {
+            *from = self.of(member.name, member.key);
         }
         let translated = clock.iter().map(|(mut name, count)| {
             marked.translate(&mut name);
@@ -149,6 +149,12 @@ impl Endpoint {
     ///
     /// Another user of this name appears with a mark, as in `bob~7f3a91c2`, in all that this endpoint returns.
     pub fn expect_user(&mut self, name: UserName, key: UserKey) {
+        self.names.give(name, Some(key));
+    }
+
+    /// Gives a name, which may have a mark, to the user with this key, or to no one.
+    #[doc(hidden)]
+    pub fn give_name(&mut self, name: UserName, key: Option<UserKey>) {
         self.names.give(name, key);
     }
 

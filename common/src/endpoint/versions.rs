@@ -35,6 +35,12 @@ impl Endpoint {
         self.channel.limit_capabilities(limit);
     }
 
+    /// Announces [`PEOPLE`](crate::wire::PEOPLE). Call this before the first datagram.
+    #[doc(hidden)]
+    pub fn admit_namesakes(&mut self) {
+        self.channel.add_capability(crate::wire::PEOPLE);
+    }
+
     /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
     #[doc(hidden)]
     pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {

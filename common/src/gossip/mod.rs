@@ -428,6 +428,13 @@ impl Gossip {
         std::mem::take(&mut self.has_changed)
     }
 
+    /// Counts it as such a change if a node that only relays reach has come or gone.
+    pub fn note_relayed(&mut self, node: Incarnation) {
+        if self.peers().all(|(peer, _)| peer != node) {
+            self.has_changed = true;
+        }
+    }
+
     /// Returns a peer with new information, so that the caller can check which of this node's groups it is in.
     ///
     /// The flag says whether it may have joined a secret group since the last time.

@@ -540,11 +540,11 @@ impl Group {
             .collect()
     }
 
-    /// Returns the member with this name, unless it is this node or suspected.
-    pub fn find(&self, mesh: &Mesh, name: UserName) -> Option<&Member> {
+    /// Returns a member that fits, unless it is this node or suspected.
+    pub fn find(&self, mesh: &Mesh, fits: impl Fn(&Member) -> bool) -> Option<&Member> {
         let members = self.membership.view().filter(|_| self.joined)?.members.iter();
         let other = |m: &&Member| m.id != self.membership.me().id && !mesh.suspects(m.id.incarnation);
-        members.filter(other).find(|member| member.name == name)
+        members.filter(other).find(|member| fits(member))
     }
 
     /// Returns a member of the current view.

@@ -43,7 +43,7 @@ pub struct MessageHash {
 impl MessageHash {
     /// Begins with the author's message that has this number.
     pub fn new(author: &Author, first: u64) -> MessageHash {
-        let Author { group, member, name } = author;
+        let (Author { group, member, .. }, name) = (author, author.name.unmarked());
         let mut context = digest::Context::new(&digest::SHA256);
         context.update(&group.0.to_le_bytes());
         context.update(&member.incarnation.0.to_le_bytes());

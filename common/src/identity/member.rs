@@ -24,7 +24,7 @@ impl Member {
     pub fn is_genuine(&self) -> bool {
         self.proof.as_ref().is_some_and(|proof| {
             proof.key.incarnation() == self.id.incarnation
-                && proof.certificate.name == self.name
+                && proof.certificate.name == self.name.unmarked()
                 && proof.certificate.is_for(proof.key)
         })
     }
@@ -36,7 +36,14 @@ impl Member {
 
     /// Whether the other one is the same member with the same proof, so that it need not be checked again.
     pub fn is_same(&self, other: &Member) -> bool {
-        (self.id, self.name, &self.proof) == (other.id, other.name, &other.proof)
+        (self.id, self.name.unmarked(), &self.proof) == (other.id, other.name.unmarked(), &other.proof)
+    }
+
+    /// Whether no view can have both. Users of one name must differ in their marks, and all members must know of marks.
+    pub(crate) fn collides_with(&self, other: &Member, admits_namesakes: bool) -> bool {
+        let marks = self.user_key().zip(other.user_key()).map(|(one, other)| (one.mark(), other.mark()));
+        let is_told_apart = admits_namesakes && marks.is_some_and(|(one, other)| one != other);
+        self.name.unmarked() == other.name.unmarked() && !is_told_apart
     }
 }
 

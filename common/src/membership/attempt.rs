@@ -97,16 +97,17 @@ pub(super) fn is_whole(part: &PriorCut, members: usize, order: Order) -> bool {
 
 /// Whether a Prepare is valid.
 ///
-/// The coordinator and all members must take part, each node only once, and the members' names must differ.
-pub(super) fn is_sane(prepare: &Prepare) -> bool {
+/// The coordinator and all members must take part, each node only once, and the members' names must not collide.
+pub(super) fn is_sane(prepare: &Prepare, admits_namesakes: bool) -> bool {
     let nodes: BTreeSet<_> = prepare.participants.iter().map(|m| m.id.incarnation).collect();
     let members: BTreeSet<_> = prepare.members.iter().collect();
     let of_members = || prepare.participants.iter().filter(|m| members.contains(&m.id));
-    let names: BTreeSet<_> = of_members().map(|m| m.name).collect();
+    let collides =
+        |one: &Member| of_members().any(|m| m.id != one.id && m.collides_with(one, admits_namesakes));
     nodes.contains(&prepare.attempt.coordinator.incarnation)
         && nodes.len() == prepare.participants.len()
         && members.len() == prepare.members.len()
         && of_members().count() == members.len()
-        && names.len() == members.len()
+        && !of_members().any(collides)
         && !members.is_empty()
 }

@@ -16,6 +16,7 @@ use crate::base::logging;
 use crate::base::time::Instant;
 use crate::identity::Member;
 use crate::wire::Frame;
+use crate::wire::PEOPLE;
 use crate::wire::membership::{
     BulkKind, BulkMessage, JoinRefused, JoinRequest, Nack, Prepare, Promise, Ready, Refusal,
 };
@@ -46,18 +47,25 @@ struct Composition<'a> {
     members: Vec<&'a Member>,
     foreign: BTreeSet<MemberId>,
     refused: Vec<(MemberId, Refusal)>,
+    /// The nodes that can be in a view with two users of one name.
+    admitting: BTreeSet<Incarnation>,
 }
 
 impl<'a> Composition<'a> {
-    /// Whether another node has the same name.
-    fn has_other(&self, of: &Member) -> bool {
-        self.participants.iter().any(|m| m.name == of.name && m.id.incarnation != of.id.incarnation)
+    /// Whether the names of two nodes would collide if these members came.
+    fn would_collide(&self, coming: &[&Member]) -> bool {
+        let all = || self.participants.iter().chain(coming);
+        let admits_namesakes = all().all(|member| self.admitting.contains(&member.id.incarnation));
+        let collide = |one: &Member, other: &Member| {
+            one.id.incarnation != other.id.incarnation && one.collides_with(other, admits_namesakes)
+        };
+        all().any(|one| all().any(|other| collide(one, other)))
     }
 
-    /// Adds a member, unless the list is full or has this name or node already. Both are unique in a view.
+    /// Adds a member, unless the list is full, has its node already, or would have names that collide.
     fn take(&mut self, new: &'a Member) -> bool {
-        let same = |m: &&Member| m.name == new.name || m.id.incarnation == new.id.incarnation;
-        let fits = self.members.len() < MEMBERS_MAX && !self.participants.iter().any(same);
+        let has_node = self.participants.iter().any(|m| m.id.incarnation == new.id.incarnation);
+        let fits = self.members.len() < MEMBERS_MAX && !has_node && !self.would_collide(&[new]);
         if fits {
             self.participants.push(new);
             self.members.push(new);
@@ -208,8 +216,10 @@ impl Membership {
         };
         let participants: Vec<&Member> = view.members.iter().filter(stays).collect();
         let members = participants.iter().copied().filter(|member| !self.is_leaving(member.id)).collect();
+        let all = view.members.iter().chain(applicants.iter().map(|applicant| &applicant.member));
+        let admitting = all.filter(|m| self.admits_namesakes(cx, m)).map(|m| m.id.incarnation).collect();
         let mut composition =
-            Composition { participants, members, foreign: BTreeSet::new(), refused: Vec::new() };
+            Composition { participants, members, foreign: BTreeSet::new(), refused: Vec::new(), admitting };
         self.compose_views(cx, view, &applicants, &mut composition);
         self.compose_joiners(cx, &applicants, &mut composition);
         composition
@@ -229,8 +239,8 @@ impl Membership {
                 applicants.iter().find(|a| a.view == Some(other) && a.member.id.incarnation == *node)
             });
             let coming: Vec<&Member> = coming.map(|applicant| &applicant.member).collect();
-            // Two users with the same name cannot be in one view. An existing member is never removed for a new one.
-            if coming.len() < seen.members || coming.iter().any(|member| composition.has_other(member)) {
+            // An existing member is never removed for a new one with its name.
+            if coming.len() < seen.members || composition.would_collide(&coming) {
                 continue;
             }
             for member in coming {
@@ -253,7 +263,7 @@ impl Membership {
             if self.roster.waits(cx.now, joiner.id.incarnation) {
                 continue;
             }
-            if composition.has_other(joiner) {
+            if composition.would_collide(&[joiner]) {
                 // A restarted node gets in once its former incarnation is suspected. If that has not happened by now,
                 // the other node is alive.
                 if cx.now.since(applicant.since) >= self.suspect_after + NAME_TAKEN_AFTER {
@@ -267,6 +277,12 @@ impl Membership {
                 composition.take(joiner);
             }
         }
+    }
+
+    /// Whether a member can be in a view with two users of one name. No other one can unless this node can.
+    pub(super) fn admits_namesakes(&self, cx: &Context<'_>, member: &Member) -> bool {
+        let node = member.id.incarnation;
+        node == self.me.id.incarnation || cx.mesh.understands(node, PEOPLE) == Some(true)
     }
 
     fn is_leaving(&self, member: MemberId) -> bool {

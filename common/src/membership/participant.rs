@@ -12,6 +12,7 @@ use crate::base::member::NamedNode;
 use crate::base::time::Instant;
 use crate::identity::Member;
 use crate::wire::Frame;
+use crate::wire::PEOPLE;
 use crate::wire::membership::{
     BulkAck, BulkFragment, BulkKind, BulkMessage, Cut, Digest, Install, Nack, Prepare, PriorState, Promise,
     Ready,
@@ -46,9 +47,11 @@ impl Membership {
         let attempt = prepare.attempt;
         let mine = participant(&prepare, self.me.id.incarnation)
             .is_some_and(|m| (m.id, m.name) == (self.me.id, self.me.name));
+        let admits_namesakes =
+            from == self.me.id.incarnation || cx.mesh.understands(from, PEOPLE) == Some(true);
         if attempt.coordinator.incarnation != from
             || !mine
-            || !is_sane(&prepare)
+            || !is_sane(&prepare, admits_namesakes)
             || prepare.order != self.order
             || self.is_out()
         {
@@ -307,7 +310,7 @@ impl Membership {
             return;
         };
         let find = |id: &MemberId| prepare.participants.iter().find(|member| member.id == *id).cloned();
-        let view = View { id: prepare.attempt, members: prepare.members.iter().filter_map(find).collect() };
+        let view = View::new(prepare.attempt, prepare.members.iter().filter_map(find), &self.me);
         let former = self.view.replace(Arc::new(view.clone()));
         self.position = cut.position;
         (self.seen, self.attempts) = (self.seen.max(view.id.number), 0);
@@ -328,7 +331,7 @@ impl Membership {
         for member in prepare.participants.iter().filter(|member| member.id != me) {
             self.post(member.id.incarnation, Frame::Install(Install { attempt: view.id }));
         }
-        let lost = self.remove_former_members(cx.now, former.as_deref(), &view, &prepare);
+        let lost = self.remove_former_members(cx, former.as_deref(), &view, &prepare);
         let installed = self.describe(former.as_deref(), view, &prepare, &cut, lost);
         if installed.merged {
             let new = |member: &&Member| former.as_ref().is_some_and(|former| !former.contains(member.id));
@@ -345,17 +348,18 @@ impl Membership {
     /// Members that left are forgotten. Members that did not take part are looked for, and returned.
     fn remove_former_members(
         &mut self,
-        now: Instant,
+        cx: &Context<'_>,
         former: Option<&View>,
         view: &View,
         prepare: &Prepare,
     ) -> Vec<NamedNode> {
-        let mut lost = Vec::new();
+        let (now, mut lost) = (cx.now, Vec::new());
+        let admits_namesakes = view.members.iter().all(|member| self.admits_namesakes(cx, member));
         let gone = |member: &&Member| !view.contains(member.id);
         for member in former.iter().flat_map(|former| &former.members).filter(gone) {
             let node = member.id.incarnation;
-            let replaced = view.members.iter().any(|m| m.name == member.name || m.id.incarnation == node);
-            if replaced {
+            let replaces = |m: &Member| m.collides_with(member, admits_namesakes) || m.id.incarnation == node;
+            if view.members.iter().any(replaces) {
                 self.roster.forget_replaced(node, view);
             } else if participant(prepare, node).is_some() {
                 self.roster.forget(node);

@@ -13,6 +13,21 @@ pub struct View {
 }
 
 impl View {
+    /// Creates a view whose members have different names: a namesake of this node's user or of an earlier member gets a mark.
+    pub(super) fn new(id: ViewId, members: impl IntoIterator<Item = Member>, me: &Member) -> View {
+        let mut view = View { id, members: Vec::new() };
+        for mut member in members {
+            member.name = member.name.unmarked();
+            let is_taken = view.members.iter().any(|other| other.name == member.name)
+                || (member.name == me.name && member.user_key() != me.user_key());
+            if let Some(key) = member.user_key().filter(|_| is_taken) {
+                member.name = member.name.marked(key.mark());
+            }
+            view.members.push(member);
+        }
+        view
+    }
+
     /// Whether this member is in the view.
     pub fn contains(&self, member: MemberId) -> bool {
         self.rank(member).is_some()

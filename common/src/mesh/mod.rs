@@ -496,6 +496,15 @@ impl Mesh {
         }
     }
 
+    /// Sends a peer's datagrams by way of another one, as long as no other way is known.
+    pub fn try_relay(&mut self, now: Instant, node: Incarnation, relay: Incarnation) {
+        let Some(hop) = self.next_hop(relay) else { return };
+        if let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.is_in_touch()) {
+            peer.relayed_by = Some(hop);
+            peer.probe_soon(now);
+        }
+    }
+
     /// Sets whether the outside relay is down. Returns whether that is news.
     ///
     /// Meanwhile datagrams take the direct way, which may work in one direction.

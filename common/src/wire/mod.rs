@@ -69,6 +69,11 @@ pub const REPLICA_LEADER: Capabilities = Capabilities::numbered(8);
 pub const IDENTITIES: Capabilities = Capabilities::numbered(9);
 /// The capability of a node's replicas to compare their logs, clocks and states.
 pub const REPLICA_CHECKS: Capabilities = Capabilities::numbered(10);
+/// The capability of the programs to tell people apart by their keys, so that a view can have two users of one name.
+///
+/// It is not among the [`CAPABILITIES`]: the library promises that the members of a view have different names.
+#[doc(hidden)]
+pub const PEOPLE: Capabilities = Capabilities::numbered(11);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -294,7 +294,7 @@ impl Charter {
         self.entries.len() < CHARTER_MAX + CONCURRENT_MAX
     }
 
-    pub(super) fn is_bounded(&self) -> bool {
+    pub(crate) fn is_bounded(&self) -> bool {
         let most = CHARTER_MAX + CONCURRENT_MAX;
         let fits = |removal: &Removal| removal.stay.len() <= ROSTER_MAX && removal.gone.len() <= most;
         self.entries.len() <= most && self.all_removals().all(|(_, removal)| fits(removal))

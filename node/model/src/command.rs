@@ -218,10 +218,19 @@ pub enum Command {
         /// The code that the other user sees.
         code: Option<String>,
     },
-    /// Accept a user's new key. Without one, this shows the code to compare.
+    /// Accept a user's new key. Without one, this is the same as [`Command::Verify`].
     Trust {
         /// The user, with a mark if that is needed to tell which key is meant.
         user: UserName,
+        /// The code that the other user sees.
+        code: Option<String>,
+    },
+    /// Say that a user with a marked name is not the known one of that name.
+    TellApart {
+        /// The user.
+        user: UserName,
+        /// The code that this user sees.
+        code: Option<String>,
     },
     /// Replace the user's key.
     NewKey,

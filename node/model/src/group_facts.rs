@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::charter::{Charter, ROSTER_MAX};
 use super::conversation::{Continuation, Conversation, GroupIdentity};
+use super::handover::{Founding, Terms};
+use super::presence::Presence;
 use super::short_text::Title;
 use super::visit::Visit;
 
@@ -60,6 +62,15 @@ pub struct StoredFacts {
     /// The charter of an earlier membership, without entries. An invitation that no one answers brings no charter.
     #[serde(skip)]
     pub former_charter: Option<Charter>,
+    /// The terms of the offers among the continuations.
+    #[serde(skip)]
+    pub terms: BTreeMap<UserKey, Terms>,
+    /// Set if this group is a continuation that the user has founded.
+    #[serde(skip)]
+    pub founding: Option<Founding>,
+    /// The last word of each user who has left.
+    #[serde(skip)]
+    pub presences: BTreeMap<UserKey, Presence>,
 }
 
 impl StoredFacts {
@@ -74,10 +85,12 @@ impl StoredFacts {
     pub fn encode(&self) -> Vec<u8> {
         // Encoding into memory cannot fail.
         let succession = (&self.predecessor, &self.continuations, &self.former_charter);
-        postcard::to_stdvec(&(self, &self.facts.details, &self.former_title, succession)).unwrap_or_default()
+        let people = (&self.terms, &self.founding, &self.presences);
+        postcard::to_stdvec(&(self, &self.facts.details, &self.former_title, succession, people))
+            .unwrap_or_default()
     }
 
-    /// Decodes stored facts. Those of release 0.2.0 end before the details, and those of 0.3.0 before the succession.
+    /// Decodes stored facts. Those of earlier releases end sooner.
     pub fn decode(bytes: &[u8]) -> Result<StoredFacts, postcard::Error> {
         let (mut stored, mut rest) = postcard::take_from_bytes::<StoredFacts>(bytes)?;
         if !rest.is_empty() {
@@ -87,7 +100,10 @@ impl StoredFacts {
             ((stored.predecessor, stored.continuations), rest) = postcard::take_from_bytes(rest)?;
         }
         if !rest.is_empty() {
-            stored.former_charter = postcard::from_bytes(rest)?;
+            (stored.former_charter, rest) = postcard::take_from_bytes(rest)?;
+        }
+        if !rest.is_empty() {
+            (stored.terms, stored.founding, stored.presences) = postcard::from_bytes(rest)?;
         }
         Ok(stored)
     }

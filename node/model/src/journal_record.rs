@@ -29,7 +29,7 @@ use super::message_ref::MessageRef;
 use super::origin::{Accepted, Origin};
 use super::payload::parcel::{Parcel, ParcelId};
 use super::payload::sync::Listed;
-use super::person::Person;
+use super::person::{KnownUser, Person, PersonFact};
 use super::retirement::Retirement;
 use super::roster::{Roster, RosterEntry};
 use super::rows::{MessageRange, Receipt, SystemLine};
@@ -77,8 +77,8 @@ pub enum JournalRecord {
         /// The new one.
         to: GroupName,
     },
-    /// What a user has written in a group under a marked name now counts for the name without its mark.
-    Trusted(GroupName, UserName),
+    /// What a user has written in a group under the first name now counts for the second.
+    Trusted(GroupName, UserName, UserName),
     /// A user's key is retired.
     Retired(Box<Retirement>),
     /// The user's own key is retired, and the next session has this one.
@@ -125,7 +125,7 @@ pub enum JournalRecord {
         /// Its key.
         key: TrackerKey,
     },
-    /// The key by which this node knows a user from now on.
+    /// A key has been in contact, or the user has decided about it.
     UserKeyKnown(KnownUser),
     /// The UDP socket's port.
     Bound {
@@ -252,13 +252,23 @@ pub enum JournalRecord {
 }
 
 impl JournalRecord {
+    /// Returns the fact about people that this record stores.
+    pub fn person_fact(&self) -> Option<PersonFact> {
+        match self {
+            Self::UserKeyKnown(known) => Some(PersonFact::Known(*known)),
+            Self::Retired(retirement) => Some(PersonFact::Retired(**retirement)),
+            Self::Person(person) => Some(PersonFact::Profile((**person).clone())),
+            _ => None,
+        }
+    }
+
     /// Returns the conversation that looks different after this record.
     pub(crate) fn changed_chat(&self) -> Option<Chat> {
         match *self {
             Self::Line { group, .. }
             | Self::Synced { group }
             | Self::Renamed { from: group, .. }
-            | Self::Trusted(group, _) => Some(Chat::Group(group)),
+            | Self::Trusted(group, ..) => Some(Chat::Group(group)),
             Self::Accepted(Accepted { chat, .. })
             | Self::Moved(chat, _)
             | Self::Receipt { chat, .. }
@@ -543,17 +553,6 @@ pub struct PeerAddress {
     pub address: SocketAddr,
 }
 
-/// A user whose key this node knows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KnownUser {
-    /// The user's name.
-    pub user: UserName,
-    /// The user's key. Another user of this name is shown with a mark.
-    pub key: UserKey,
-    /// Whether both users have compared a code.
-    pub is_verified: bool,
-}
-
 /// A message that waits for this node to enter its group, or to find its receiver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsentLine {
@@ -589,5 +588,14 @@ impl Restored {
     /// Returns the tracker that came with an invitation, unless the user has left all groups.
     pub fn adopted_tracker(&self) -> Option<SocketAddr> {
         self.adopted.filter(|_| !self.groups.is_empty())
+    }
+}
+
+impl Restored {
+    /// Returns all that is stored about people.
+    pub fn person_facts(&self) -> impl Iterator<Item = PersonFact> {
+        let known = self.known_users.iter().copied().map(PersonFact::Known);
+        let retired = self.retirements.iter().copied().map(PersonFact::Retired);
+        known.chain(retired).chain(self.people.iter().cloned().map(PersonFact::Profile))
     }
 }

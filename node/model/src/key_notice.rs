@@ -7,6 +7,15 @@ use strum::IntoStaticStr;
 use super::people_notice::listed;
 use super::person::Names;
 
+/// A key that says that it is a known person's.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Claim {
+    /// Its handle.
+    pub user: UserName,
+    /// The code that its owner sees for this node's user.
+    pub code: String,
+}
+
 /// A notice about a user's key.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
@@ -15,10 +24,12 @@ pub enum KeyNotice {
     KeyReplaced(UserKey),
     /// Another computer has retired the key that this node uses.
     OwnKeyRetired,
-    /// A user has a new key, for which both see this code.
-    KeyRetired(UserName, String),
-    /// Several keys claim the place of a user's retired one. Each has a marked name, and a code.
-    KeyConflict(UserName, Vec<(UserName, String)>),
+    /// A user's key is retired, and this one claims its place.
+    KeyRetired(UserName, Claim),
+    /// Several keys claim to be this user's. The one that the user has accepted may be among them.
+    KeyConflict(UserName, Vec<Claim>),
+    /// The user with this marked name is not the known one of that name.
+    OtherPerson(UserName),
     /// Private messages to this user wait for `!trust`.
     TrustNeeded(UserName),
     /// This node's user has a new key, which one of these admins must accept for a group.
@@ -47,6 +58,7 @@ impl KeyNotice {
             Self::KeyReplaced(_) | Self::OwnKeyRetired => (None, None),
             Self::KeyRetired(user, _)
             | Self::KeyConflict(user, _)
+            | Self::OtherPerson(user)
             | Self::TrustNeeded(user)
             | Self::Recalled { user, .. } => (None, Some(user)),
             Self::AdminAwaited(group, _) => (Some(group), None),
@@ -56,27 +68,33 @@ impl KeyNotice {
 
     pub(super) fn worded(&self, names: &Names) -> String {
         match self {
-            Self::KeyReplaced(_) => "you have a new key, and whoever hears of it sends nothing to the old one. Ask your \
-                friends to type !trust with your name; !verify USER shows the code that you compare with each. Add your other \
-                computers again with !device"
+            Self::KeyReplaced(_) => "you have a new key, and whoever hears of it sends nothing to the old one. Call your \
+                friends, whose screens ask about it; !verify USER shows the code that you read to each. Add your other \
+                computers again with !device. Earlier links to your page, and visits, have ended"
                 .to_owned(),
             Self::OwnKeyRetired => "your key was replaced on another computer, so this one gets no more messages. If you \
-                did that, add this computer again with !device there. If not, type !newkey and warn your friends"
+                did that, type !device there, and start this one again with the code. If not, type !newkey and warn your friends"
                 .to_owned(),
-            Self::KeyRetired(user, code) => format!(
-                "{who} has a new key, and the old one gets nothing more. A thief could have done this too, so call {who}, who \
-                 must see this code with !verify: {code}. If so, type !trust {user}",
+            Self::KeyRetired(user, Claim { user: marked, code }) => format!(
+                "is this your {who} with a new key, or someone else? The old key gets nothing more, but a thief could have \
+                 replaced it too. Call {who}, who must see this code with !verify: {code}. If so, type !trust {user}; if not, \
+                 !verify {marked} --other",
                 who = names.of(*user)
             ),
             Self::KeyConflict(user, claims) => {
-                let claims = claims.iter().map(|(marked, code)| format!("!trust {marked} if it is {code}"));
+                let claims = claims.iter().map(|Claim { user, code }| format!("!trust {user} {code}"));
                 format!(
-                    "several new keys claim to be {who}, so one may be a thief's. Call {who}, ask for the code that !verify \
-                     shows there, and type {}",
+                    "several keys claim to be {who}, so one may be a thief's. Call {who}, ask for the code that !verify shows \
+                     there, and type the line that has it: {}",
                     claims.collect::<Vec<_>>().join(", or "),
                     who = names.of(*user)
                 )
             }
+            Self::OtherPerson(user) => format!(
+                "{} is someone else than the {} you know, and has a conversation of their own",
+                names.of(*user),
+                names.of(user.unmarked())
+            ),
             Self::TrustNeeded(user) => {
                 format!("{} has a new key; your message waits here until you have compared codes with !verify {user}", names.of(*user))
             }
@@ -88,8 +106,8 @@ impl KeyNotice {
                 listed(admins, names)
             ),
             Self::RekeyAwaited(group, user) => format!(
-                "the old key of {} is shut out of #{group}, but knows the group's key until an admin's computer replaces that. \
-                 If no admin comes, !secret continues the group",
+                "the old key of {} is shut out of #{group}, but knows the group's key until an admin has heard of it. \
+                 Tell an admin. If none comes, !secret continues the group",
                 names.of(*user)
             ),
             Self::Rekeyed(group, user) => format!(

@@ -32,18 +32,27 @@ pub enum MembershipNotice {
     Followed(GroupName, UserName),
     /// A removed user is a member again.
     InvitedAgain(GroupName, UserName),
+    /// The user wants to follow this member, who has invited someone whose removal it did not know of.
+    FollowWaits(GroupName, UserName),
+    /// This member has moved to a continuation, to which the user has no invitation.
+    LeftBehind(GroupName, UserName),
+    /// Another computer of the user is in a group, and out of this one's reach.
+    PlaceTaken(GroupName),
 }
 
 impl MembershipNotice {
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (GroupName, Option<UserName>) {
         match *self {
-            Self::Namesake(group, _) | Self::HistoryRenamed(group, _) | Self::Farewell(group, ..) => {
-                (group, None)
-            }
+            Self::Namesake(group, _)
+            | Self::HistoryRenamed(group, _)
+            | Self::Farewell(group, ..)
+            | Self::PlaceTaken(group) => (group, None),
             Self::SuccessorAsked { group, heir: user, .. }
             | Self::Continued(group, user)
             | Self::Followed(group, user)
+            | Self::FollowWaits(group, user)
+            | Self::LeftBehind(group, user)
             | Self::InvitedAgain(group, user) => (group, Some(user)),
         }
     }
@@ -83,6 +92,18 @@ impl MembershipNotice {
             Self::Followed(group, user) => {
                 format!("you have followed {} to the new #{group}", names.of(*user))
             }
+            Self::FollowWaits(group, user) => format!(
+                "{who} has invited someone who was removed from #{group}; you follow as soon as {who}'s computer has heard of that",
+                who = names.of(*user)
+            ),
+            Self::LeftBehind(group, user) => format!(
+                "{} has moved on to a new #{group}, and no invitation has reached you; ask its founder for one",
+                names.of(*user)
+            ),
+            Self::PlaceTaken(group) => format!(
+                "#{group} does not let this computer in. Probably another one of yours is there, and out of reach; messages wait \
+                 until that one is off, or in reach"
+            ),
             Self::InvitedAgain(group, user) => format!(
                 "{} was removed from #{group}, and someone has invited them again; you can remove them once more",
                 names.of(*user)

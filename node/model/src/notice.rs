@@ -195,11 +195,15 @@ pub enum Notice {
         user: UserName,
         /// The code, in groups of digits.
         code: String,
+        /// The known person whose key this one becomes if the user confirms the code.
+        replaces: Option<UserName>,
     },
     /// The other user's code is the same.
     Verified {
         /// The other user.
         user: UserName,
+        /// The marked name that the key had, if it has replaced this user's earlier ones.
+        former: Option<UserName>,
     },
     /// This node left a group before the other members confirmed all of its messages.
     LeftUnheard {
@@ -400,7 +404,7 @@ impl Notice {
             | Notice::NameTaken { user }
             | Notice::KeyChanged { user }
             | Notice::VerifyCode { user, .. }
-            | Notice::Verified { user }
+            | Notice::Verified { user, .. }
             | Notice::MemberLeft { user, .. }
             | Notice::ClockAhead { user, .. }
             | Notice::Carried { user, .. }

@@ -170,8 +170,8 @@ impl PeopleNotice {
                  while you waited; send it again if it is for them"
             ),
             PeopleNotice::LeftOut(group, user) => format!(
-                "{} has joined #{group} without the knowledge of whoever made a removal, and lacks the new key. Make sure \
-                 that this is not the removed user under another name; then answer with !admit {user} or !deny {user}",
+                "{} has joined #{group} without the knowledge of whoever changed its key, and lacks the new one. Make sure \
+                 that you know this person, who could be a removed user under another name; then answer with !admit {user} or !deny {user}",
                 names.of(*user)
             ),
             PeopleNotice::LetIn(group, user) => {

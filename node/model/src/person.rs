@@ -5,15 +5,57 @@ use std::collections::BTreeMap;
 use decury::base::id::UserName;
 use decury::base::recent::Recent;
 use decury::identity::UserKey;
+use serde::{Deserialize, Serialize};
 
 use super::fold::fold;
+use super::retirement::Retirement;
 use super::short_text::{DisplayName, caseless};
+use super::visit::HostTag;
 
 /// The number of login names that [`Names`] remembers: as many known users as a node stores, and as many again in one run.
 const LOGINS_MAX: usize = 8_192;
 
-/// Another user, or this node's own.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// What a node can learn about people. A fact is never taken back, so a user's computers can exchange them in any order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PersonFact {
+    /// A key has been in contact.
+    Known(KnownUser),
+    /// A key is no longer in use.
+    Retired(Retirement),
+    /// What a key's user has said about themselves.
+    Profile(Person),
+}
+
+/// A key that this node knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KnownUser {
+    /// The handle that the key got at its first contact. It has a mark if another key had the name already.
+    pub user: UserName,
+    /// The key.
+    pub key: UserKey,
+    /// Whether both users have compared a code.
+    pub is_verified: bool,
+    /// Whether the user has told its owner apart from the others of that name.
+    pub is_distinct: bool,
+}
+
+impl KnownUser {
+    /// Returns a key about which the user has decided nothing.
+    pub fn new(user: UserName, key: UserKey) -> KnownUser {
+        KnownUser { user, key, is_verified: false, is_distinct: false }
+    }
+
+    /// Adds the decisions in another record of this key.
+    #[must_use]
+    pub fn merged(self, other: KnownUser) -> KnownUser {
+        let (is_verified, is_distinct) =
+            (self.is_verified || other.is_verified, self.is_distinct || other.is_distinct);
+        KnownUser { is_verified, is_distinct, ..self }
+    }
+}
+
+/// The profile of another user, or of this node's own.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Person {
     /// The user's key.
     pub key: UserKey,
@@ -21,12 +63,49 @@ pub struct Person {
     pub name: UserName,
     /// The display name.
     pub display_name: Option<DisplayName>,
-    /// When the user was last known to have it, in microseconds since 1970.
+    /// Whether the user is a computer at which no one answers questions.
+    pub is_unattended: bool,
+    /// When these two were last known to hold, in microseconds since 1970.
     pub named_at: u64,
     /// Whether the user's node has shown a card, which release 0.1.0 does not.
     pub has_card: bool,
+    /// The host, if the user is a visitor.
+    pub host: Option<HostTag>,
     /// Whether this node's user has blocked this one.
     pub is_blocked: bool,
+    /// About when this node's own user has last typed a message, or 0.
+    pub typed_at: u64,
+}
+
+impl Person {
+    /// Returns an empty profile.
+    pub fn new(name: UserName, key: UserKey) -> Person {
+        Person {
+            key,
+            name,
+            display_name: None,
+            is_unattended: false,
+            named_at: 0,
+            has_card: false,
+            host: None,
+            is_blocked: false,
+            typed_at: 0,
+        }
+    }
+
+    /// Adds what another profile of this key has.
+    pub fn merge(&mut self, other: Person) {
+        let dated =
+            |it: &Person| (it.named_at, it.display_name.as_ref().map(ToString::to_string), it.is_unattended);
+        if dated(&other) > dated(self) {
+            (self.display_name, self.is_unattended) = (other.display_name, other.is_unattended);
+            self.named_at = other.named_at;
+        }
+        self.has_card |= other.has_card;
+        self.host = self.host.max(other.host);
+        self.is_blocked |= other.is_blocked;
+        self.typed_at = self.typed_at.max(other.typed_at);
+    }
 }
 
 /// The names that people see, and the way from these back to login names.

@@ -15,13 +15,18 @@ pub struct Retirement {
     pub new: UserKey,
     /// The old key's messages count up to this time, in microseconds since 1970.
     pub cutoff: u64,
-    /// The signed statement. There is none if this node's user has decided it alone, with `!trust`.
+    /// The signed statement. There is none if this is a decision of this node's user.
     pub statement: Option<KeyChange>,
     /// Whether this node has drawn all consequences.
     pub is_handled: bool,
 }
 
 impl Retirement {
+    /// Whether this node's user has said that both keys are one person's.
+    pub fn is_acceptance(&self) -> bool {
+        self.statement.is_none()
+    }
+
     /// Returns what a statement says.
     pub fn of(statement: KeyChange) -> Retirement {
         let KeyChange { name, old, new, at, .. } = statement;

@@ -1,9 +1,11 @@
-//! What a screen asks of the program around the session: backups, and the start at login.
+//! What a screen asks of the program around the session: backups, another computer's key, and the start at login.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use serde::Deserialize;
+
+use crate::DeviceCode;
 
 /// The size of a backup that a screen restores, both as a file and unpacked.
 pub const BACKUP_MAX: u64 = 8 << 30;
@@ -15,6 +17,8 @@ pub enum Upkeep {
     Backup(PathBuf, PassPhrase),
     /// Check this backup, end, put it in the place of the user's data, and start again.
     Restore(PathBuf, PassPhrase),
+    /// Ask the user's other computer for its key, end, and start again with that key.
+    Pair(Box<DeviceCode>),
     /// Start Decury when the user logs in, or no longer. `None` only asks.
     StartAtLogin(Option<bool>),
 }
@@ -36,6 +40,10 @@ pub enum UpkeepNotice {
     BackedUp(PathBuf),
     /// The backup is sound, and the program restarts with it.
     Restoring,
+    /// The user must type these digits on the other computer. The answer follows.
+    Digits(String),
+    /// The other computer has given its key, and the program restarts with it.
+    Paired,
     /// Whether Decury starts when the user logs in.
     StartsAtLogin(bool),
 }
@@ -45,6 +53,8 @@ impl UpkeepNotice {
         match self {
             UpkeepNotice::BackedUp(_) => "backed_up",
             UpkeepNotice::Restoring => "restoring",
+            UpkeepNotice::Digits(_) => "pairing_digits",
+            UpkeepNotice::Paired => "paired",
             UpkeepNotice::StartsAtLogin(true) => "starts_at_login",
             UpkeepNotice::StartsAtLogin(false) => "starts_by_hand",
         }
@@ -56,6 +66,8 @@ impl UpkeepNotice {
                 format!("your backup is in {}; keep a copy away from this computer", file.display())
             }
             UpkeepNotice::Restoring => "Decury restarts with the data of the backup".to_owned(),
+            UpkeepNotice::Digits(digits) => format!("on your other computer, type these digits: {digits}"),
+            UpkeepNotice::Paired => "Decury restarts with the key of your other computer".to_owned(),
             UpkeepNotice::StartsAtLogin(true) => "Decury starts in the background when you log in".to_owned(),
             UpkeepNotice::StartsAtLogin(false) => "Decury does not start when you log in".to_owned(),
         }

@@ -14,8 +14,8 @@ const PURPOSE: &str = "visit";
 const HOST_FIELD: [u8; 2] = [0, b'h'];
 
 /// The first half of a host's key. A card has no room for all of it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HostTag([u8; 16]);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct HostTag(pub [u8; 16]);
 
 impl HostTag {
     /// Returns the tag of the user with this key.

@@ -40,11 +40,6 @@ impl Unpacked {
         Ok(Unpacked { directory: directory.to_owned(), files })
     }
 
-    /// Returns the data directory.
-    pub(crate) fn directory(&self) -> &Path {
-        &self.directory
-    }
-
     /// Puts the files in place, and returns the folder with the former data, if there was any. The caller must hold the
     /// directory's lock.
     pub(crate) fn install(self) -> Result<Option<PathBuf>, BackupError> {

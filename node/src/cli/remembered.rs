@@ -128,8 +128,12 @@ impl Remembered {
             .as_ref()
             .and_then(|secret| HEXLOWER.decode(secret.as_bytes()).ok()?.try_into().ok());
         let secret = known.unwrap_or(fresh);
-        self.web_secret = Some(HEXLOWER.encode(&secret));
+        self.set_web_secret(&secret);
         secret
+    }
+
+    pub(crate) fn set_web_secret(&mut self, secret: &[u8; 32]) {
+        self.web_secret = Some(HEXLOWER.encode(secret));
     }
 
     /// Saves what has changed.
@@ -142,8 +146,23 @@ impl Remembered {
 pub(crate) fn keep_page(directory: &Path, port: u16, secret: &[u8; 32]) -> Result<(), DataError> {
     let mut settings = Remembered::read(directory)?;
     settings.web_port = Some(port);
-    settings.web_secret = Some(HEXLOWER.encode(secret));
+    settings.set_web_secret(secret);
     settings.save(directory);
+    Ok(())
+}
+
+/// Lets the next start use the trackers of the user's other computer, unless this one has its own.
+pub(crate) fn keep_trackers(
+    directory: &Path,
+    trackers: &[String],
+    token: Option<TrackerToken>,
+) -> Result<(), DataError> {
+    let mut settings = Remembered::read(directory)?;
+    if settings.trackers.is_empty() && settings.host.is_none() {
+        settings.trackers = trackers.to_vec();
+        settings.tracker_token = token.map(|token| HEXLOWER.encode(&token.to_bytes()));
+        settings.save(directory);
+    }
     Ok(())
 }
 

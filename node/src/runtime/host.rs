@@ -1,6 +1,7 @@
 //! What only the user who has started the program has: input and output, signals, trackers and visitors.
 
 use std::collections::VecDeque;
+use std::io;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,6 +11,7 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::identity::UserKey;
+use decury::io::random_bytes;
 use decury::machine::Wakeup;
 use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
@@ -84,6 +86,8 @@ pub(super) struct Host {
     pub(super) recall: Option<(UserName, PathBuf)>,
     pub(super) own_tracker: OwnTracker,
     pub(super) stay: bool,
+    /// Whether the user has asked for `--stay`. A node that an icon or a login starts in the background is a person's.
+    pub(super) is_service: bool,
     /// Whether the user has asked to end. The next signal then ends the process at once.
     pub(super) quit: bool,
     /// The cause of the end, unless the user typed a command.
@@ -261,7 +265,9 @@ impl Host {
                             node.session.finish(now);
                             return;
                         }
-                        node.session.set_unattended();
+                        if self.is_service {
+                            node.session.set_unattended();
+                        }
                         if let Some(why) = why {
                             print_status(&why);
                         }
@@ -366,6 +372,20 @@ impl Host {
         }
     }
 
+    /// Replaces the secrets of the page, which a copy of the data directory has together with the former key.
+    fn replace_secrets(&mut self, re: Option<u64>) -> io::Result<()> {
+        let secret = random_bytes().map_err(io::Error::other)?;
+        if let Some((settings, directory)) = &mut self.settings {
+            settings.set_web_secret(&secret);
+            settings.save(directory);
+        }
+        self.pages.replace_secrets(re, secret)?;
+        if self.pages.own_place().is_some() {
+            print_status(&format!("your page has a new address: {}", self.pages.own_url()?));
+        }
+        Ok(())
+    }
+
     /// Does what follows from an event outside of the session.
     fn note(&mut self, node: &mut MainLoop, event: &mut SessionEvent) {
         self.own_tracker.handle_event(event);
@@ -378,10 +398,16 @@ impl Host {
                 self.awaits_client_until = Some(node.driver.now() + FIRST_CLIENT_WITHIN);
                 status::end_start();
             }
-            SessionEvent::Notice { notice: Notice::Key(KeyNotice::KeyReplaced(key)), .. } => {
+            SessionEvent::Notice { notice: Notice::Key(KeyNotice::KeyReplaced(key)), re } => {
                 *self.key.lock().unwrap_or_else(PoisonError::into_inner) = *key;
+                if let Err(error) = self.replace_secrets(*re) {
+                    print_status(&format!("cannot replace the secrets of the page: {error}"));
+                }
             }
-            SessionEvent::Notice { notice: Notice::Upkeep(UpkeepNotice::Restoring), .. } => {
+            SessionEvent::Notice {
+                notice: Notice::Upkeep(UpkeepNotice::Restoring | UpkeepNotice::Paired),
+                ..
+            } => {
                 self.quit(node, node.driver.now());
             }
             SessionEvent::Notice { notice: Notice::StoreTrouble { trouble }, .. } => {

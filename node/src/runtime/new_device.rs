@@ -33,22 +33,29 @@ pub(super) fn adopt(
 pub(super) fn keep(
     args: &mut NodeArgs,
     code: &DeviceCode,
-    Welcome { secret, trackers, token }: Welcome,
+    welcome: Welcome,
     directory: &Path,
 ) -> Result<(), RunError> {
-    let secret = UserSecret::from_bytes(&secret);
+    keep_key(code, &welcome, directory)?;
+    let Welcome { trackers, token, .. } = welcome;
+    args.peer.extend(code.addresses.iter().copied().map(HostName::from));
+    if args.tracker.is_empty() && args.host.is_none() && !args.no_tracker {
+        args.tracker = trackers.iter().filter_map(|host| HostName::parse(host, TRACKER_PORT).ok()).collect();
+        args.tracker_token = args.tracker_token.or(token.map(TrackerToken::from_bytes));
+        args.no_tracker = args.tracker.is_empty() && args.program == Program::Node;
+    }
+    Ok(())
+}
+
+/// Stores only the key.
+pub(super) fn keep_key(code: &DeviceCode, welcome: &Welcome, directory: &Path) -> Result<(), RunError> {
+    let secret = UserSecret::from_bytes(&welcome.secret);
     if let Some(kept) = identity::replace(directory, code.name, &secret, &secret)? {
         print_status(&format!(
             "the key that {} had on this computer is now in {}",
             code.name,
             kept.display()
         ));
-    }
-    args.peer.extend(code.addresses.iter().copied().map(HostName::from));
-    if args.tracker.is_empty() && args.host.is_none() && !args.no_tracker {
-        args.tracker = trackers.iter().filter_map(|host| HostName::parse(host, TRACKER_PORT).ok()).collect();
-        args.tracker_token = args.tracker_token.or(token.map(TrackerToken::from_bytes));
-        args.no_tracker = args.tracker.is_empty() && args.program == Program::Node;
     }
     Ok(())
 }

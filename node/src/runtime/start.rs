@@ -159,6 +159,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         recall: data.path().map(|path| (name, path.to_owned())),
         own_tracker,
         stay: args.stay,
+        is_service: args.stay && args.background.is_none(),
         quit: false,
         why: None,
         store_trouble: None,

@@ -1,4 +1,4 @@
-//! Does what screens ask of the program itself: backups, the restart with a backup, and the start at login.
+//! Does what screens ask of the program itself: backups, the restart with a backup or another computer's key, and the start at login.
 //!
 //! A restore unpacks and checks the backup while the node runs. The node then ends as usual, swaps the directories, and
 //! replaces its own process. So nothing in a session ever changes its user or its store.
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::thread::JoinHandle;
 
-use crossbeam_channel::{Receiver, bounded};
+use crossbeam_channel::{Receiver, unbounded};
 use decury::base::id::UserName;
 use decury::io::Waker;
 use decury_cli::autostart::Autostart;
@@ -17,10 +17,13 @@ use decury_cli::platform::daemon;
 use decury_cli::status::print_status;
 use decury_files::data_dir::DataDir;
 use decury_model::UPLOADS;
-use decury_model::{ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
+use decury_model::payload::device::Welcome;
+use decury_model::{DeviceCode, ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
+use decury_tracker::protocol::token::TrackerToken;
 use thiserror::Error;
 
 use super::error::RunError;
+use super::new_device;
 use crate::backup::{BackupError, Unpacked, on_screen};
 use crate::cli::repeated::{LaterStart, NotRepeatable, names_other_data};
 use crate::cli::{NodeArgs, remembered};
@@ -35,24 +38,35 @@ pub(super) struct Caretaker {
     is_in_background: bool,
     waker: Waker,
     job: Option<Job>,
-    /// The backup with which the program starts again.
-    restored: Option<Unpacked>,
+    /// The address of the node's socket.
+    bind: SocketAddr,
+    /// What the program starts again with.
+    replacement: Option<Replacement>,
 }
 
 struct Job {
     re: Option<u64>,
-    outcome: Receiver<Result<Done, BackupError>>,
-    thread: JoinHandle<()>,
+    progress: Receiver<Progress>,
+    /// The thread, if it writes to the disk. One that waits for another computer can be left behind.
+    writer: Option<JoinHandle<()>>,
 }
 
-enum Done {
+enum Progress {
+    Digits(String),
     BackedUp(PathBuf),
-    Unpacked(Unpacked),
+    Ready(Replacement),
+    Failed(Refusal),
+}
+
+enum Replacement {
+    Backup(Unpacked),
+    Key(Box<DeviceCode>, Box<Welcome>),
 }
 
 /// What is left to do once the node has let go of its data.
 pub(super) struct Restart {
-    unpacked: Unpacked,
+    replacement: Replacement,
+    directory: PathBuf,
     page: Option<(SocketAddr, [u8; 32])>,
     later: LaterStart,
     is_in_background: bool,
@@ -78,7 +92,16 @@ impl Caretaker {
             _ => None,
         };
         let is_in_background = args.background.is_some();
-        Caretaker { name, directory, later, is_in_background, waker, job: None, restored: None }
+        Caretaker {
+            name,
+            directory,
+            later,
+            is_in_background,
+            waker,
+            job: None,
+            bind: args.bind,
+            replacement: None,
+        }
     }
 
     /// Begins a task. Returns its answer, unless [`Caretaker::poll`] will.
@@ -86,12 +109,20 @@ impl Caretaker {
         let name = self.name;
         let outcome = match task {
             Upkeep::StartAtLogin(choice) => self.start_at_login(choice).map(Some),
-            Upkeep::Backup(file, phrase) => self.spawn(re, move |directory| {
-                on_screen::write(&file, name, directory, &phrase).map(|()| Done::BackedUp(file))
+            Upkeep::Backup(file, phrase) => self.work_on_disk(re, move |directory| {
+                on_screen::write(&file, name, directory, &phrase).map(|()| Progress::BackedUp(file))
             }),
             Upkeep::Restore(file, phrase) => self.restore(re, file, phrase),
+            Upkeep::Pair(code) => self.pair(re, code),
         };
         outcome.transpose().map(|outcome| answer(re, outcome))
+    }
+
+    fn check_restart(&self) -> Result<(), Refusal> {
+        let command = self.later.as_ref().ok_or_else(only_decury)?.in_place(self.is_in_background);
+        command
+            .map(drop)
+            .map_err(|why| (ErrorCode::NotAllowed, format!("nothing was changed, because {why}")))
     }
 
     fn restore(
@@ -100,58 +131,80 @@ impl Caretaker {
         file: PathBuf,
         phrase: PassPhrase,
     ) -> Result<Option<UpkeepNotice>, Refusal> {
-        let later = self.later.as_ref().ok_or_else(only_decury)?;
-        if let Err(why) = later.in_place(self.is_in_background) {
-            return Err((ErrorCode::NotAllowed, format!("nothing was restored, because {why}")));
-        }
+        self.check_restart()?;
         let name = self.name;
-        self.spawn(re, move |directory| {
+        self.work_on_disk(re, move |directory| {
             let (_, unpacked) = on_screen::unpack(&file, &phrase, Some(name), Some(directory))?;
             // A page's copy would stay among the data that is moved aside.
             if file.starts_with(directory.join(UPLOADS)) {
                 _ = std::fs::remove_file(&file);
             }
-            Ok(Done::Unpacked(unpacked))
+            Ok(Progress::Ready(Replacement::Backup(unpacked)))
         })
     }
 
-    fn spawn(
-        &mut self,
-        re: Option<u64>,
-        work: impl FnOnce(&Path) -> Result<Done, BackupError> + Send + 'static,
-    ) -> Result<Option<UpkeepNotice>, Refusal> {
-        let directory =
-            self.directory.clone().ok_or((ErrorCode::NotAllowed, BackupError::Memory.to_string()))?;
-        if self.job.is_some() || self.restored.is_some() {
-            return Err((
-                ErrorCode::Busy,
-                "another backup is being written or restored; try again afterwards".to_owned(),
-            ));
+    fn pair(&mut self, re: Option<u64>, code: Box<DeviceCode>) -> Result<Option<UpkeepNotice>, Refusal> {
+        self.check_restart()?;
+        if code.name != self.name {
+            let text =
+                format!("this code adds a computer of {}, and this one belongs to {}", code.name, self.name);
+            return Err((ErrorCode::NotAllowed, text));
         }
-        let (sender, outcome) = bounded(1);
-        let waker = self.waker.clone();
-        let thread = std::thread::Builder::new().name("backup".to_owned()).spawn(move || {
-            _ = sender.send(work(&directory));
-            waker.wake();
-        });
-        let thread = thread.map_err(|error| (ErrorCode::Busy, format!("cannot start a thread: {error}")))?;
-        self.job = Some(Job { re, outcome, thread });
+        let bind = self.bind;
+        let (progress, _) = self.spawn(move |report| {
+            match new_device::ask(bind, &code, |it| report(Progress::Digits(it))) {
+                Ok(welcome) => Progress::Ready(Replacement::Key(code, Box::new(welcome))),
+                Err(error) => Progress::Failed((ErrorCode::Unreachable, error.to_string())),
+            }
+        })?;
+        self.job = Some(Job { re, progress, writer: None });
         Ok(None)
     }
 
-    /// Returns the answer to a task that has ended.
-    pub(super) fn poll(&mut self) -> Option<SessionEvent> {
-        let outcome = self.job.as_ref()?.outcome.try_recv().ok()?;
-        let Job { re, .. } = self.job.take()?;
-        let outcome = match outcome {
-            Ok(Done::BackedUp(file)) => Ok(UpkeepNotice::BackedUp(file)),
-            Ok(Done::Unpacked(unpacked)) => {
-                self.restored = Some(unpacked);
-                Ok(UpkeepNotice::Restoring)
-            }
-            Err(error) => Err((ErrorCode::StoreUnavailable, error.to_string())),
+    fn work_on_disk(
+        &mut self,
+        re: Option<u64>,
+        work: impl FnOnce(&Path) -> Result<Progress, BackupError> + Send + 'static,
+    ) -> Result<Option<UpkeepNotice>, Refusal> {
+        let directory =
+            self.directory.clone().ok_or((ErrorCode::NotAllowed, BackupError::Memory.to_string()))?;
+        let failed = |error: BackupError| Progress::Failed((ErrorCode::StoreUnavailable, error.to_string()));
+        let (progress, thread) = self.spawn(move |_| work(&directory).unwrap_or_else(failed))?;
+        self.job = Some(Job { re, progress, writer: Some(thread) });
+        Ok(None)
+    }
+
+    /// Starts a task's thread. It replaces a wait for another computer, which the user has then given up.
+    fn spawn(
+        &self,
+        work: impl FnOnce(&dyn Fn(Progress)) -> Progress + Send + 'static,
+    ) -> Result<(Receiver<Progress>, JoinHandle<()>), Refusal> {
+        if self.job.as_ref().is_some_and(|job| job.writer.is_some()) || self.replacement.is_some() {
+            let text = "another backup is being written or restored; try again afterwards";
+            return Err((ErrorCode::Busy, text.to_owned()));
+        }
+        let ((sender, progress), waker) = (unbounded(), self.waker.clone());
+        let report = move |progress| {
+            _ = sender.send(progress);
+            waker.wake();
         };
-        Some(answer(re, outcome))
+        let thread =
+            std::thread::Builder::new().name("upkeep".to_owned()).spawn(move || report(work(&report)));
+        Ok((progress, thread.map_err(|error| (ErrorCode::Busy, format!("cannot start a thread: {error}")))?))
+    }
+
+    /// Returns the next news of a task.
+    pub(super) fn poll(&mut self) -> Option<SessionEvent> {
+        let outcome = match self.job.as_ref()?.progress.try_recv().ok()? {
+            Progress::Digits(digits) => return Some(answer(None, Ok(UpkeepNotice::Digits(digits)))),
+            Progress::BackedUp(file) => Ok(UpkeepNotice::BackedUp(file)),
+            Progress::Ready(replacement) => Ok(match self.replacement.insert(replacement) {
+                Replacement::Backup(_) => UpkeepNotice::Restoring,
+                Replacement::Key(..) => UpkeepNotice::Paired,
+            }),
+            Progress::Failed(refusal) => Err(refusal),
+        };
+        Some(answer(self.job.take()?.re, outcome))
     }
 
     fn start_at_login(&self, choice: Option<bool>) -> Result<UpkeepNotice, Refusal> {
@@ -172,11 +225,12 @@ impl Caretaker {
 
     /// Waits for a backup that is being written, since a part of it would stay. Returns the restart, if one is due.
     pub(super) fn finish(self, page: Option<(SocketAddr, [u8; 32])>) -> Option<Restart> {
-        if let Some(job) = self.job {
-            _ = job.thread.join();
+        if let Some(writer) = self.job.and_then(|job| job.writer) {
+            _ = writer.join();
         }
         Some(Restart {
-            unpacked: self.restored?,
+            replacement: self.replacement?,
+            directory: self.directory?,
             page,
             later: self.later?,
             is_in_background: self.is_in_background,
@@ -185,25 +239,38 @@ impl Caretaker {
 }
 
 impl Restart {
-    /// Puts the backup in place, and runs this program anew. Returns only if that fails.
+    /// Puts the backup or the key in place, and runs this program anew. Returns only if that fails.
     pub(super) fn run(self) -> RunError {
-        let Restart { unpacked, page, later, is_in_background } = self;
-        let install = || -> Result<Command, RunError> {
-            let directory = unpacked.directory().to_owned();
-            let _lock = DataDir::open(&directory)?;
-            if let Some(aside) = unpacked.install()? {
-                print_status(&format!("restored the backup; the former data is in {}", aside.display()));
-            }
-            // The backup has the page of its own time and computer.
-            if let Some((address, secret)) = page {
-                remembered::keep_page(&directory, address.port(), &secret)?;
-            }
-            Ok(later.in_place(is_in_background)?)
-        };
-        match install() {
+        match self.install() {
             Ok(mut command) => daemon::become_command(&mut command).into(),
             Err(error) => error,
         }
+    }
+
+    fn install(self) -> Result<Command, RunError> {
+        let (directory, mut command) = (&self.directory, self.later.in_place(self.is_in_background)?);
+        let _lock = DataDir::open(directory)?;
+        match self.replacement {
+            Replacement::Backup(unpacked) => {
+                if let Some(aside) = unpacked.install()? {
+                    print_status(&format!("restored the backup; the former data is in {}", aside.display()));
+                }
+            }
+            Replacement::Key(code, welcome) => {
+                new_device::keep_key(&code, &welcome, directory)?;
+                remembered::keep_trackers(
+                    directory,
+                    &welcome.trackers,
+                    welcome.token.map(TrackerToken::from_bytes),
+                )?;
+                command.args(code.addresses.iter().map(|address| format!("--peer={address}")));
+            }
+        }
+        // A backup has the page of its own time and computer.
+        if let Some((address, secret)) = self.page {
+            remembered::keep_page(directory, address.port(), &secret)?;
+        }
+        Ok(command)
     }
 }
 

@@ -164,8 +164,7 @@ fn begin(wish: Beginning, args: &NodeArgs, waker: Waker) -> io::Result<Receiver<
 }
 
 fn pair(bind: SocketAddr, code: &str, show: impl Fn(String)) -> Result<FirstUser, String> {
-    let advice = "this is not the code of another computer; copy all of what “Add a computer” shows there";
-    let code: DeviceCode = code.parse().map_err(|_| advice)?;
+    let code: DeviceCode = code.parse().map_err(|_| DeviceCode::ADVICE)?;
     let welcome = new_device::ask(bind, &code, show).map_err(|error| error.to_string())?;
     Ok(FirstUser::Paired(Box::new(code), Box::new(welcome)))
 }

@@ -140,6 +140,12 @@ impl Access {
         [path].into_iter().chain(below)
     }
 
+    /// Replaces the secret, and returns it as a page names it.
+    pub(super) fn set_secret(&mut self, secret: &[u8; 32]) -> String {
+        self.secret = BASE64URL_NOPAD.encode(secret);
+        self.secret.clone()
+    }
+
     /// Whether this is the secret.
     pub(super) fn opens(&self, guess: &str) -> bool {
         is_same(&self.secret, guess)

@@ -36,6 +36,8 @@ pub(super) enum News {
     Invitation(Box<Invitation>),
     /// The host wants a page at this address from now on.
     OwnPage(IpAddr),
+    /// The host has a new key, by the line with this number. The page has this secret from now on, and all others end.
+    NewSecret(Option<u64>, [u8; 32]),
     /// The host leaves its groups, because the program ends.
     Closing,
 }

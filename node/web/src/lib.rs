@@ -205,6 +205,19 @@ impl Pages {
         }
     }
 
+    /// Gives the user's own page this secret, and ends all other ways in. `re` is the line that has replaced the user's key.
+    pub fn replace_secrets(&mut self, re: Option<u64>, secret: [u8; 32]) -> io::Result<()> {
+        self.place.secret = secret;
+        self.join_links.clear();
+        if let Some(connector) = self.connector() {
+            connector.tell(News::NewSecret(re, secret));
+        } else if let Some((_, guests)) = &mut self.dormant {
+            guests.save(&reception::Register::default())?;
+            self_signed::delete(guests.directory())?;
+        }
+        Ok(())
+    }
+
     /// Lets the visitors leave together with the user.
     pub fn close(&mut self) {
         if !std::mem::replace(&mut self.is_closing, true) {

@@ -14,7 +14,7 @@ use decury_model::mentions::Me;
 use decury_model::rows::Key;
 use decury_model::timeline::{Update, lines};
 use decury_model::{
-    Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text, with_titles,
+    Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text, UpkeepNotice, with_titles,
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -140,7 +140,9 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     }
     match notice {
         Notice::Device(DeviceNotice::Code(code)) => fields.insert("code".to_owned(), json!(code.to_string())),
-        Notice::VerifyCode { code, .. } => fields.insert("code".to_owned(), json!(code)),
+        Notice::Upkeep(UpkeepNotice::Digits(code)) | Notice::VerifyCode { code, .. } => {
+            fields.insert("code".to_owned(), json!(code))
+        }
         _ => None,
     };
     if let Notice::People(PeopleNotice::KnockAgain(.., seat)) = notice {

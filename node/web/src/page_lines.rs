@@ -11,8 +11,8 @@ use decury_model::input::line_reader::InputText;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::timeline::Request;
 use decury_model::{
-    CAPTION_MAX, Chat, Command, ErrorCode, FileNote, MessageRef, Names, PassPhrase, PeopleCommand, Upkeep,
-    sanitise,
+    CAPTION_MAX, Chat, Command, DeviceCode, ErrorCode, FileNote, MessageRef, Names, PassPhrase,
+    PeopleCommand, Upkeep, sanitise,
 };
 use serde::Deserialize;
 use strum::IntoStaticStr;
@@ -73,6 +73,7 @@ struct PageInput {
 enum PageUpkeep {
     Backup { export: PathBuf, pass_phrase: PassPhrase },
     Restore { upload: PathBuf, pass_phrase: PassPhrase },
+    Device(String),
     StartAtLogin(Option<bool>),
 }
 
@@ -140,6 +141,7 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         let task = match task {
             PageUpkeep::Backup { export, pass_phrase } => Upkeep::Backup(export, pass_phrase),
             PageUpkeep::Restore { upload, pass_phrase } => Upkeep::Restore(upload, pass_phrase),
+            PageUpkeep::Device(code) => Upkeep::Pair(Box::new(code.parse().map_err(|_| DeviceCode::ADVICE)?)),
             PageUpkeep::StartAtLogin(is_on) => Upkeep::StartAtLogin(is_on),
         };
         return Ok((Command::Upkeep(task), None));

@@ -18,6 +18,14 @@ pub(super) fn exists(directory: &Path) -> bool {
     directory.join(FILE).exists()
 }
 
+/// Deletes the certificate in a directory. Returns whether there was one.
+pub(super) fn delete(directory: &Path) -> io::Result<bool> {
+    match std::fs::remove_file(directory.join(FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+        result => result.map(|()| true),
+    }
+}
+
 /// Returns the certificate in a directory, and makes one if there is none or it is damaged.
 pub(super) fn open(directory: &Path) -> io::Result<Arc<ServerConfig>> {
     let path = directory.join(FILE);

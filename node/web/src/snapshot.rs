@@ -155,8 +155,7 @@ impl Snapshot {
             }
             _ => {}
         }
-        let is_member = |user| self.groups.values().any(|group| group.view.names().any(|name| name == user));
-        self.notices.apply(at, event, is_answer, is_member)
+        self.notices.apply(at, event, is_answer)
     }
 
     /// Whether this user or another one is known by this login name.

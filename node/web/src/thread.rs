@@ -171,6 +171,7 @@ impl PageThread {
                 News::Request(re, request) => self.handle_request(re, request),
                 News::Invitation(invitation) => self.guests.invite(*invitation),
                 News::OwnPage(ip) => self.serve_own_page(ip),
+                News::NewSecret(re, secret) => self.replace_secrets(re, &secret),
                 News::Closing => self.guests.close(),
             }
         }
@@ -199,6 +200,21 @@ impl PageThread {
         self.server.inner.handle_request(self.driver.now(), re, request);
         if is_unreachable {
             self.server.inner.notify(None, PeopleNotice::PageAddress(None));
+        }
+    }
+
+    fn replace_secrets(&mut self, re: Option<u64>, secret: &[u8; 32]) {
+        self.server.inner.replace_secrets(re, secret);
+        let renewed = self_signed::delete(self.guests.directory()).and_then(|had_one| {
+            if had_one && self.certificate.is_none() {
+                self.server.certificate = None;
+                self.offer_https()?;
+            }
+            Ok(())
+        });
+        if let Err(error) = renewed {
+            let text = format!("cannot replace the certificate of the page: {error}");
+            self.server.inner.report_error(None, ErrorCode::WebUnavailable, text);
         }
     }
 

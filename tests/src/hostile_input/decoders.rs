@@ -203,7 +203,11 @@ pub(super) fn people(bytes: &[u8]) {
         assert_eq!(Note::decode(&note.encode()).as_ref(), Some(&note));
         match &note {
             Note::KeyChange(statement) => assert!(!statement.is_genuine() || statement.old != statement.new),
-            Note::Farewell(_, words) => _ = StoredMessage::decode_all(words),
+            Note::Farewell(_, words, _) => _ = StoredMessage::decode_all(words),
+            Note::Presence(_, presence) => _ = presence.is_genuine(),
+            Note::Handover(handover) => {
+                handover.charter.iter().for_each(|theirs| _ = theirs.blank().merge(theirs))
+            }
             _ => {}
         }
         if let Note::Facts(_, facts) = note

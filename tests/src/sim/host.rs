@@ -46,7 +46,9 @@ impl Habits {
 
     /// Returns the limit of the capabilities that the host's programs announce.
     pub fn capabilities(self) -> Capabilities {
-        let all = decury::wire::CAPABILITIES.with(decury_tracker::protocol::stream::CAPABILITIES);
+        let all = decury::wire::CAPABILITIES
+            .with(decury::wire::PEOPLE)
+            .with(decury_tracker::protocol::stream::CAPABILITIES);
         if self.is_of_first_release { Capabilities::NONE } else { all }
     }
 }

@@ -40,8 +40,9 @@ const LAYERS: [Layers; 2] = [
 ];
 
 /// The folders of a session, each with those that it may import. The `router` may import all, and none imports it.
-const SESSION: [(&str, &[&str]); 16] = [
-    ("context", &[]),
+const SESSION: [(&str, &[&str]); 17] = [
+    ("people", &[]),
+    ("context", &["people"]),
     ("account", &["context"]),
     ("carrier", &["context", "mail"]),
     ("keys", &["context"]),

@@ -6,6 +6,7 @@ use super::Conversation;
 use crate::base::id::{GroupName, Incarnation, MemberId, MessageId, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Correspondent, Endpoint, SendError};
+use crate::identity::Member;
 
 impl Endpoint {
     /// Reserves a member id that no group or conversation of this node uses.
@@ -65,8 +66,8 @@ impl Endpoint {
     ///
     /// The node may share a group or a conversation with this one, or be known otherwise.
     pub fn find(&self, name: UserName) -> Option<Correspondent> {
-        let mut members = self.groups.values().filter_map(|group| group.find(&self.mesh, name.unmarked()));
-        let member = members.find(|member| self.names.of_member(member) == name).map(|member| {
+        let is_it = |member: &Member| self.names.of_member(member) == name;
+        let member = self.groups.values().find_map(|group| group.find(&self.mesh, is_it)).map(|member| {
             Correspondent { name, incarnation: member.id.incarnation, addresses: member.addresses.clone() }
         });
         let talking = || self.conversations.find(&self.mesh, &self.names, name);

@@ -87,7 +87,7 @@ impl HistoryCheck {
         }
         for (count, message) in (listed..=last.id.count).zip(covered.iter().map(|&position| &list[position]))
         {
-            if message.id.count != count || message.from != author.name {
+            if message.id.count != count || message.from.unmarked() != author.name.unmarked() {
                 return false;
             }
             hash.add(&message.payload);

@@ -19,7 +19,8 @@
 //!
 //! | folder | owns |
 //! |---|---|
-//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, known users, retired keys, handles, names and blocks, secrets, the member table, sort times, the user's other nodes, the queues of events and effects |
+//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, cards, groups' handles, secrets, the member table, sort times, the user's other nodes, the queues of events and effects |
+//! | `people` | who is who: keys, handles, the question about a new key, display names and blocks. It does not see the context |
 //! | `groups` | joining and leaving, and the current group |
 //! | `network` | searches for peers and users, addresses, pauses, injected faults |
 //! | `account` | sign-in, the choice of the tracker, deletion |
@@ -49,6 +50,7 @@ mod keys;
 mod mail;
 mod network;
 mod notifications;
+mod people;
 mod private;
 mod queries;
 mod receipts;
@@ -63,7 +65,7 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
-use decury_model::{Invitation, Restored, SessionEvent, journal_record};
+use decury_model::{Invitation, KeyNotice, Restored, SessionEvent, journal_record};
 
 use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;
@@ -71,7 +73,7 @@ use account::tracker_adoption::TrackerAdoption;
 use carrier::Carrier;
 use context::{Core, JoinIntent, Part, SessionPhase};
 pub use context::{Ending, SessionConfig, TrackerChoice};
-use devices::{Devices, Pairing};
+use devices::{Devices, Introductions, Pairing};
 pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 use facts::Facts;
 use files::Files;
@@ -145,6 +147,7 @@ pub struct Session {
     sync: StoreSync,
     carrier: Carrier,
     devices: Devices,
+    introductions: Introductions,
     pairing: Pairing,
     notifications: Notifications,
     departures: Departures,
@@ -200,7 +203,7 @@ impl Session {
         notifications,
         departures,
         devices,
-        key_news,
+        introductions,
         renewal
     ];
 
@@ -209,7 +212,12 @@ impl Session {
     /// [`SessionEvent::Ready`] follows within two seconds, or at once if there is no tracker to ask. If a tracker
     /// refuses the sign-in, the session ends instead.
     pub fn new(config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
-        let mut session = Session::with(Core::new(config, &mut restored, now), restored);
+        let mut core = Core::new(config, &mut restored, now);
+        // The former run has ended between storing a new key and using it.
+        if core.people.keys.iter().any(|it| it.new == core.me && !it.is_handled) {
+            core.notice(None, KeyNotice::KeyReplaced(core.me));
+        }
+        let mut session = Session::with(core, restored);
         if session.core.config.trackers.is_empty() {
             session.start(None);
         }
@@ -221,11 +229,10 @@ impl Session {
         let now = core.now;
         let faults =
             FaultInjector::new(std::mem::take(&mut core.config.faults), core.config.seed.wrapping_add(2));
-        let devices = Devices::new(&restored, now);
+        let devices = Devices::new(&core, &restored);
         core.show_card();
-        core.refresh_people();
         core.restore_labels(&mut restored);
-        restored.outbox.iter_mut().for_each(|message| message.to = core.known_users.current_name(message.to));
+        restored.outbox.iter_mut().for_each(|message| message.to = core.people.current_name(message.to));
         let mut session = Session {
             nearby: Nearby::new(&core),
             facts: Facts::new(&mut core, &mut restored),
@@ -262,6 +269,7 @@ impl Session {
             holdings: Holdings::default(),
             sync: StoreSync::default(),
             carrier: Carrier::new(std::mem::take(&mut restored.parcels)),
+            introductions: Introductions::default(),
             pairing: Pairing::default(),
             departures: Departures::default(),
             key_news: KeyNews::default(),
@@ -278,9 +286,6 @@ impl Session {
         AddressBook::look_for_known(&mut session.core, &restored);
         TrackerAdoption::expire(&mut session.core, &restored);
         session.restore(restored);
-        for retirement in session.core.retirements.0.clone().into_iter().filter(|it| !it.is_handled) {
-            session.core.push(context::Effect::Retired(Box::new(retirement)));
-        }
         session
     }
 

@@ -164,8 +164,8 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// Takes the mark from an author's name. Its amendments of messages under the plain name have been void so far.
-    pub(super) fn unmark(&mut self, chat: Chat, marked: UserName) -> Result<(), Error> {
+    /// Gives an author the name of the person whose key it has. Its amendments of that person's messages have been void so far.
+    pub(super) fn rename_author(&mut self, chat: Chat, marked: UserName, to: UserName) -> Result<(), Error> {
         let talk = self.created(chat)?;
         let sql = "SELECT incarnation, joined, count, number, text FROM messages \
             WHERE number >> 40 = ? AND sender = ? AND amends = '' ORDER BY number";
@@ -174,7 +174,7 @@ impl Batch<'_> {
         let void: Vec<_> =
             select.query_map(params![talk.number, marked.as_str()], read)?.collect::<Result<_, _>>()?;
         let sql = "UPDATE messages SET sender = ? WHERE number >> 40 = ? AND sender = ?";
-        talk.execute(sql, params![marked.unmarked().as_str(), talk.number, marked.as_str()])?;
+        talk.execute(sql, params![to.as_str(), talk.number, marked.as_str()])?;
         for (id, number, text) in void {
             if let Some(Extra::Amendment(amendment)) = payload::hidden(chat, &text) {
                 talk.execute(

@@ -6,7 +6,8 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::identity::{GroupKey, UserKey};
 use decury::membership::KnownSenders;
 use decury::order::Order;
-use decury_model::journal_record::{KNOWN_PEERS_MAX, KnownUser, PeerAddress, UnsentLine};
+use decury_model::journal_record::{KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
+use decury_model::person::KnownUser;
 use decury_model::retirement::Retirement;
 use decury_model::roster::RosterEntry;
 use decury_model::rows::{Quote, SystemLine};
@@ -162,7 +163,7 @@ impl<'a> Batch<'a> {
             JournalRecord::Facts { group, facts } => self.set_of_group("facts", *group, facts.encode()),
             JournalRecord::Named { group, name } => self.set_of_group("public_name", *group, name.as_str()),
             JournalRecord::Renamed { from, to } => self.renamed(*from, *to),
-            JournalRecord::Trusted(group, marked) => self.unmark(Chat::Group(*group), *marked),
+            JournalRecord::Trusted(group, from, to) => self.rename_author(Chat::Group(*group), *from, *to),
             JournalRecord::Retired(retirement) => self.retired(retirement),
             JournalRecord::NewKey(new) => {
                 let (secret, retirement) = &**new;
@@ -185,9 +186,9 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR REPLACE INTO trackers VALUES (?, ?)";
                 self.execute(sql, params![tracker.to_string(), key.0])
             }
-            JournalRecord::UserKeyKnown(KnownUser { user, key, is_verified }) => {
-                let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?)";
-                self.execute(sql, params![user.as_str(), key.0, is_verified])
+            JournalRecord::UserKeyKnown(KnownUser { user, key, is_verified, is_distinct }) => {
+                let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?, ?)";
+                self.execute(sql, params![user.as_str(), key.0, is_verified, is_distinct])
             }
             JournalRecord::TokenKnown(tracker, token) => {
                 self.set_fact(&format!("token {tracker}"), Some(token.to_bytes()))
@@ -318,16 +319,28 @@ impl<'a> Batch<'a> {
     }
 
     fn retired(&self, retirement: &Retirement) -> Result<(), Error> {
+        if let Retirement { name, old, new, cutoff, statement: None, is_handled } = *retirement {
+            let row = params![name.as_str(), old.0, new.0, cutoff.cast_signed(), is_handled];
+            return self.execute("INSERT OR REPLACE INTO decisions VALUES (?, ?, ?, ?, ?)", row);
+        }
         let sql = "INSERT INTO retirements (keys, retirement) VALUES (?, ?) \
             ON CONFLICT (keys) DO UPDATE SET retirement = excluded.retirement";
         self.execute(sql, params![[retirement.old.0, retirement.new.0].concat(), encoded_column(retirement)?])
     }
 
     fn person(&self, person: &Person) -> Result<(), Error> {
-        let Person { key, name, display_name, named_at, has_card, is_blocked } = person;
-        let display_name = display_name.as_ref().map(|name| name.as_str());
-        let row = params![key.0, name.as_str(), display_name, named_at.cast_signed(), has_card, is_blocked];
-        self.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?)", row)
+        let row = params![
+            person.key.0,
+            person.name.as_str(),
+            person.display_name.as_ref().map(|name| name.as_str()),
+            person.named_at.cast_signed(),
+            person.has_card,
+            person.is_blocked,
+            person.is_unattended,
+            person.host.map(|host| host.0),
+            person.typed_at.cast_signed(),
+        ];
+        self.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", row)
     }
 
     /// Returns the time that ranks a sender as the latest one. It rises even if the clock is set back.

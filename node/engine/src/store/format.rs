@@ -22,6 +22,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-15.sql"),
         include_str!("formats/to-16.sql"),
         include_str!("formats/to-17.sql"),
+        include_str!("formats/to-18.sql"),
     ],
 };
 
@@ -107,6 +108,8 @@ mod tests {
             DROP INDEX reading_order; DROP INDEX unproven; DROP TABLE choices; DROP TABLE parcels;
             ALTER TABLE talks DROP COLUMN read_time; CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
+            DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
+            ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

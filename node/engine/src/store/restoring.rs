@@ -10,11 +10,14 @@ use decury_model::choice::DatedChoice;
 use decury_model::conversation::Conversation;
 use decury_model::group_facts::StoredFacts;
 use decury_model::journal_record::{
-    KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage,
-    UnsentLine, UnshownMessages,
+    KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine,
+    UnshownMessages,
 };
+use decury_model::person::KnownUser;
+use decury_model::retirement::Retirement;
 use decury_model::roster::{Roster, RosterEntry};
 use decury_model::times::Times;
+use decury_model::visit::HostTag;
 use decury_model::{Chat, Origin, Person, Restored, Ticket};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
@@ -76,8 +79,9 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))),
         )?,
         pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
-        known_users: list(db, "SELECT name, key, verified FROM users", |row| {
-            Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified: row.get(2)? })
+        known_users: list(db, "SELECT name, key, verified, is_distinct FROM users", |row| {
+            let (is_verified, is_distinct) = (row.get(2)?, row.get(3)?);
+            Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified, is_distinct })
         })?,
         groups: list(
             db,
@@ -117,7 +121,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         )?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
-        retirements: list(db, "SELECT retirement FROM retirements ORDER BY number", |row| decoded(row, 0))?,
+        retirements: retirements(db)?,
         choices: list(db, "SELECT at, choice FROM choices", |row| {
             Ok(DatedChoice { at: number(row, 0)?, choice: decoded(row, 1)? })
         })?,
@@ -143,11 +147,38 @@ fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
 }
 
 fn people(db: &Connection) -> Result<Vec<Person>, Error> {
-    list(db, "SELECT key, name, display_name, named_at, has_card, blocked FROM people", |row| {
-        let display_name = row.get::<_, Option<String>>(2)?.and_then(|name| name.parse().ok());
-        let (key, name, named_at) = (UserKey(row.get(0)?), parsed(row, 1)?, number(row, 3)?);
-        Ok(Person { key, name, display_name, named_at, has_card: row.get(4)?, is_blocked: row.get(5)? })
+    let sql = "SELECT key, name, display_name, named_at, has_card, blocked, is_unattended, host, typed_at FROM people";
+    list(db, sql, |row| {
+        Ok(Person {
+            key: UserKey(row.get(0)?),
+            name: parsed(row, 1)?,
+            display_name: row.get::<_, Option<String>>(2)?.and_then(|name| name.parse().ok()),
+            named_at: number(row, 3)?,
+            has_card: row.get(4)?,
+            is_blocked: row.get(5)?,
+            is_unattended: row.get(6)?,
+            host: row.get::<_, Option<_>>(7)?.map(HostTag),
+            typed_at: number(row, 8)?,
+        })
     })
+}
+
+fn retirements(db: &Connection) -> Result<Vec<Retirement>, Error> {
+    let stated: Vec<_> =
+        list(db, "SELECT retirement FROM retirements ORDER BY number", |row| decoded(row, 0))?;
+    let decided: Vec<_> =
+        list(db, "SELECT name, old, new, at, is_handled FROM decisions ORDER BY at", |row| {
+            let (name, old, new) = (parsed(row, 0)?, UserKey(row.get(1)?), UserKey(row.get(2)?));
+            Ok(Retirement {
+                name,
+                old,
+                new,
+                cutoff: number(row, 3)?,
+                statement: None,
+                is_handled: row.get(4)?,
+            })
+        })?;
+    Ok([stated, decided].concat())
 }
 
 fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {

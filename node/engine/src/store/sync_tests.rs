@@ -148,7 +148,9 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
         ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;
         CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
-        DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
+        DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
+            ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
+            DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
         DROP TABLE choices; DROP TABLE parcels; PRAGMA user_version = 14;";
     Connection::open(scratch.file()).unwrap().execute_batch(older).unwrap();
     let database = scratch.open(PLENTY);

@@ -13,10 +13,11 @@ use decury::order::Order;
 use decury_model::conversation::{Conversation, GroupIdentity};
 use decury_model::group_facts::StoredFacts;
 use decury_model::journal_record::{
-    HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, KnownUser, PeerAddress, SENDERS_MAX, StoredGroup,
-    UNSHOWN_MAX, UnconfirmedMessage, UnsentLine, UnshownMessages,
+    HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
+    UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
 use decury_model::payload::group_codec;
+use decury_model::person::KnownUser;
 use decury_model::roster::RosterEntry;
 use decury_model::times::Times;
 use decury_model::visit::{HostTag, Visit};
@@ -314,7 +315,7 @@ fn all_that_was_kept_comes_back() {
 fn the_keys_of_trackers_and_users_come_back() {
     let scratch = StoreDir::new();
     let met = |key| JournalRecord::TrackerMet { tracker: name("10.0.0.1:7400"), key };
-    let bob = KnownUser { user: name("bob"), key: secret(9).key(), is_verified: true };
+    let bob = KnownUser { user: name("bob"), key: secret(9).key(), is_verified: true, is_distinct: true };
     let records = [
         met(TrackerKey([4; 32])),
         met(TrackerKey([5; 32])),

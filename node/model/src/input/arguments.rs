@@ -106,11 +106,17 @@ impl<'a> Arguments<'a> {
         user_name(user).map_err(|(_, why)| self.wrong(&why))
     }
 
-    /// Parses a user, and a code that may have blanks between its digits.
+    /// Parses a user, a code that may have blanks between its digits, and `--other`.
     pub(super) fn verify(&mut self) -> Result<Command, CommandError> {
         let user = self.user()?;
-        let code: String = self.take_rest().split_whitespace().collect::<Vec<_>>().join(" ");
-        Ok(Command::Verify { user, code: (!code.is_empty()).then_some(code) })
+        let (options, digits): (Vec<_>, Vec<_>) =
+            self.take_rest().split_whitespace().partition(|word| *word == "--other");
+        let code = Some(digits.join(" ")).filter(|code| !code.is_empty());
+        Ok(if options.is_empty() {
+            Command::Verify { user, code }
+        } else {
+            Command::TellApart { user, code }
+        })
     }
 
     /// Parses a pattern. It takes the whole text after the name, since a regular expression may contain blanks.

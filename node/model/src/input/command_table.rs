@@ -363,8 +363,10 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["verify"],
         brief: "check that USER is who you think",
-        usage: "!verify USER [CODE]",
-        about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same",
+        usage: "!verify USER [CODE] [--other]",
+        about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same. For \
+                a name with a mark, as in bob~7f3a91c2, CODE says that it is the bob you know with a new key, as !trust does; \
+                --other says that it is someone else",
         example: "!verify bob",
         user: Some(UserPlace::First),
         parse: Some(|arguments| arguments.verify()),
@@ -374,13 +376,13 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["trust"],
         brief: "accept the new key of USER",
         usage: "!trust USER [CODE]",
-        about: "accept the new key of USER, after you have compared the code by phone; USER then gets your private messages, \
-                and the secret groups that you manage. For any other USER, this is the same as !verify",
+        about: "accept the new key of USER, after you have compared the code by phone. The old key then gets nothing more, \
+                and the new one gets your conversation and the secret groups that you manage. For any other USER, this is the same as !verify",
         example: "!trust bob",
         user: Some(UserPlace::First),
         parse: Some(|arguments| match arguments.verify()? {
-            Command::Verify { user, code: None } => Ok(Command::Trust { user }),
-            with_code => Ok(with_code),
+            Command::Verify { user, code } => Ok(Command::Trust { user, code }),
+            other => Ok(other),
         }),
         ..PLAIN
     },

@@ -37,6 +37,10 @@ pub struct DeviceCode {
 }
 
 impl DeviceCode {
+    /// What a page says about a text that is no such code.
+    pub const ADVICE: &str =
+        "this is not the code of another computer; copy all of what “Add a computer” shows there";
+
     /// Creates a code with as many of the addresses as fit.
     pub fn new(node: Incarnation, name: UserName, own: &[SocketAddr], secret: PairingSecret) -> DeviceCode {
         let mut code = DeviceCode { node, name, addresses: most_useful(own), secret };

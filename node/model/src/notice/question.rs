@@ -3,12 +3,12 @@
 //! Line mode reads a notice as a sentence with the commands in it. A screen shows a button for each choice instead, so it
 //! needs words without them.
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, UserName};
 use serde::Serialize;
 use ts_rs::TS;
 
 use super::Notice;
-use crate::{DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, Title, with_titles};
+use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, Title, with_titles};
 
 /// Something that the user can do about a notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
@@ -23,6 +23,16 @@ fn choice(label: impl Into<String>, command: String) -> NoticeChoice {
     NoticeChoice { label: label.into(), command }
 }
 
+const SOMEONE_ELSE: &str = "Someone else";
+
+/// Returns the two answers about a key that uses a known name.
+fn same_or_other(names: &Names, known: UserName, marked: UserName, yes: String) -> Vec<NoticeChoice> {
+    vec![
+        choice(format!("It is {}", names.of(known)), yes),
+        choice(SOMEONE_ELSE, format!("!verify {marked} --other")),
+    ]
+}
+
 impl Notice {
     /// Returns what the user can do about the notice. Each command works in any conversation.
     pub fn choices(&self, names: &Names) -> Vec<NoticeChoice> {
@@ -32,7 +42,7 @@ impl Notice {
             }
             Notice::People(PeopleNotice::KnockAgain(_, user, _, seat)) => vec![
                 choice("Admit", format!("!admit {seat}")),
-                choice("Someone else", format!("!admit {user}")),
+                choice(SOMEONE_ELSE, format!("!admit {user}")),
                 choice("Deny", format!("!deny {user}")),
             ],
             Notice::Membership(MembershipNotice::Continued(group, user)) => {
@@ -44,18 +54,26 @@ impl Notice {
                     candidates.map(|user| choice(names.of(*user), format!("!admin {user} #{group}")));
                 candidates.chain([choice("Leave now", format!("!e {group}"))]).collect()
             }
-            Notice::KeyChanged { user } | Notice::Key(KeyNotice::TrustNeeded(user)) => {
+            Notice::KeyChanged { user } => {
+                same_or_other(names, user.unmarked(), *user, format!("!verify {user}"))
+            }
+            Notice::Key(KeyNotice::KeyRetired(known, Claim { user, .. })) => {
+                same_or_other(names, *known, *user, format!("!verify {user}"))
+            }
+            Notice::VerifyCode { user, code, replaces } => {
+                let other = replaces.map(|_| choice(SOMEONE_ELSE, format!("!verify {user} --other")));
+                [choice("The codes match", format!("!verify {user} {code}"))]
+                    .into_iter()
+                    .chain(other)
+                    .collect()
+            }
+            Notice::Key(KeyNotice::TrustNeeded(user)) => {
                 vec![choice("Compare codes", format!("!verify {user}"))]
             }
-            Notice::VerifyCode { user, code } => {
-                vec![choice("The codes match", format!("!verify {user} {code}"))]
-            }
-            Notice::Key(KeyNotice::KeyRetired(user, _)) => {
-                vec![choice("The codes match", format!("!trust {user}"))]
-            }
-            Notice::Key(KeyNotice::KeyConflict(_, claims)) => {
-                claims.iter().map(|(marked, code)| choice(code, format!("!trust {marked}"))).collect()
-            }
+            Notice::Key(KeyNotice::KeyConflict(_, claims)) => claims
+                .iter()
+                .map(|Claim { user, code }| choice(code, format!("!trust {user} {code}")))
+                .collect(),
             Notice::Device(DeviceNotice::Asking(_)) => {
                 vec![choice("It is mine", "!device ".to_owned()), choice("Refuse", "!device off".to_owned())]
             }
@@ -81,8 +99,8 @@ impl Notice {
                 names.of(*heir)
             )),
             Notice::People(PeopleNotice::LeftOut(group, user)) => Some(format!(
-                "{} joined #{group} while someone was being removed. Make sure that this is not the removed person under \
-                 another name.",
+                "{} joined #{group} unnoticed, and lacks its new key. Make sure that you know this person, who could be a \
+                 removed one under another name.",
                 names.of(*user)
             )),
             Notice::People(PeopleNotice::Knock(group, user, name)) => {
@@ -105,8 +123,17 @@ impl Notice {
                 Some(format!("This #{name} is another group than the one you have left."))
             }
             Notice::KeyChanged { user } => Some(format!(
-                "{user} is not the {} you know, or has lost their data. Call them to find out.",
-                user.unmarked()
+                "Is this your {} with a new key, or someone else of that name?",
+                names.of(user.unmarked())
+            )),
+            Notice::VerifyCode { user, replaces: None, .. } => Some(format!(
+                "Call {}, who chooses “Compare codes” at your name, and must see the same code.",
+                names.of(*user)
+            )),
+            Notice::VerifyCode { replaces: Some(known), .. } => Some(format!(
+                "Call the {who} you know, who chooses “Compare codes” at your name, and must see the same code. If it matches, \
+                 this key gets your conversation with {who}, and the old one gets nothing more.",
+                who = names.of(*known)
             )),
             Notice::Device(DeviceNotice::Asking(_)) => {
                 Some("A computer asks for your key and your messages.".to_owned())
@@ -116,7 +143,7 @@ impl Notice {
                  still work."
                     .to_owned(),
             ),
-            Notice::Verified { user } => Some(format!("You have confirmed that this is {}.", names.of(*user))),
+            Notice::Verified { user, former: None } => Some(format!("You have confirmed that this is {}.", names.of(*user))),
             _ => None,
         }
     }
@@ -124,13 +151,13 @@ impl Notice {
 
 fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
     Some(match notice {
-        KeyNotice::KeyRetired(user, code) => format!(
-            "{} has a new key. A thief could have done that too, so call them. Under “Compare codes” at your name, they must \
-             see {code}.",
+        KeyNotice::KeyRetired(user, _) => format!(
+            "Is this your {} with a new key, or someone else? The old key gets nothing more, but a thief could have replaced it \
+             too.",
             names.of(*user)
         ),
         KeyNotice::KeyConflict(user, _) => format!(
-            "Several new keys claim to be {}, so one may be a thief’s. Call them, and choose the code that they see under \
+            "Several keys claim to be {}, so one may be a thief’s. Call them, and choose the code that they see under \
              “Compare codes” at your name.",
             names.of(*user)
         ),
@@ -138,20 +165,21 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
             format!("{} has a new key. Your message waits until you have compared codes.", names.of(*user))
         }
         KeyNotice::KeyReplaced(_) => "You have a new key. Call your friends, and read each of them the code under “Compare \
-            codes” at their name. Then add your other computers again."
+            codes” at their name. Then add your other computers, phones and visitors again."
             .to_owned(),
         KeyNotice::OwnKeyRetired => "Your key was replaced on another computer, so this one gets no more messages. If you \
-            did that, add this computer again. If not, choose “Replace my key” in Settings, and warn your friends."
+            did that, choose “Connect to my other computer” in Settings. If not, choose “Replace my key” there, and warn your friends."
             .to_owned(),
         KeyNotice::AdminAwaited(group, _) => format!(
             "You are back in #{group} once an admin has accepted your new key. If it has none, continue it as your group, \
              under Advanced in its details."
         ),
         KeyNotice::RekeyAwaited(group, user) => format!(
-            "The old key of {} is shut out of #{group}, but knows the group’s key until an admin’s computer replaces that.",
+            "The old key of {} is shut out of #{group}, but knows the group’s key until an admin has heard of it. \
+             Tell an admin.",
             names.of(*user)
         ),
-        KeyNotice::Rekeyed(..) | KeyNotice::Recalled { .. } => return None,
+        KeyNotice::OtherPerson(_) | KeyNotice::Rekeyed(..) | KeyNotice::Recalled { .. } => return None,
     })
 }
 
@@ -164,7 +192,8 @@ mod tests {
     fn every_choice_is_a_command_that_names_its_group_and_that_line_mode_offers() {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
-        let questions: [Notice; 10] = [
+        let claim = Claim { user: marked, code: "123".to_owned() };
+        let questions: [Notice; 11] = [
             PeopleNotice::Knock(group, bob, name.clone()).into(),
             PeopleNotice::KnockAgain(group, bob, name, cid).into(),
             PeopleNotice::LeftOut(group, bob).into(),
@@ -172,8 +201,9 @@ mod tests {
             MembershipNotice::SuccessorAsked { group, heir: bob, others: vec![cid] }.into(),
             Notice::KeyChanged { user: marked },
             KeyNotice::TrustNeeded(bob).into(),
-            KeyNotice::KeyRetired(bob, "123".to_owned()).into(),
-            KeyNotice::KeyConflict(bob, vec![(marked, "123".to_owned())]).into(),
+            KeyNotice::KeyRetired(bob, claim.clone()).into(),
+            Notice::VerifyCode { user: marked, code: claim.code.clone(), replaces: Some(bob) },
+            KeyNotice::KeyConflict(bob, vec![claim]).into(),
             DeviceNotice::Asking(None).into(),
         ];
         let names = Names::default();

@@ -74,8 +74,8 @@ impl Notice {
                  here, but new members join the other one"
             ),
             Notice::NameConflict { group, user } => format!(
-                "#{group} is split in two parts, and each has a member called {user}; they merge when one \
-                 of these two leaves"
+                "two users in #{group} are called {user}, and cannot be in it at the same time while a member has an older \
+                 version of Decury or uses the library"
             ),
             Notice::MergeRefused { group } => format!(
                 "#{group} is split in two parts, and the other one is full; you can continue here, and \
@@ -121,19 +121,31 @@ impl Notice {
                  each other: use !invite in a group and send the invitation, or !peer ADDR",
                 origin(*from)
             ),
-            Notice::KeyChanged { user } => {
-                let known = user.unmarked();
-                format!(
-                    "{user} has a different key from the {known} you know: this may be someone else, or \
-                     {known} has lost the data directory. Compare codes with !verify {user}"
-                )
-            }
-            Notice::VerifyCode { user, code } => format!(
+            Notice::KeyChanged { user } => format!(
+                "is {user} your {who} with a new key, or someone else? If it is {who}, compare codes with !verify {user}. If not, \
+                 type !verify {user} --other",
+                who = names.of(user.unmarked())
+            ),
+            Notice::VerifyCode { user, code, replaces: None } => format!(
                 "your code with {who} is {code}; if {who} reads the same to you, for example by phone, \
                  type !verify {user} {code}",
                 who = names.of(*user)
             ),
-            Notice::Verified { user } => format!("{} is verified; !lm shows it", names.of(*user)),
+            Notice::VerifyCode { user, code, replaces: Some(known) } => format!(
+                "your code with {user} is {code}. Call the {who} you know. If they read the same to you, type !verify {user} \
+                 {code}: this key then gets your conversation with {who}, and the old one gets nothing more. For someone else of \
+                 that name, type !verify {user} --other",
+                who = names.of(*known)
+            ),
+            Notice::Verified { user, former: None } => {
+                format!("{} is verified; !lm shows it", names.of(*user))
+            }
+            Notice::Verified { user, former: Some(_) } => {
+                format!(
+                    "{} is verified, and goes on with the new key; the old one gets nothing more",
+                    names.of(*user)
+                )
+            }
             Notice::LeftUnheard { group } => {
                 format!("left #{group} before the others confirmed your last messages; some may be lost")
             }

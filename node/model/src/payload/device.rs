@@ -15,11 +15,14 @@ use super::{decode_kind, encode_kind};
 use crate::PairingSecret;
 use crate::choice::DatedChoice;
 use crate::conversation::Conversation;
+use crate::person::PersonFact;
 use crate::rows::MessageRange;
 use crate::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 
 /// The number of choices in one note.
 pub const CHOICES_MAX: usize = 128;
+/// The number of facts about people in one note.
+pub const FACTS_MAX: usize = 128;
 const TRACKERS_MAX: usize = 8;
 /// Begins the name of a node that only asks for a key.
 pub const REQUEST_PREFIX: &str = "new-computer-";
@@ -50,6 +53,8 @@ pub enum DeviceNote {
     Subscribers(GroupId, List<(UserName, Subscription), SUBSCRIPTIONS_MAX>),
     /// The user's decision about a group. Release 0.3.0 gets it among the choices, which know a group by its name.
     Group(Box<GroupChoice>),
+    /// What the sender knows about people. Release 0.4.0 has only the choices.
+    People(List<PersonFact, FACTS_MAX>),
 }
 
 /// The user has joined a group, or has left it.

@@ -6,7 +6,7 @@
 //! |---|---|---|
 //! | 0, 1 | a text, or a reply | 1: an id and a text |
 //! | 2 | a file offer | a group's messages, in a mailbox |
-//! | 3 | a subscription | a group's title, members and removals, a display name, or a key change, farewell or move |
+//! | 3 | a subscription | a group's title, members and removals, a display name, or another note |
 //! | 4 | a reaction, edit, deletion, title or departure | sync |
 //! | 5 | | carried messages |
 //! | 6 | | the user's other computers |

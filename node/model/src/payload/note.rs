@@ -1,21 +1,25 @@
 //! Notes: what one node tells another in private, without its user. Release 0.1.0 drops them in silence.
 
 use bytes::Bytes;
-use decury::base::id::GroupId;
+use decury::base::id::{GroupId, MessageId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::list::List;
-use decury::identity::KeyChange;
+use decury::identity::{KeyChange, UserKey};
 use serde::{Deserialize, Serialize};
 
+use super::holding::Holding;
 use super::kind::NOTE;
+use crate::charter::Charter;
 use crate::conversation::Continuation;
 use crate::group_facts::{Details, EARLIER_MAX, GroupFacts};
+use crate::handover::{Handover, Invited};
+use crate::presence::Presence;
 use crate::short_text::DisplayName;
 
 /// The present id of a group, and its earlier ones. The receiver may not know of the last keys.
 pub type GroupIds = List<GroupId, { EARLIER_MAX + 1 }>;
 
-/// A note.
+/// A note. The skipped fields are encoded behind all else, where earlier releases do not read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Note {
     /// The sender's display name, for a user who only reads its letters.
@@ -27,9 +31,23 @@ pub enum Note {
     /// A user has replaced a key. Earlier releases drop this note, and the next two.
     KeyChange(Box<KeyChange>),
     /// The sender has left the group that had these ids, and has written these encoded messages there last.
-    Farewell(GroupIds, Bytes),
-    /// The sender has moved on from the group that had these ids.
-    Moved(GroupIds, Continuation),
+    Farewell(GroupIds, Bytes, #[serde(skip)] Option<Box<Presence>>),
+    /// The sender has moved on from the group that had these ids. A founder says who is invited.
+    Moved(GroupIds, Continuation, #[serde(skip)] Option<Invited>),
+    /// The sender has accepted the second key in the place of the first, for a user of this name. Release 0.4.0 drops this note,
+    /// and all that follow.
+    Accepted(UserName, UserKey, UserKey),
+    /// The sender wants to follow the receiver to a continuation.
+    Handover(Box<Handover>),
+    /// A user has left the group that had these ids, or is back.
+    Presence(GroupIds, Box<Presence>),
+    /// The sender cannot enter the group with this id, because a member has its name.
+    NameTaken(GroupId),
+    /// The sender has stored these group messages of the receiver. A letter has this, since earlier releases report a parcel
+    /// with a receipt as damaged.
+    Holding(Box<Holding>),
+    /// The same for a private message.
+    Receipt(MessageId),
 }
 
 impl Note {
@@ -37,24 +55,32 @@ impl Note {
     pub fn encode(&self) -> Bytes {
         // Encoding into memory cannot fail.
         let mut bytes = postcard::to_extend(self, vec![NOTE]).unwrap_or_default();
-        if let Note::Facts(_, facts) = self {
-            bytes.extend(encode_details(facts, MESSAGE_MAX.saturating_sub(bytes.len())));
-        }
+        let tail = match self {
+            Note::Facts(_, facts) => Ok(encode_details(facts, MESSAGE_MAX.saturating_sub(bytes.len()))),
+            Note::Farewell(.., Some(presence)) => postcard::to_stdvec(presence),
+            Note::Moved(.., Some(invited)) => postcard::to_stdvec(invited),
+            _ => Ok(Vec::new()),
+        };
+        bytes.extend(tail.unwrap_or_default());
         bytes.into()
     }
 
     /// Decodes a private message, if it is a valid note.
     pub fn decode(payload: &[u8]) -> Option<Note> {
-        let (mut note, rest) = postcard::take_from_bytes(payload.strip_prefix(&[NOTE])?).ok()?;
-        if let Note::Facts(_, facts) = &mut note {
-            if !rest.is_empty() {
-                facts.details = postcard::from_bytes(rest).ok()?;
-            }
-            if !facts.is_bounded() {
-                return None;
-            }
+        let (mut note, tail) = postcard::take_from_bytes(payload.strip_prefix(&[NOTE])?).ok()?;
+        match &mut note {
+            _ if tail.is_empty() => {}
+            Note::Facts(_, facts) => facts.details = postcard::from_bytes(tail).ok()?,
+            Note::Farewell(.., presence) => *presence = Some(postcard::from_bytes(tail).ok()?),
+            Note::Moved(.., invited) => *invited = Some(postcard::from_bytes(tail).ok()?),
+            _ => {}
         }
-        Some(note)
+        let is_bounded = match &note {
+            Note::Facts(_, facts) => facts.is_bounded(),
+            Note::Handover(handover) => handover.charter.as_ref().is_none_or(Charter::is_bounded),
+            _ => true,
+        };
+        is_bounded.then_some(note)
     }
 }
 

@@ -8,6 +8,9 @@ use crate::short_text::DisplayName;
 /// Ends the display name on a label, and announces a sort time.
 const SORT_TIME_FIELD: [u8; 2] = [0, b's'];
 
+/// Ends the display name on the card of an unattended node.
+const UNATTENDED_FIELD: [u8; 2] = [0, b'u'];
+
 /// A time in microseconds since 1970, and the user's display name then.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stamp {
@@ -37,6 +40,16 @@ impl Stamp {
     /// Decodes only the time.
     pub fn micros(bytes: &[u8]) -> Option<u64> {
         bytes.first_chunk().copied().map(u64::from_le_bytes)
+    }
+
+    /// Returns a card that says that no person is at its node.
+    pub fn mark_unattended(stamp: &[u8]) -> Bytes {
+        [stamp, &UNATTENDED_FIELD].concat().into()
+    }
+
+    /// Whether a card says so.
+    pub fn is_unattended(card: &[u8]) -> bool {
+        split(card).1.starts_with(&UNATTENDED_FIELD)
     }
 
     /// Returns a message's label with the name of an encoded stamp.

@@ -43,6 +43,8 @@ pub struct Present {
     pub verified: BTreeSet<UserName>,
     /// The marked names that those users may have had before their keys were accepted.
     pub former_names: BTreeSet<UserName>,
+    /// The host of each visitor.
+    pub hosts: BTreeMap<UserName, UserName>,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
     /// The members in each group's view.
@@ -194,7 +196,7 @@ impl Drawing<'_> {
             is_nearby: self.reported.nearby_users.contains(&user),
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),
-            host: member.and_then(|member| member.host),
+            host: member.and_then(|member| member.host).or(self.present.hosts.get(&user).copied()),
             route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
                 None | Some(Reached::Me) => None,
                 Some(Reached::Direct) => Some(Route::Direct),

@@ -71,8 +71,7 @@ impl Reported {
             }
             _ => {}
         }
-        let is_member = |user| self.groups.values().any(|group| group.members.contains(&user));
-        self.notices.apply(0, event, event.re().is_some(), is_member);
+        self.notices.apply(0, event, event.re().is_some());
     }
 
     pub(super) fn forget_file(&mut self, number: u32) {

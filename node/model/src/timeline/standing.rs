@@ -1,10 +1,10 @@
 //! Notices about a state that lasts. Screens show them until it is over, also those that open later.
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::GroupName;
 
 use super::overview::Standing;
 use crate::{
-    Chat, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title,
+    Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title,
 };
 
 /// The number of notices that stand at once. The oldest one makes room.
@@ -23,20 +23,12 @@ struct StandingNotice {
     number: u64,
     at: u64,
     notice: Notice,
-    /// Whether a code was compared for the name whose key has changed.
-    is_verified: bool,
 }
 
 impl StandingNotices {
-    /// Notes an event. Returns the numbers of the notices that it ends. `is_member` knows the names in all views.
-    pub fn apply(
-        &mut self,
-        at: u64,
-        event: &SessionEvent,
-        is_answer: bool,
-        is_member: impl Fn(UserName) -> bool,
-    ) -> Vec<u64> {
-        let over = self.notices.extract_if(.., |standing| standing.is_ended_by(event, &is_member));
+    /// Notes an event. Returns the numbers of the notices that it ends.
+    pub fn apply(&mut self, at: u64, event: &SessionEvent, is_answer: bool) -> Vec<u64> {
+        let over = self.notices.extract_if(.., |standing| standing.is_ended_by(event));
         let mut over: Vec<u64> = over.map(|standing| standing.number).collect();
         if let SessionEvent::Notice { notice, .. } = event
             && !is_answer
@@ -47,12 +39,7 @@ impl StandingNotices {
                 over.push(self.notices.remove(0).number);
             }
             self.last += 1;
-            self.notices.push(StandingNotice {
-                number: self.last,
-                at,
-                notice: notice.clone(),
-                is_verified: false,
-            });
+            self.notices.push(StandingNotice { number: self.last, at, notice: notice.clone() });
         }
         over
     }
@@ -86,8 +73,10 @@ impl StandingNotices {
                 _ => None,
             },
             codes: match notice {
-                Notice::Key(KeyNotice::KeyRetired(user, code)) => vec![(*user, code.clone())],
-                Notice::Key(KeyNotice::KeyConflict(_, claims)) => claims.clone(),
+                Notice::Key(KeyNotice::KeyRetired(user, claim)) => vec![(*user, claim.code.clone())],
+                Notice::Key(KeyNotice::KeyConflict(_, claims)) => {
+                    claims.iter().map(|it| (it.user, it.code.clone())).collect()
+                }
                 _ => Vec::new(),
             },
             choices: notice.choices(names),
@@ -116,7 +105,12 @@ pub fn lasts(notice: &Notice) -> bool {
                     | KeyNotice::AdminAwaited(..)
                     | KeyNotice::RekeyAwaited(..)
             )
-            | Notice::Membership(MembershipNotice::Continued(..))
+            | Notice::Membership(
+                MembershipNotice::Continued(..)
+                    | MembershipNotice::FollowWaits(..)
+                    | MembershipNotice::LeftBehind(..)
+                    | MembershipNotice::PlaceTaken(_)
+            )
             | Notice::TrackerLost
             | Notice::TrackerFull { .. }
             | Notice::NameTaken { .. }
@@ -137,21 +131,7 @@ pub fn lasts(notice: &Notice) -> bool {
 }
 
 impl StandingNotice {
-    fn is_ended_by(&mut self, event: &SessionEvent, is_member: impl Fn(UserName) -> bool) -> bool {
-        if let Notice::KeyChanged { user } = self.notice {
-            // The new key may show up before the statement that explains it, which has a notice of its own.
-            if let SessionEvent::Notice {
-                notice: Notice::Key(KeyNotice::KeyRetired(name, _) | KeyNotice::KeyConflict(name, _)),
-                ..
-            } = event
-            {
-                return *name == user.unmarked();
-            }
-            let verified = Notice::Verified { user: user.unmarked() };
-            self.is_verified |= matches!(event, SessionEvent::Notice { notice, .. } if *notice == verified);
-            // If the code was compared with the known user, the other one keeps the mark, and the warning stays.
-            return self.is_verified && !is_member(user);
-        }
+    fn is_ended_by(&self, event: &SessionEvent) -> bool {
         match event {
             SessionEvent::Notice { notice, .. } => is_ended_by_notice(&self.notice, notice),
             SessionEvent::Left { group, .. } => self.notice.group() == Some(*group),
@@ -166,6 +146,7 @@ impl StandingNotice {
                     Notice::Unreachable { user, .. } => has(user),
                     Notice::Alone { .. }
                     | Notice::InvitationPending { .. }
+                    | Notice::Membership(MembershipNotice::PlaceTaken(_))
                     | Notice::Key(KeyNotice::AdminAwaited(..)) => has_others,
                     Notice::People(PeopleNotice::LeftOut(_, user)) => has(user),
                     // The node reports them again in each view in which they hold.
@@ -194,16 +175,44 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         (Notice::Device(DeviceNotice::Asking(_)), Notice::Device(news)) => {
             matches!(news, DeviceNotice::Code(_) | DeviceNotice::Paired | DeviceNotice::Withdrawn)
         }
-        (Notice::Alone { .. }, Notice::Device(DeviceNotice::Following(..))) => {
-            standing.group() == news.group()
-        }
+        (
+            Notice::Alone { .. } | Notice::Membership(MembershipNotice::PlaceTaken(_)),
+            Notice::Device(DeviceNotice::Following(..)),
+        )
+        | (
+            Notice::Membership(MembershipNotice::LeftBehind(..)),
+            Notice::Membership(MembershipNotice::Continued(..) | MembershipNotice::LeftBehind(..)),
+        )
+        | (
+            Notice::Membership(MembershipNotice::Continued(..)),
+            Notice::Membership(MembershipNotice::FollowWaits(..)),
+        ) => standing.group() == news.group(),
         (Notice::Key(KeyNotice::OwnKeyRetired), Notice::Key(KeyNotice::KeyReplaced(_))) => true,
+        (Notice::KeyChanged { user }, Notice::Verified { user: person, former }) => {
+            former.unwrap_or(*person) == *user
+        }
+        (
+            Notice::KeyChanged { user } | Notice::Key(KeyNotice::KeyRetired(_, Claim { user, .. })),
+            Notice::Key(KeyNotice::OtherPerson(other)),
+        ) => user == other,
+        // A new key may show up before the statement that explains it.
+        (Notice::KeyChanged { user }, Notice::Key(KeyNotice::KeyRetired(_, claim))) => claim.user == *user,
+        (Notice::KeyChanged { user }, Notice::Key(KeyNotice::KeyConflict(_, claims))) => {
+            claims.iter().any(|it| it.user == *user)
+        }
+        (Notice::Key(KeyNotice::KeyConflict(_, claims)), Notice::Key(KeyNotice::OtherPerson(other))) => {
+            claims.iter().any(|it| it.user == *other)
+        }
         (
             Notice::Key(KeyNotice::KeyRetired(..) | KeyNotice::KeyConflict(..)),
             Notice::Verified { .. } | Notice::Key(KeyNotice::KeyRetired(..) | KeyNotice::KeyConflict(..)),
         ) => standing.user() == news.user(),
         (
-            Notice::Membership(MembershipNotice::Continued(..))
+            Notice::Membership(
+                MembershipNotice::Continued(..)
+                | MembershipNotice::FollowWaits(..)
+                | MembershipNotice::LeftBehind(..),
+            )
             | Notice::Key(KeyNotice::AdminAwaited(..) | KeyNotice::RekeyAwaited(..)),
             Notice::Membership(MembershipNotice::Followed(..)) | Notice::People(PeopleNotice::Secured(..)),
         )

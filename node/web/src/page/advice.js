@@ -1,6 +1,6 @@
 // Gives the node's questions their buttons.
 
-import { compareCodes, showDeviceCode } from './computers.js';
+import { showDeviceCode, showVerifyCode } from './computers.js';
 import { groupOf, scene } from './scene.js';
 import { run } from './sheet.js';
 
@@ -8,25 +8,26 @@ import { run } from './sheet.js';
 /** @import { Notice } from './notices.js' */
 
 /**
- * Runs a choice's command. Two of them lead to a sheet.
+ * Runs a choice's command. Some lead to a sheet.
  * @param {string} command
- * @param {string} user The one whom the notice is about.
  */
-function choose(command, user) {
+function choose(command) {
   if (command === '!device ') return showDeviceCode();
-  if (command === `!verify ${user}`) return compareCodes(user);
-  return run(command);
+  return run(command).then((answer) => answer?.kind === 'verify_code' && showVerifyCode(answer));
 }
 
 /**
  * Returns the words and buttons for a notice of the node.
- * @param {{ text: string, page_text?: string, user?: string | null, choices?: NoticeChoice[] }} notice
+ * @param {{ text: string, page_text?: string, choices?: NoticeChoice[] }} notice
  * @returns {Pick<Notice, 'text' | 'choices'>}
  */
-export function advise({ text, page_text: pageText, user, choices = [] }) {
-  const buttons = choices.map(({ label, command }) => [label, () => choose(command, user ?? '')]);
+export function advise({ text, page_text: pageText, choices = [] }) {
+  const buttons = choices.map(({ label, command }) => [label, () => choose(command)]);
   return { text: pageText ?? text, choices: buttons.length ? buttons : undefined };
 }
+
+/** @param {string} user Whether the user has yet to say if this namesake is a known person with a new key. */
+export const isDoubtful = (user) => scene.notices.some((notice) => notice.choices.some(({ command }) => command.split(' ')[1] === user) && notice.kind.startsWith('key_'));
 
 /**
  * Returns the questions about a conversation or its people that wait for an answer, also those that the user has dismissed.

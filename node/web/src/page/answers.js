@@ -64,12 +64,12 @@ const LISTS = {
  * @param {boolean} isVisitor
  */
 export function showAnswer(answer, isVisitor) {
-  const { event, kind, url, qr, group, user, code } = answer;
+  const { event, kind, url, qr, group, code } = answer;
   if (event === 'help') showHelp(answer, isVisitor);
   else if (event === 'visitors') showVisitors({ url, qr, group });
   else if (event === 'link') showLink({ url, qr });
   else if (kind === 'device_code') showDeviceCode(code);
-  else if (kind === 'verify_code') showVerifyCode({ user, code });
+  else if (kind === 'verify_code') showVerifyCode(/** @type {any} */ (answer));
   else if (kind === 'notify') notice({ kind, text: answer.text });
   else if (event === 'stats') showRows('Statistics', flat(answer));
   else if (event === 'fault') showRows('Simulated faults', flat(answer));

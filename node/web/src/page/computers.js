@@ -1,11 +1,16 @@
 // The user's other computers, and keys: one's own, and the check of another person's.
 
+import { make } from './dom.js';
+import { showRestart } from './door.js';
 import { copyable } from './invite.js';
 import { ask } from './link.js';
 import { named } from './names.js';
 import { close } from './notices.js';
 import { scene } from './scene.js';
-import { action, afterClosing, closeSheet, command, confirmFirst, form, labelled, paragraph, run, showSheet, yesOrCancel } from './sheet.js';
+import { action, afterClosing, closeSheet, command, confirmFirst, form, labelled, paragraph, report, run, showSheet } from './sheet.js';
+
+/** @import { NoticeChoice } from 'timeline' */
+/** @import { Failure } from './link.js' */
 
 export async function addComputer() {
   const answer = await command('!device');
@@ -21,7 +26,7 @@ export function showDeviceCode(code) {
   showSheet('Add a computer', () => {
     if (code && !scene.notices.some(({ kind }) => kind === 'device_asks')) {
       return [
-        paragraph('On the new computer, open Decury, choose “I already use Decury”, and paste this code.'),
+        paragraph('On the new computer, open Decury, choose “I already use Decury” or Settings, and paste this code under “Connect to my other computer”.'),
         copyable(code),
         paragraph('Both computers must be in the same network. The code works for ten minutes, and only after you confirm here.', 'soft'),
         refuse,
@@ -30,6 +35,34 @@ export function showDeviceCode(code) {
     close(({ kind }) => kind === 'device_asks');
     return [paragraph('A computer asks for your key and your messages. If it is yours, type the six digits that it shows.'), ['digits', digitsForm], refuse];
   });
+}
+
+/** Asks for the code of “Add a computer”, as the first start does. */
+export function showPairing() {
+  const pairingForm = () => {
+    const [label, code] = labelled('Code', { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
+    return form([label], 'Connect', async () => {
+      try {
+        await ask(JSON.stringify({ upkeep: { device: code.value } }));
+        showRestart('Getting your messages …');
+      } catch (error) {
+        if (code.isConnected) throw error;
+        // The digits have replaced this form.
+        closeSheet();
+        report(/** @type {Failure} */ (error));
+      }
+    });
+  };
+  showSheet('Connect to your other computer', () => [
+    paragraph('There, open Settings and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
+    paragraph('Decury then restarts with the key of that computer. Your messages stay.', 'soft'),
+    ['form', pairingForm],
+  ]);
+}
+
+/** @param {string} digits */
+export function showPairingDigits(digits) {
+  showSheet('Type these digits on your other computer', () => [paragraph(digits, 'digits')]);
 }
 
 function digitsForm() {
@@ -45,7 +78,7 @@ function digitsForm() {
 
 export function replaceKey() {
   const text = 'Do this if a computer of yours was lost or stolen. You keep your name, groups and messages. '
-    + 'Your other computers get nothing more until you add them again, and your friends must accept the new key.';
+    + 'Your other computers, phones and visitors get nothing more until you add them again, and your friends must accept the new key.';
   confirmFirst({ title: 'Replace your key?', text, yes: 'Replace my key' }, () => command('!newkey'));
 }
 
@@ -57,12 +90,15 @@ export async function compareCodes(user) {
 
 /**
  * Shows the answer to `!verify`.
- * @param {{ user: string, code: string }} answer
+ * @param {{ user: string, code: string, page_text: string, choices: NoticeChoice[] }} answer
  */
-export function showVerifyCode({ user, code }) {
-  showSheet(`Is this really ${named(user)}?`, () => [
-    paragraph(`Call ${named(user)}, who chooses “Compare codes” at your name, and must see the same code.`),
+export function showVerifyCode({ user, code, page_text: text, choices: [yes, ...others] }) {
+  /** @type {(choice: NoticeChoice, kind?: string) => HTMLElement} */
+  const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line)) }, label);
+  const cancel = () => make('button', { onclick: closeSheet }, 'Cancel');
+  showSheet(others.length ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => [
+    paragraph(text),
     paragraph(code, 'digits'),
-    yesOrCancel('The codes match', () => run(`!verify ${user} ${code}`)),
+    ['buttons', () => make('footer', {}, cancel(), ...others.map((other) => button(other)), button(yes, 'main'))],
   ]);
 }

@@ -1,6 +1,6 @@
 // What describes the open conversation: the bar above it, the tab's title, and the words in an empty log.
 
-import { openQuestions } from './advice.js';
+import { isDoubtful, openQuestions } from './advice.js';
 import { showDetails } from './details.js';
 import { search } from './dialogs.js';
 import { $, make, update } from './dom.js';
@@ -42,7 +42,7 @@ function readersOf(chat) {
     const user = chat.slice(1);
     if (personOf(user)?.is_blocked) return 'private · blocked';
     if (isFormer(chat)) return 'private · from before you accepted this key';
-    if (user.includes('~')) return `private · has another key than the ${user.split('~')[0]} you know`;
+    if (isDoubtful(user)) return `private · has another key than the ${user.split('~')[0]} you know`;
     return ['private', visitorMark(user)].filter(Boolean).join(' · ');
   }
   const group = groupOf(chat);

@@ -1,7 +1,7 @@
 // The socket to the node: lines go out, events come in. It connects again by itself, and then repeats the lines that
 // have no answer. Each has an id, so the node executes it once.
 
-import { forgetSecret, keepSecret, nextSecret, noteVisits, secretFor } from './secrets.js';
+import { forgetSecret, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
 /** @typedef {{ code?: string, text: string, page_text?: string }} Failure */
 /** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
@@ -128,6 +128,9 @@ function receive(event) {
     case 'understood':
       mark = event.mark;
       return unanswered.get(event.re)?.understood?.(event);
+    case 'secret':
+      secret = event.secret;
+      return replaceCode(secret);
     case 'denied':
       forgetSecret(secret);
       return drop('denied');

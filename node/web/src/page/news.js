@@ -1,6 +1,7 @@
 // Turns what the node reports into notices and notifications.
 
-import { advise } from './advice.js';
+import { advise, isDoubtful } from './advice.js';
+import { showPairingDigits } from './computers.js';
 import { notify } from './attention.js';
 import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
@@ -63,7 +64,7 @@ function standingNotice(standing) {
 
 /**
  * Shows a notice, unless the scene has it.
- * @param {Notice & { re?: number, group?: string, logged?: boolean }} event
+ * @param {Notice & { re?: number, group?: string, code?: string, logged?: boolean }} event
  */
 export function showPassing(event) {
   const { kind, user = '', group, re, standing, logged } = event;
@@ -71,6 +72,7 @@ export function showPassing(event) {
   if (!re && (standing || logged || kind === 'nick')) return;
   // With a tracker, only one of the user's computers is signed in. Another program that does this gets a standing notice.
   if (kind === 'signed_in_elsewhere') return;
+  if (kind === 'pairing_digits') return showPairingDigits(event.code ?? '');
   // The choice shows where it was made.
   if (kind === 'notify') return;
   if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
@@ -91,7 +93,7 @@ export function announce({ chat, title, body }) {
 export function askAboutInvitation({ from, id, display_name: name, invitation }) {
   if (!invitation || from === me.user || me.host) return;
   // The question about an unknown key comes first.
-  if (from.includes('~')) return;
+  if (isDoubtful(from)) return;
   const join = () => {
     // Earlier messages of this person must stay unread.
     if (conversationOf(`@${from}`)?.unread.count === 1) query(JSON.stringify({ read: id, in: `@${from}` }));

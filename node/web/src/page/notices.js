@@ -10,7 +10,7 @@ const SHOWN_S = 12;
 /** Kinds that stay until the user closes them, beside those that the node calls `standing`. */
 const STAYING = /^(link|question|unsent|browser|invitation|page_address|key_replaced|recalled|successor_asked|farewell|namesake)$/;
 /** Kinds that only say that all is well. */
-const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited|exported|admitted|denied|new_key|message_waits|device_(code|paired|off|here|gone)|following|verify_code|backed_up|restoring|starts_(at_login|by_hand)|alerts|synced)$/;
+const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited|exported|admitted|denied|new_key|message_waits|device_(code|paired|off|here|gone)|following|verify_code|backed_up|restoring|paired|starts_(at_login|by_hand)|alerts|synced)$/;
 
 /**
  * Shows a notice. A newer one of the same kind about the same user replaces it. A `standing` one stays until its `state`

@@ -9,7 +9,7 @@ const SCANNED_LENGTH = 22;
 
 const INSTALLED = `decury/installed ${location.pathname}`;
 
-const code = location.hash.slice(1) || codeOfInstalledPage();
+let code = location.hash.slice(1) || codeOfInstalledPage();
 /** @type {Set<string>} */
 const refused = new Set();
 /**
@@ -34,6 +34,13 @@ function codeOfInstalledPage() {
 /** @param {boolean} isInstalled Otherwise this only renews the secret of a page that was installed before. */
 export function keepCodeForInstalledPage(isInstalled) {
   if (isInstalled || codeOfInstalledPage()) localStorage.setItem(INSTALLED, code);
+}
+
+/** @param {string} secret It replaces the one in the address, together with the user's key. */
+export function replaceCode(secret) {
+  code = secret;
+  history.replaceState(history.state, '', `#${secret}`);
+  keepCodeForInstalledPage(false);
 }
 
 /** @returns {Visit[]} The latest one first. */

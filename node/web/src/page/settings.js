@@ -3,7 +3,7 @@
 import { showHelp } from './answers.js';
 import { isNotifying, switchNotifications } from './attention.js';
 import { showBackup, showRestore } from './backups.js';
-import { addComputer, replaceKey } from './computers.js';
+import { addComputer, replaceKey, showPairing } from './computers.js';
 import { make } from './dom.js';
 import { showQuit } from './door.js';
 import { exportChat } from './download.js';
@@ -61,6 +61,7 @@ export function showSettings() {
 const ownerItems = () => [
   heading('Your devices'),
   actions(['Add a computer', addComputer], ['Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))]),
+  me.isLocal && action('Connect to my other computer', showPairing),
   heading(me.isLocal ? 'Your data' : 'A lost computer'),
   me.isLocal && actions(['Make a backup', showBackup], ['Restore a backup', showRestore]),
   action('Replace my key', replaceKey),

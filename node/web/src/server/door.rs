@@ -2,6 +2,7 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
+use decury_model::line_number::LineNumber;
 use decury_model::{
     Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold,
 };
@@ -50,6 +51,28 @@ impl PageServer {
             url = Some(self.access.url_for_others(&code, self.reception.is_encrypted(group)));
         }
         self.report(SessionEvent::Entrance { re, group, url });
+    }
+
+    /// Ends all codes and visits, since a copy of the disk has their secrets.
+    ///
+    /// The host's pages on this computer stay connected and get a new secret, and so does the page that has asked.
+    pub(crate) fn replace_secrets(&mut self, re: Option<u64>, secret: &[u8; 32]) {
+        let asker = re.map(|re| LineNumber::split(re).front_end);
+        let (own, is_https) = (self.access.set_secret(secret), self.reception.is_encrypted(None));
+        self.reception.close(None);
+        for stream in self.page_streams(|page| page.seat == HOST) {
+            let Some(Connection::Page(page)) = self.connections.get(&stream) else { continue };
+            if !page.is_local && asker != Some(page.number) {
+                self.close(stream, CloseCode::Policy, "the key was replaced");
+                continue;
+            }
+            let secret = if page.is_linked { self.reception.open(None, is_https) } else { own.clone() };
+            self.say(stream, &json!({ "event": "secret", "secret": secret }));
+        }
+        for group in Vec::from_iter(self.register().doors()) {
+            self.close_door(group, true);
+        }
+        self.dismiss(None, |_, _| true);
     }
 
     fn close_link(&mut self) {

@@ -11,25 +11,25 @@ use crate::people::ask;
 use crate::process::program;
 
 /// Users of `decury` at one tracker.
-struct Household {
-    world: TestWorld,
+pub(crate) struct Household {
+    pub(crate) world: TestWorld,
     tracker: RunningTracker,
 }
 
 impl Household {
-    fn new() -> Household {
+    pub(crate) fn new() -> Household {
         let world = TestWorld::new();
         Household { tracker: world.tracker(), world }
     }
 
-    fn start(&self, data: &str, name: &str) -> RunningNode {
+    pub(crate) fn start(&self, data: &str, name: &str) -> RunningNode {
         let node = self.world.decury(data, &["--tracker", &self.tracker.address, "--name", name]);
         node.event("ready", |event| event["event"] == "ready");
         node
     }
 
     /// Starts Ann, Bob and Cid, who join Ann's secret group `camp` in this order.
-    fn camp(&self) -> [RunningNode; 3] {
+    pub(crate) fn camp(&self) -> [RunningNode; 3] {
         let mut nodes = ["ann", "bob", "cid"].map(|name| self.start(name, name));
         ask(&mut nodes[0], "!j camp --secret");
         let invitation = invitation(&mut nodes[0]);
@@ -48,21 +48,21 @@ impl Household {
         nodes
     }
 
-    fn add_computer(&self, first: &mut RunningNode, data: &str) -> RunningNode {
+    pub(crate) fn add_computer(&self, first: &mut RunningNode, data: &str) -> RunningNode {
         add_computer(&self.world, first, data, &["--tracker", &self.tracker.address])
     }
 }
 
-fn invitation(node: &mut RunningNode) -> String {
+pub(crate) fn invitation(node: &mut RunningNode) -> String {
     ask(node, "!invite")["text"].as_str().unwrap().to_owned()
 }
 
-fn gets(node: &RunningNode, text: &str) -> Value {
+pub(crate) fn gets(node: &RunningNode, text: &str) -> Value {
     node.event(text, |event| event["text"] == text && event["from"].is_string())
 }
 
 /// Ends a node, and checks that it has never had this text.
-fn never_got(mut node: RunningNode, text: &str) {
+pub(crate) fn never_got(mut node: RunningNode, text: &str) {
     node.types("!q");
     assert!(!node.ended().said.lines.iter().any(|event| event.to_string().contains(text)), "{text}");
 }

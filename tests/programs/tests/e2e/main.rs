@@ -51,3 +51,4 @@ mod tracker;
 mod tracker_program;
 mod visitors;
 mod web;
+mod who_is_who;

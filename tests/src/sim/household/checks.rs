@@ -63,6 +63,11 @@ pub(super) fn is_in_or_told(diary: &Diary, host: HostId) -> Verdict {
     require(has_company || is_told, "cut off", || format!("{host} is alone, and is not told why"))
 }
 
+pub(super) fn is_without(diary: &Diary, host: HostId, other: HostId) -> Verdict {
+    let is_gone = diary.users[host.0].view.as_ref().is_some_and(|(_, users)| !users.contains(&other));
+    require(is_gone, "one view", || format!("{host} still counts on {other}"))
+}
+
 /// Checks that a change of the group's key has left a list of its members in the conversation.
 pub(super) fn has_seen_who_stays(diary: &Diary, host: HostId) -> Verdict {
     let is_list = |line: &String| line.contains("goes on with") || line.contains("invitation goes to");

@@ -234,8 +234,9 @@ impl HouseholdRun<'_> {
         let founder = people[0];
         self.meet(&[founder])?;
         self.setup.outdated.into_iter().for_each(|host| self.count_out(host));
-        // A laptop that has just been opened still believes that the founder is there.
+        // A laptop that has just been opened, or that rests, still believes that the founder is there.
         self.world.run_for(Duration::from_secs(10));
+        self.wait(|_, diary| checks::is_without(diary, founder, FOUNDER))?;
         self.run_line(founder, "!secret".to_owned());
         for (followers, &member) in (1..).zip(&people[1..]) {
             if let Some(host) = unattended.filter(|_| 2 * followers <= people.len()) {

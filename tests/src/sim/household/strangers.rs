@@ -55,8 +55,8 @@ impl HouseholdRun<'_> {
         self.run_line(stranger, join);
         self.morning(&[NAMESAKE]);
         if outdated.is_some() {
-            self.await_notice(NAMESAKE, "name_conflict", "cut off")?;
-            self.await_notice(FOUNDER, "name_conflict", "cut off")?;
+            self.await_notice(NAMESAKE, "merge_refused", "cut off")?;
+            self.await_notice(FOUNDER, "merge_refused", "cut off")?;
         } else {
             for (writer, reader) in [(stranger, NAMESAKE), (NAMESAKE, stranger)] {
                 let text = self.write(writer, &format!("!p #{name} "), "");

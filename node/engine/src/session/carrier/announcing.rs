@@ -27,7 +27,7 @@ pub(super) struct Posting {
 impl Carrier {
     pub(crate) fn announce_to(&mut self, core: &mut Core, name: UserName, key: UserKey, note: &Note) {
         // The mailbox is found by the name.
-        core.note_key(name, key);
+        core.update_people(|people| people.know(name, key));
         self.dispatch(core, name, key, &ParcelContent::Note(note.encode()));
     }
 
@@ -42,7 +42,8 @@ impl Carrier {
             return;
         }
         for parcel in self.bag.from(core.me).filter(|parcel| parcel.id().starts_with(&ANNOUNCEMENT)) {
-            let name = core.known_users.iter().find(|known| known.key == parcel.to).map(|known| known.user);
+            let name =
+                core.people.iter().find(|(user, key)| *key == parcel.to && !user.is_marked()).map(|it| it.0);
             if let Some(name) = name
                 && node_of(core, parcel.to).is_none()
                 && self.posting.tried.insert(parcel.id())

@@ -12,10 +12,9 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
+use decury_model::Origin;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId};
-use decury_model::rows::Receipt;
-use decury_model::{Chat, Origin};
 use thiserror::Error;
 
 use crate::session::context::{Core, Effect, Part};
@@ -153,7 +152,7 @@ impl Carrier {
             }
         }
         for (user, messages) in waiting {
-            let Some(to) = core.known_users.key(*user).filter(|_| !core.has_retired_key(*user)) else {
+            let Some(to) = core.people.key(*user).filter(|_| !core.people.has_retired_key(*user)) else {
                 continue;
             };
             for key in core.rosters.companions(to) {
@@ -223,9 +222,9 @@ impl Carrier {
         let answer = match note {
             CarrierNote::Hold(parcel) => {
                 let id = parcel.id();
-                let taken = if core.retirements.is_retired(parcel.to) {
+                let taken = if core.people.keys.is_retired(parcel.to) {
                     Err(NotCarried::Retired)
-                } else if !is_member || parcel.from != key || core.is_blocked(node.name, Some(key)) {
+                } else if !is_member || parcel.from != key || core.people.is_blocked(node.name, Some(key)) {
                     Err(NotCarried::Unwelcome)
                 } else if core.config.is_guest || core.journal.is_in_trouble() {
                     Err(NotCarried::Unsaved)
@@ -298,7 +297,7 @@ impl Carrier {
 
 /// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
 fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option<Parcel>, Unopened> {
-    let (from, key) = (core.name_of(parcel.name, parcel.from), parcel.from);
+    let (from, key) = (core.people.name_of(parcel.name, parcel.from), parcel.from);
     let opened = core.letters.open(from, key, core.config.name, parcel.letter()).ok_or(Unopened::Seal)?;
     match ParcelContent::decode(&opened).ok_or(Unopened::Malformed)? {
         ParcelContent::Message { .. } if !is_from_member || key == core.me => return Err(Unopened::Stranger),
@@ -306,24 +305,18 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
             return Err(Unopened::Early);
         }
         ParcelContent::Message { id, text, .. } => {
-            core.note_key(parcel.name, key);
+            core.update_people(|people| people.meet(parcel.name, key));
             core.accept_private(Origin::Stored, from, id, text);
+            core.push(Effect::Post(from, key, Box::new(Note::Receipt(id))));
             return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
         }
         ParcelContent::Note(note) => {
             core.push(Effect::Note(from, key, Box::new(Note::decode(&note).ok_or(Unopened::Malformed)?)));
         }
-        _ if core.retirements.is_retired(key) => return Err(Unopened::Retired),
+        _ if core.people.keys.is_retired(key) => return Err(Unopened::Retired),
         ParcelContent::Receipt(id) => core.push(Effect::Receipt(from, id)),
         ParcelContent::Holding(holding) => {
-            // The store ignores the ranges in a namesake that lacks these messages.
-            let groups =
-                core.rosters.groups_of(key).filter(|group| core.public_name(*group) == holding.group);
-            for group in groups.collect::<Vec<_>>() {
-                for &range in holding.ranges.iter() {
-                    core.record_receipt(Chat::Group(group), from, range, Receipt::Delivered);
-                }
-            }
+            core.push(Effect::Note(from, key, Box::new(Note::Holding(Box::new(holding)))))
         }
         ParcelContent::Removed(ids) => {
             for &id in ids.iter() {

@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupId, GroupName};
+use decury::endpoint::Former;
 use decury_model::charter::Charter;
 use decury_model::conversation::{Conversation, GroupIdentity};
 use decury_model::group_facts::{GroupFacts, StoredFacts};
@@ -87,7 +88,7 @@ impl Core {
     pub(crate) fn find_renewed(&self, identity: &GroupIdentity) -> Option<GroupName> {
         let is_replaced = |old: &GroupIdentity| {
             let founder = old.charter.as_ref().map(Charter::founder);
-            old.is_same(identity) && founder.is_some_and(|founder| self.retirements.is_retired(founder))
+            old.is_same(identity) && founder.is_some_and(|founder| self.people.keys.is_retired(founder))
         };
         let has_replaced = |known: &Conversation| {
             known.predecessor.as_ref().is_some_and(is_replaced) && !known.identity.is_same(identity)
@@ -129,6 +130,15 @@ impl Core {
     pub(crate) fn release_handle(&mut self, group: GroupName) {
         self.secrets.forget(group);
         self.endpoint.set_public_name(group, group);
+    }
+
+    /// Keeps the endpoint from naming the senders of another group that had this handle. Members would miss their messages.
+    pub(crate) fn forget_former_namesake(&mut self, group: GroupName, id: GroupId) {
+        let identity = GroupIdentity::new(self.public_name(group), self.secrets.key(group));
+        let occupant = self.conversations.0.get(&group).filter(|_| !self.returns_to(group));
+        if occupant.is_some_and(|occupant| !occupant.identity.is_same(&identity)) {
+            self.endpoint.remember_in_order(group, Former::nothing(id), Vec::new());
+        }
     }
 
     /// Gives a group that this node enters its own history, or an empty one. Call this before the record of the join.

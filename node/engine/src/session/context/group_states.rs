@@ -42,6 +42,13 @@ impl GroupStates {
         self.joined().find(|group| self.id(*group) == Some(id))
     }
 
+    /// Returns the group that this node is joining under this id.
+    pub(crate) fn entering(&self, id: GroupId) -> Option<GroupName> {
+        let is_meant =
+            |state: &GroupState| matches!(state, GroupState::Joining { id: its, .. } if *its == id);
+        self.0.iter().find(|(_, state)| is_meant(state)).map(|(group, _)| *group)
+    }
+
     pub(crate) fn is_member(&self, group: GroupName) -> bool {
         self.get(group).is_some_and(GroupState::is_member)
     }

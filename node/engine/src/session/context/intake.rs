@@ -55,8 +55,8 @@ impl Core {
         for (message, times) in &mut messages {
             *times = self.place(chat, origin, message, *times);
         }
-        if !self.retirements.0.is_empty() {
-            messages.retain_mut(|(message, times)| self.vet_author(chat, message, *times));
+        if !self.people.keys.is_empty() {
+            messages.retain_mut(|(message, times)| self.is_in_time(chat, message, *times));
         }
         if messages.is_empty() {
             return false;
@@ -107,17 +107,32 @@ impl Core {
         };
         let is_visitor = self.config.host.is_some();
         if !self.intake.private.insert(from, id, conversation)
-            || (is_visitor && self.known_users.key(from).is_none())
+            || (is_visitor && self.people.key(from).is_none())
         {
             return false;
         }
         self.note_seen(from);
         if let Some(conversation) = conversation {
-            self.note_key_of(conversation.incarnation);
+            self.meet_node(conversation.incarnation);
         }
         // A visitor gets a group's new key only together with its host.
         let has_forbidden_key = is_visitor && invitation_line::is_follow_text(payload);
-        !has_forbidden_key && !self.is_blocked(from, None)
+        !has_forbidden_key && !self.people.is_blocked(from, None)
+    }
+
+    /// Returns false for a message that a retired key has written too late. An earlier one keeps its author's name.
+    fn is_in_time(&self, chat: Chat, message: &mut StoredMessage, times: Times) -> bool {
+        let (people, from) = (&self.people, message.from);
+        let signer = message.proof.as_ref().filter(|_| message.proven).map(|proof| proof.author);
+        let named = || people.keys.iter().find(|it| from == people.name_of(it.name, it.old)).map(|it| it.old);
+        let Some((key, cutoff)) = signer.or_else(named).and_then(|key| Some((key, people.keys.cutoff(key)?)))
+        else {
+            return true;
+        };
+        if chat.group().is_some() {
+            message.from = people.heir_of(from, key).unwrap_or(from);
+        }
+        key == self.me || times.sort_time.or(times.written).is_some_and(|time| time <= cutoff)
     }
 
     /// Returns a message as the user sees it, if at all. The store reports what an amendment changes.
@@ -128,7 +143,7 @@ impl Core {
         (message, times): &(StoredMessage, Times),
     ) -> Option<HistoryEntry> {
         let &StoredMessage { id, from, proven, ref clock, ref payload, ref proof } = message;
-        let is_blocked = self.is_blocked(from, proof.as_ref().map(|proof| proof.author));
+        let is_blocked = self.people.is_blocked(from, proof.as_ref().map(|proof| proof.author));
         if origin == Origin::Written || is_blocked || payload::hidden(chat, payload).is_some() {
             return None;
         }

@@ -92,9 +92,9 @@ impl Core {
         let written = stamp.as_ref().map(|stamp| stamp.micros);
         // A label without a name may come from a member who does not know it.
         if let Some(stamp) = stamp.filter(|stamp| stamp.name.is_some())
-            && let Some(key) = signer.or_else(|| self.known_users.key(message.from))
+            && let Some(key) = signer.or_else(|| self.people.key(message.from))
         {
-            self.note_name(message.from, key, stamp);
+            self.take_stamp(message.from, key, stamp);
         }
         let sort_time = match label.as_deref().and_then(Stamp::sort_time) {
             Some(named) => times::believed(named, written),
@@ -107,7 +107,7 @@ impl Core {
 
     /// Returns the label of a stored message from this user.
     pub(crate) fn label(&self, from: UserName, times: Times) -> Option<Bytes> {
-        let name = self.people.names().get(&from).map(|name| name.chosen());
+        let name = self.people.names().shown().get(&from).map(|name| name.chosen());
         Some(Stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
     }
 

@@ -2,6 +2,7 @@
 //!
 //! A part borrows the [`Core`] for one call. It queues events for the user there, and an [`Effect`] for other parts.
 
+mod cards;
 mod config;
 mod conversations;
 mod duplicates;
@@ -9,22 +10,17 @@ mod figures;
 mod group_states;
 mod intake;
 mod journal;
-mod known_users;
 mod labels;
 mod letter_keys;
 mod own_nodes;
 mod part;
-mod people;
 mod phase;
 mod quotes;
-mod retirements;
 mod roster;
 mod secret_groups;
 mod shared_errors;
 mod sort_times;
 mod subscriptions;
-mod user_verification;
-mod visitors;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -48,23 +44,23 @@ use decury_model::rows::{MessageRange, Receipt};
 use decury_model::timeline::{Timeline, lines};
 use decury_model::times::Times;
 use decury_model::{
-    Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, Sentence, SessionEvent,
+    Arrival, Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, Sentence, SessionEvent,
 };
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 
+use crate::session::people::{Output, People};
+pub(crate) use cards::DAY;
 pub use config::{SessionConfig, TrackerChoice};
 use figures::RunStatistics;
 pub(crate) use group_states::{GroupState, JoinIntent, Leave, select};
 use journal::Journal;
-use known_users::KnownUsers;
 use letter_keys::LetterKeys;
 pub(crate) use own_nodes::OwnNode;
 pub(crate) use part::{Answer, Asker, Effect, Label, Part, Recall, Whereabouts};
 pub use phase::Ending;
 pub(crate) use phase::SessionPhase;
-pub(crate) use retirements::BadStatement;
 use secret_groups::SecretGroups;
 pub(crate) use shared_errors::Refusal;
 
@@ -85,15 +81,17 @@ pub(crate) struct Core {
     pub(crate) groups: group_states::GroupStates,
     pub(crate) journal: Journal,
     pub(crate) timeline: Timeline,
-    pub(crate) known_users: KnownUsers,
     /// The key of this node's user.
     pub(crate) me: UserKey,
     pub(crate) letters: LetterKeys,
     pub(crate) secrets: SecretGroups,
-    pub(crate) people: people::People,
+    /// It changes only in [`Core::update_people`].
+    pub(crate) people: People,
+    /// Whether a fact about people is new since the cards were last read.
+    has_people_changed: bool,
+    cards: cards::Cards,
     pub(crate) rosters: roster::Rosters,
     conversations: conversations::Conversations,
-    pub(crate) retirements: retirements::Retirements,
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
@@ -137,13 +135,13 @@ impl Core {
             endpoint.use_multicast();
         }
         endpoint.count_history_by(group_codec::is_line);
-        endpoint.expect_user(config.name, restored.user.key());
+        endpoint.admit_namesakes();
         for (&group, stored) in &restored.conversations {
             if restored.groups.iter().any(|place| place.group == group) {
                 endpoint.set_public_name(group, stored.identity.name);
             }
         }
-        let retirements = retirements::Retirements(std::mem::take(&mut restored.retirements));
+        let people = People::new(config.name, restored.user.key(), restored.person_facts());
         let (certificate, protection) = match &config.protection {
             Protection::Sealed(keys) => {
                 let random = keys.rng("tracker").bytes();
@@ -167,25 +165,25 @@ impl Core {
         let tokens = std::mem::take(&mut restored.tracker_tokens);
         let tracker = TrackerClient::new(tracker, now)
             .with_tokens(config.tracker_token, tokens)
-            .with_key_changes(retirements.leading_to(restored.user.key()));
+            .with_key_changes(people.keys.leading_to(restored.user.key()));
         let has_optional_tracker = match config.tracker_choice {
             TrackerChoice::Remembered => true,
             TrackerChoice::Open => restored.adopted.is_some_and(|at| config.trackers.contains(&at.into())),
             TrackerChoice::Fixed | TrackerChoice::Shared => false,
         };
-        Core {
+        let mut core = Core {
             now,
             is_attended: !config.input_can_wait || config.lists_nearby || has_optional_tracker,
             has_optional_tracker,
             sign_in_due: now + SIGN_IN_WITHIN,
             intake: intake::Intake::new(restored),
             devices: own_nodes::OwnNodes::default(),
-            known_users: KnownUsers::new(&mut endpoint, std::mem::take(&mut restored.known_users)),
             secrets: SecretGroups::new(&config),
-            people: people::People::new(std::mem::take(&mut restored.people)),
+            people,
+            has_people_changed: false,
+            cards: cards::Cards::default(),
             rosters: roster::Rosters::new(restored),
             conversations: conversations::Conversations(std::mem::take(&mut restored.conversations)),
-            retirements,
             sort_times: sort_times::SortTimes::new(&restored.highest),
             groups: group_states::GroupStates::default(),
             sending_times: labels::SendingTimes::default(),
@@ -203,6 +201,34 @@ impl Core {
             askers: BTreeMap::new(),
             undelivered: BTreeMap::new(),
             seen: Recent::new(SEEN_MAX),
+        };
+        core.update_people(|_| ());
+        core
+    }
+
+    /// Changes what is known about people, and passes on what follows.
+    pub(crate) fn update_people<T>(&mut self, change: impl FnOnce(&mut People) -> T) -> T {
+        let result = change(&mut self.people);
+        self.has_people_changed |= self.people.refresh();
+        let mut effects = Vec::new();
+        while let Some(output) = self.people.poll_output() {
+            match output {
+                Output::Record(record) => self.append(record),
+                Output::Event(event) => self.emit(event),
+                Output::Handle(name, key) => self.endpoint.give_name(name, key),
+                Output::Retired(retirement) => effects.push(Effect::Retired(Box::new(retirement))),
+                Output::Renamed(from, to) => effects.push(Effect::Renamed(from, to)),
+            }
+        }
+        // They precede all other effects, so that nothing more goes to a retired key.
+        effects.into_iter().rev().for_each(|effect| self.effects.push_front(effect));
+        result
+    }
+
+    /// Notes that the user behind a node has been in contact.
+    pub(crate) fn meet_node(&mut self, node: Incarnation) {
+        if let Some(&its) = self.endpoint.certificate(node) {
+            self.update_people(|people| people.meet(its.name, its.user));
         }
     }
 
@@ -212,7 +238,8 @@ impl Core {
         self.journal = std::mem::take(&mut former.journal);
         // Those messages came over conversations that end here. Their senders repeat them.
         self.journal.forget_unaccepted();
-        self.events = std::mem::take(&mut former.events);
+        let own = std::mem::replace(&mut self.events, std::mem::take(&mut former.events));
+        self.events.extend(own);
         std::mem::swap(&mut self.figures, &mut former.figures);
         std::mem::swap(&mut self.timeline, &mut former.timeline);
         self.phase = former.phase.clone();
@@ -274,7 +301,7 @@ impl Core {
 
     fn queue(&mut self, records: u64, event: SessionEvent) {
         if !self.phase.has_ended() {
-            if let Some((group, line)) = lines::of(&event, self.names()) {
+            if let Some((group, line)) = lines::of(&event, self.people.names()) {
                 self.append(JournalRecord::Line { group, line });
             }
             self.timeline.handle_event(&event);
@@ -460,8 +487,26 @@ impl Core {
         for member in &view.members {
             self.note_seen(member.name);
             if let Some(key) = member.key {
-                self.note_key(member.name.unmarked(), key);
+                self.update_people(|people| people.meet(member.name, key));
             }
+        }
+    }
+
+    /// Adds the display names to the messages in an event.
+    pub(crate) fn add_names(&self, event: &mut SessionEvent) {
+        let shown = self.people.names().shown();
+        let name = |user: &UserName| shown.get(user).filter(|name| !name.is_look_alike()).cloned();
+        match event {
+            SessionEvent::Message(Arrival { message, .. }) => message.text.display_name = name(&message.from),
+            SessionEvent::History { messages, .. } => {
+                messages.iter_mut().for_each(|past| past.text.display_name = name(&past.from));
+            }
+            SessionEvent::Found { messages, .. } => {
+                messages
+                    .iter_mut()
+                    .for_each(|found| found.message.text.display_name = name(&found.message.from));
+            }
+            _ => {}
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
-use decury::wire::{IDENTITIES, SYNC};
+use decury::wire::{IDENTITIES, PEOPLE, SYNC};
 use decury_model::payload::device::{Status, is_key_request};
 
 use super::Core;
@@ -65,6 +65,35 @@ impl Core {
             && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(IDENTITIES))
     }
 
+    /// Whether a node tells people apart by their keys, and reads the notes about that.
+    pub(crate) fn knows_people(&self, node: Incarnation) -> bool {
+        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(PEOPLE))
+    }
+
+    /// Whether nothing may be sent to a node, or taken from it.
+    pub(crate) fn is_retired_node(&self, node: Incarnation) -> bool {
+        !self.people.keys.is_empty()
+            && self.endpoint.certificate(node).is_some_and(|its| self.people.keys.is_retired(its.user))
+    }
+
+    /// Returns another user in reach who has chosen the name of this one, and about whom a script must be told.
+    ///
+    /// A person has the question on the screen, and messages wait for the answer.
+    pub(crate) fn namesake_in_reach(&self, user: UserName) -> Option<UserName> {
+        let mut present = self.users_in_reach().into_iter();
+        present
+            .find(|other| other.unmarked() == user && self.people.is_asked_about(*other) && !self.is_attended)
+    }
+
+    /// Whether another user in reach has the name of this node's user.
+    pub(crate) fn has_namesake_in_reach(&self) -> bool {
+        let is_other =
+            |key| key != self.me && !self.people.keys.is_retired(key) && !self.people.keys.is_successor(key);
+        let mut namesakes =
+            self.endpoint.certificates().filter(|its| its.name == self.config.name && is_other(its.user));
+        namesakes.any(|its| !self.endpoint.nodes_of(its.user).is_empty())
+    }
+
     /// Returns the users in reach, without the computers that only ask for a key.
     pub(crate) fn users_in_reach(&self) -> BTreeSet<UserName> {
         let mut users = self.endpoint.users_in_reach();
@@ -87,7 +116,7 @@ impl Core {
 
     /// Returns their names.
     pub(crate) fn names_elsewhere(&self, group: GroupName) -> BTreeSet<UserName> {
-        let name = |key| Some(self.name_of(self.rosters.get(group, key)?.name, key));
+        let name = |key| Some(self.people.name_of(self.rosters.get(group, key)?.name, key));
         self.company_elsewhere(group).filter_map(name).collect()
     }
 

@@ -104,8 +104,14 @@ pub(crate) enum Effect {
     StepAside(GroupName),
     /// This note must reach the user with this login name and key, by whichever route comes first.
     Announce(UserName, UserKey, Box<Note>),
+    /// This note may go to the mailbox of the user with this login name and key. It is lost if no tracker takes it now.
+    Post(UserName, UserKey, Box<Note>),
+    /// The members of the group with this id have refused this node, because one of them has its name.
+    NameTaken(GroupId),
     /// A key is retired.
     Retired(Box<Retirement>),
+    /// The user with the first handle has turned out to be the person with the second.
+    Renamed(UserName, UserName),
     /// What waits for the user with this name and key must not arrive.
     Recall(UserName, UserKey, Recall),
     /// The user with this login name and key must learn of being removed from the group that had this id.

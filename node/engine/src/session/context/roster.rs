@@ -12,6 +12,7 @@ use decury::endpoint::{Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_model::journal_record::StoredGroup;
+use decury_model::retirement::Retirement;
 use decury_model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
 use decury_model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
 
@@ -45,6 +46,8 @@ pub(super) struct GroupRoster {
     doubted: BTreeMap<UserKey, Instant>,
     /// The members in the view who have announced their departure. Their last messages may still wait for their turn.
     departing: BTreeMap<UserKey, MemberId>,
+    /// The users whose last word is that they have left.
+    departed: BTreeSet<UserKey>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
     is_rejoined: bool,
 }
@@ -71,6 +74,7 @@ impl GroupRoster {
             unrecognised: BTreeMap::new(),
             doubted: BTreeMap::new(),
             departing: BTreeMap::new(),
+            departed: BTreeSet::new(),
             is_rejoined: false,
         }
     }
@@ -117,7 +121,21 @@ impl Rosters {
         }
     }
 
-    pub(super) fn id(&self, group: GroupName) -> Option<GroupId> {
+    pub(crate) fn groups(&self) -> impl Iterator<Item = GroupName> {
+        self.0.keys().copied()
+    }
+
+    pub(crate) fn set_departed(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
+        self.0.entry(group).and_modify(|known| known.departed = users);
+    }
+
+    /// Returns the users who have left, unless one of their computers is still in the view.
+    fn departed(&self, group: GroupName) -> impl Iterator<Item = UserKey> {
+        let departed = self.0.get(&group).into_iter().flat_map(|known| &known.departed);
+        departed.copied().filter(move |key| !self.is_here(group, *key))
+    }
+
+    pub(crate) fn id(&self, group: GroupName) -> Option<GroupId> {
         self.0.get(&group).map(|known| known.id)
     }
 
@@ -185,14 +203,38 @@ impl Core {
         self.rosters.0.contains_key(&group)
     }
 
+    /// Returns the users whom a group must neither hear nor answer.
+    ///
+    /// These are the retired keys. While one of them has a secret group's key, a thief could also enter with its successor.
+    /// And they are the users who have left, unless a program of theirs could not say that they are back.
+    pub(crate) fn shunned(&self, group: GroupName) -> BTreeSet<UserKey> {
+        let keys = &self.people.keys;
+        let mut shunned = keys.retired().clone();
+        for &key in keys.retired().iter().filter(|key| self.secrets.is_entitled(group, **key)) {
+            shunned.extend(keys.successors(key));
+        }
+        let can_answer =
+            |key: &UserKey| self.endpoint.nodes_of(*key).iter().all(|it| self.knows_people(it.incarnation));
+        shunned.extend(self.rosters.departed(group).filter(can_answer));
+        shunned.remove(&self.me);
+        shunned
+    }
+
+    /// Whether such a user is in a group's view.
+    pub(crate) fn has_shunned_member(&self, group: GroupName) -> bool {
+        !self.people.keys.is_empty()
+            && self.shunned(group).into_iter().any(|key| self.rosters.is_here(group, key))
+    }
+
     /// Changes, adds or removes an entry. A full table takes a new one only in the place of one with a lower rank.
     pub(super) fn set_entry(&mut self, group: GroupName, key: UserKey, mut entry: Option<RosterEntry>) {
         debug_assert!(key != self.me);
         let before = self.rosters.get(group, key);
         if let Some(entry) = &mut entry {
-            if self.retirements.is_retired(key) {
+            if self.people.keys.is_retired(key) {
                 return;
             }
+            entry.has_left |= self.rosters.departed(group).any(|departed| departed == key);
             entry.met = before.map_or(self.time_of_day(), |before| before.met);
         }
         if before == entry
@@ -204,8 +246,20 @@ impl Core {
         known.entries.remove(&key);
         known.entries.extend(entry.map(|entry| (key, entry)));
         self.append(JournalRecord::Roster { group, key, entry });
+        if let (None, Some(entry)) = (before, entry) {
+            self.tell_namesakes_apart(group, entry.name);
+        }
         if before.and_then(|before| before.ticket) != entry.and_then(|entry| entry.ticket) {
             self.push(Effect::ShareSubscribers);
+        }
+    }
+
+    /// Gives the members of one name their handles, which they would otherwise share until they are met.
+    fn tell_namesakes_apart(&mut self, group: GroupName, name: UserName) {
+        let mut namesakes = Vec::from_iter(self.rosters.entries(group).filter(|(_, it)| it.name == name));
+        namesakes.sort_by_key(|(key, entry)| (self.people.keys.is_successor(*key), entry.met));
+        if namesakes.len() > 1 {
+            self.update_people(|people| namesakes.iter().for_each(|(key, _)| people.know(name, *key)));
         }
     }
 
@@ -216,7 +270,7 @@ impl Core {
             let Some((key, entry)) = lowest.filter(|lowest| rank(lowest) < rank(&new)) else { return false };
             self.set_entry(group, key, None);
             if entry.ticket.is_some() {
-                let user = self.name_of(entry.name, key);
+                let user = self.people.name_of(entry.name, key);
                 self.notice(None, AccountNotice::KeepFull { group, user });
             }
         }
@@ -409,26 +463,40 @@ impl Core {
 
     fn report_departure(&mut self, group: GroupName, key: UserKey) {
         if let Some(entry) = self.rosters.get(group, key) {
-            self.notice(None, Notice::MemberLeft { group, user: self.name_of(entry.name, key) });
+            self.notice(None, Notice::MemberLeft { group, user: self.people.name_of(entry.name, key) });
         }
     }
 
     /// Ends the entries of a retired key. Its successor inherits the floors, but is not expected before it is let in.
-    pub(crate) fn pass_entries_on(&mut self, old: UserKey, new: UserKey) {
-        let rivals = self.retirements.successors(old);
+    pub(crate) fn pass_entries_on(&mut self, retirement: &Retirement) {
+        let Retirement { old, new, .. } = *retirement;
+        let rivals = self.people.keys.descendants(old);
         for group in Vec::from_iter(self.rosters.0.keys().copied()) {
             let own =
-                self.rosters.get(group, old).filter(|it| !it.has_left || self.retirements.is_successor(old));
-            // The first of two statements has ended the old entry already.
-            let inherited = own.or_else(|| rivals.iter().find_map(|rival| self.rosters.get(group, *rival)));
+                self.rosters.get(group, old).filter(|it| !it.has_left || self.people.keys.is_successor(old));
+            // An earlier statement has ended the old entry already.
+            let inherited = own.or_else(|| {
+                let others = rivals.iter().filter(|rival| **rival != new);
+                others.filter_map(|rival| self.rosters.get(group, *rival)).next()
+            });
             if old != self.me {
                 self.set_entry(group, old, None);
             }
-            if let Some(entry) = inherited
-                && new != self.me
-                && self.rosters.get(group, new).is_none()
-            {
-                self.set_entry(group, new, Some(RosterEntry { has_left: true, ticket: None, ..entry }));
+            let Some(inherited) = inherited.filter(|_| new != self.me) else { continue };
+            match self.rosters.get(group, new) {
+                None => self.set_entry(
+                    group,
+                    new,
+                    Some(RosterEntry { has_left: true, ticket: None, ..inherited }),
+                ),
+                Some(entry) if retirement.is_acceptance() => {
+                    self.set_entry(
+                        group,
+                        new,
+                        Some(RosterEntry { floor: lowest(entry.floor, inherited.floor), ..entry }),
+                    );
+                }
+                Some(_) => {}
             }
         }
     }
@@ -444,10 +512,10 @@ impl Core {
     /// Makes a member known whom the user names, and has never met.
     pub(crate) fn meet_absent(&mut self, user: UserName) {
         let mut entries = self.rosters.0.values().flat_map(|known| &known.entries);
-        if self.known_users.key(user).is_none()
+        if self.people.key(user).is_none()
             && let Some((&key, _)) = entries.find(|(_, entry)| entry.name == user && !entry.has_left)
         {
-            self.note_key(user, key);
+            self.update_people(|people| people.know(user, key));
         }
     }
 
@@ -455,7 +523,7 @@ impl Core {
     pub(crate) fn is_expected(&self, group: GroupName, user: UserName) -> bool {
         self.rosters
             .entries(group)
-            .any(|(key, entry)| !entry.has_left && self.name_of(entry.name, key) == user)
+            .any(|(key, entry)| !entry.has_left && self.people.name_of(entry.name, key) == user)
     }
 
     /// Returns the members who are with none of the user's computers, by name.
@@ -475,7 +543,7 @@ impl Core {
             let is_here = self.rosters.is_here(group, key) || except.contains(&key);
             if !entry.has_left && !is_here {
                 away.push(AwayMember {
-                    name: self.name_of(entry.name, key),
+                    name: self.people.name_of(entry.name, key),
                     last_seen: entry.seen.min(today),
                 });
             }

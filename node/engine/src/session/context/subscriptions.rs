@@ -21,7 +21,7 @@ impl Core {
     pub(crate) fn subscribers(&self, group: GroupName) -> BTreeMap<UserName, Subscription> {
         let named = |(key, entry): (_, RosterEntry)| {
             let ticket = entry.ticket?;
-            Some((self.name_of(entry.name, key), Subscription { key, ticket }))
+            Some((self.people.name_of(entry.name, key), Subscription { key, ticket }))
         };
         self.rosters.entries(group).filter_map(named).collect()
     }
@@ -40,13 +40,13 @@ impl Core {
     pub(crate) fn subscribe(&mut self, group: GroupName, user: UserName, wish: Option<Subscription>) -> bool {
         let (before, name) = (self.subscription(group, user), user.unmarked());
         let wish = wish.and_then(|wish| self.secrets.renewed(group, wish));
-        if wish == before || wish.is_some_and(|wish| self.retirements.is_retired(wish.key)) {
+        if wish == before || wish.is_some_and(|wish| self.people.keys.is_retired(wish.key)) {
             return false;
         }
         let Some(Subscription { key, .. }) = wish.or(before) else { return false };
         let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(name, 0));
         if entry.name != name
-            || self.name_of(name, key) != user
+            || self.people.name_of(name, key) != user
             || (key == self.me) != (user == self.config.name)
         {
             log::info!("ignored a subscription of {user} to #{group}: it has another user's key");

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
 use decury_model::choice::{Choice, DatedChoice};
-use decury_model::journal_record::KnownUser;
 use decury_model::{JournalRecord, Person, Restored};
 
 use crate::session::context::Core;
@@ -27,13 +26,15 @@ fn of_person(me: UserKey, person: &Person) -> Choice {
     }
 }
 
-fn of_known(known: &KnownUser) -> Option<Choice> {
-    known.is_verified.then_some(Choice::Verified(known.user, known.key))
+/// Release 0.4.0 gives the name to the key, so it must not hear of one with a mark.
+fn of_verified(core: &Core, user: UserName) -> Option<Choice> {
+    let key = core.people.key(user).filter(|_| !user.is_marked() && core.people.is_verified(user))?;
+    Some(Choice::Verified(user, key))
 }
 
 impl Choices {
     /// Dates what holds. If a crash has come between an effect and the record of its decision, the effect counts as later.
-    pub(crate) fn new(restored: &Restored) -> Choices {
+    pub(crate) fn new(core: &Core, restored: &Restored) -> Choices {
         let mut made: BTreeMap<String, DatedChoice> =
             restored.choices.iter().map(|dated| (dated.choice.subject(), dated.clone())).collect();
         let mut holding = Vec::new();
@@ -46,7 +47,7 @@ impl Choices {
         }
         holding.extend(restored.groups.iter().map(|it| Choice::Group(it.group, Some((it.order, it.key)))));
         holding.extend(restored.people.iter().map(|person| of_person(restored.user.key(), person)));
-        holding.extend(restored.known_users.iter().filter_map(of_known));
+        holding.extend(core.people.iter().filter_map(|(user, _)| of_verified(core, user)));
         for choice in holding {
             let at = match made.get(&choice.subject()) {
                 Some(dated) if dated.choice != choice => dated.at.saturating_add(1),
@@ -76,6 +77,11 @@ impl Choices {
         self.expected.get(&Choice::Group(group, None).subject()).map(|dated| dated.choice.clone())
     }
 
+    /// Returns the date of the user's last decision about being in a group.
+    pub(crate) fn date_of(&self, group: GroupName) -> u64 {
+        self.made.get(&Choice::Group(group, None).subject()).map_or(0, |dated| dated.at)
+    }
+
     /// Gives up following such a decision.
     pub(crate) fn forget_expected(&mut self, group: GroupName) {
         self.expected.remove(&Choice::Group(group, None).subject());
@@ -103,12 +109,14 @@ impl Choices {
                 }
             }
             JournalRecord::Person(ref person) => self.choose(core, of_person(core.me, person)),
-            JournalRecord::UserKeyKnown(ref known) => {
-                if let Some(choice) = of_known(known) {
-                    self.choose(core, choice);
-                }
-            }
+            JournalRecord::UserKeyKnown(known) => self.note_verified(core, known.user),
             _ => {}
+        }
+    }
+
+    pub(super) fn note_verified(&mut self, core: &mut Core, user: UserName) {
+        if let Some(choice) = of_verified(core, user) {
+            self.choose(core, choice);
         }
     }
 

@@ -4,6 +4,7 @@
 //! for each name, so the computer that has started first takes the user's place, and each other one stays in a view alone.
 
 mod choices;
+mod introductions;
 mod pairing;
 mod request;
 
@@ -15,13 +16,14 @@ use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::choice::{Choice, DatedChoice};
-use decury_model::payload::device::{CHOICES_MAX, DeviceNote, GroupChoice, Status};
+use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupChoice, Status};
 use decury_model::rows::Receipt;
 use decury_model::subscription::SUBSCRIPTIONS_MAX;
 use decury_model::{Chat, DeviceNotice, JournalRecord, Restored};
 
 use crate::session::context::{Core, Effect, OwnNode, Part};
 use choices::Choices;
+pub(crate) use introductions::{INTRODUCTION, Introductions};
 pub(crate) use pairing::Pairing;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 
@@ -62,7 +64,9 @@ struct Link {
 
 impl Link {
     fn new(core: &Core, node: Incarnation, choices: &Choices) -> Link {
-        Link { told: None, unsent: notes(core, node, choices.all()).into() }
+        let facts = if core.knows_people(node) { core.people.facts() } else { Vec::new() };
+        let people = facts.chunks(FACTS_MAX).map(|some| DeviceNote::People(some.iter().cloned().collect()));
+        Link { told: None, unsent: people.chain(notes(core, node, choices.all())).collect() }
     }
 }
 
@@ -104,10 +108,10 @@ fn status(core: &Core) -> Status {
 }
 
 impl Devices {
-    pub(crate) fn new(restored: &Restored, now: Instant) -> Devices {
+    pub(crate) fn new(core: &Core, restored: &Restored) -> Devices {
         Devices {
-            choices: Choices::new(restored),
-            started: now,
+            choices: Choices::new(core, restored),
+            started: core.now,
             links: BTreeMap::new(),
             given_up: BTreeMap::new(),
             following: BTreeMap::new(),
@@ -194,6 +198,9 @@ impl Devices {
 
     /// Tells the other computers of decisions, and that a member has messages which one of them has written.
     pub(crate) fn handle_record(&mut self, core: &mut Core, record: &JournalRecord) {
+        if let Some(fact) = record.person_fact() {
+            self.share(core, &DeviceNote::People([fact].into_iter().collect()));
+        }
         match *record {
             JournalRecord::Chosen(ref dated) => {
                 self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
@@ -207,6 +214,11 @@ impl Devices {
             }
             _ => self.choices.handle_record(core, record),
         }
+    }
+
+    /// Tells the computers of release 0.4.0 that a name has another key.
+    pub(crate) fn handle_renamed(&mut self, core: &mut Core, user: UserName) {
+        self.choices.note_verified(core, user);
     }
 
     /// Tells the other computers who wants messages in a mailbox. Only members of a view learn that otherwise.
@@ -227,6 +239,7 @@ impl Devices {
         for (&node, link) in &mut self.links {
             match note {
                 DeviceNote::Choices(choices) => link.unsent.extend(notes(core, node, choices.iter())),
+                DeviceNote::People(_) if !core.knows_people(node) => {}
                 note => link.unsent.push_back(note.clone()),
             }
             if link.unsent.len() > UNSENT_MAX {

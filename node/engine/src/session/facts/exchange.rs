@@ -88,6 +88,8 @@ impl Facts {
                 let note = known.note(core, group, id);
                 if core.send_private(&node, note.encode()).is_ok() {
                     known.told.insert(node.incarnation, user);
+                    // The node may not have known their users, or the ids in them.
+                    known.told_presences.remove(&node.incarnation);
                 }
             }
         }
@@ -95,7 +97,10 @@ impl Facts {
 
     /// Notes that what was sent to this user may not have arrived.
     pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, user: UserName) {
-        self.groups.values_mut().for_each(|known| known.told.retain(|_, told| *told != user));
+        for known in self.groups.values_mut() {
+            known.told.retain(|_, told| *told != user);
+            known.told_presences.retain(|_, told| *told != user);
+        }
         core.push(Effect::ShareFacts);
     }
 
@@ -105,7 +110,7 @@ impl Facts {
             let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
             let entitled = known.entitled();
             let gone = known.stored.facts.charter.iter().flat_map(|charter| charter.gone());
-            let statements = Vec::from_iter(gone.filter_map(|key| core.retirements.statement_about(key)));
+            let statements = Vec::from_iter(gone.filter_map(|key| core.people.keys.statement_about(key)));
             for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
                 // Whoever found the new key first would take a retirement for a removal.
                 for &statement in &statements {

@@ -1,4 +1,6 @@
-//! Members whom the author of a removal did not know. One of them may be the removed user again, so an admin decides.
+//! Members whom the author of a new key did not know. One of them may be a removed user again, so an admin decides.
+
+use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
@@ -11,16 +13,21 @@ impl KnownGroup {
     /// Returns the members who are neither removed nor promised the key, if this node's user may decide about them.
     pub(super) fn left_out(&self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
         let charter = self.stored.facts.charter.as_ref();
-        let Some(charter) = charter.filter(|it| it.key().is_some() && it.may_remove(core.me)) else {
-            return Vec::new();
-        };
-        let decided = &self.entitled() | &self.with_visitors(charter.gone());
-        let others = core.rosters.entries(group).filter(|(key, it)| !it.has_left && !decided.contains(key));
-        // The user has decided about such a key, which gets the group's next.
-        others
-            .filter(|(key, _)| !core.is_trusted_successor(*key))
-            .map(|(key, entry)| (key, entry.name))
-            .collect()
+        let Some(charter) = charter.filter(|it| it.may_remove(core.me)) else { return Vec::new() };
+        let overlooked =
+            core.rosters.entries(group).filter(|(_, entry)| !entry.has_left && charter.key().is_some());
+        let latecomers =
+            self.stored.founding.iter().flat_map(|it| &it.latecomers).map(|(key, entry)| (*key, *entry));
+        let mut members =
+            BTreeMap::from_iter(overlooked.chain(latecomers).map(|(key, entry)| (key, entry.name)));
+        if !members.is_empty() {
+            let (decided, keys) = (&self.entitled() | &self.with_visitors(charter.gone()), &core.people.keys);
+            // A key that claims another's place gets in by the question about it, and by no other.
+            members.retain(|key, _| {
+                !decided.contains(key) && !keys.is_successor(*key) && !keys.is_retired(*key)
+            });
+        }
+        members.into_iter().collect()
     }
 }
 
@@ -30,7 +37,8 @@ impl Facts {
         for (&group, known) in &mut self.groups {
             for (key, name) in known.left_out(core, group) {
                 if known.asked_about.insert(key) {
-                    core.notice(None, PeopleNotice::LeftOut(group, core.name_of(name, key)));
+                    core.update_people(|people| people.know(name, key));
+                    core.notice(None, PeopleNotice::LeftOut(group, core.people.name_of(name, key)));
                 }
             }
         }
@@ -38,10 +46,13 @@ impl Facts {
 
     /// Returns the first group in which a typed name means such a member, with that member's login name and key.
     pub(crate) fn find_left_out(&self, core: &Core, typed: &str) -> Option<(GroupName, UserName, UserKey)> {
-        let is_meant = |user: UserName| typed.parse() == Ok(user) || core.names().called(typed) == [user];
+        let is_meant =
+            |user: UserName| typed.parse() == Ok(user) || core.people.names().called(typed) == [user];
         self.groups.iter().find_map(|(&group, known)| {
             let mut users = known.left_out(core, group).into_iter();
-            users.find(|&(key, name)| is_meant(core.name_of(name, key))).map(|(key, name)| (group, name, key))
+            users
+                .find(|&(key, name)| is_meant(core.people.name_of(name, key)))
+                .map(|(key, name)| (group, name, key))
         })
     }
 
@@ -55,9 +66,15 @@ impl Facts {
         let known = self.groups.entry(group).or_default();
         known.enrol(core, group, name, key);
         known.stored.unposted.insert(key, name);
+        if let Some(entry) = known.stored.founding.as_mut().and_then(|it| it.latecomers.remove(&key)) {
+            core.merge_roster(group, core.me, &[(key, entry)]);
+            core.expect_back(group, key, true);
+            known.publish(core, group);
+            known.send_offer(core, group, name, key);
+        }
         known.told.clear();
         known.save(core, group);
         core.push(Effect::ShareFacts);
-        core.report_change(re, PeopleNotice::LetIn(group, core.name_of(name, key)));
+        core.report_change(re, PeopleNotice::LetIn(group, core.people.name_of(name, key)));
     }
 }

@@ -4,7 +4,10 @@
 //! that to all users in reach who may have the new key. So an absent member gets the key from the first member it meets.
 
 mod exchange;
+mod following;
+mod handover;
 mod left_out;
+mod presence;
 mod removal;
 mod retired_keys;
 mod roster;
@@ -16,12 +19,15 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::{GroupKey, UserKey};
+use decury::machine::Wakeup;
 use decury_model::charter::Charter;
 use decury_model::group_facts::StoredFacts;
 use decury_model::{JournalRecord, Restored, Title};
 
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use exchange::ReceivedFacts;
+pub(crate) use following::Move;
+pub(crate) use presence::{PRESENCE, send_presence};
 pub(crate) use removal::Request;
 
 /// The facts of all groups that this node is in, or returns to.
@@ -34,6 +40,8 @@ pub(crate) struct Facts {
     posting: BTreeSet<(GroupName, UserKey)>,
     /// What the user has called the groups that this node is joining, by the names that were derived from it.
     suggested: VecDeque<(GroupName, Title)>,
+    /// The time of day at which the offers were last looked at.
+    looked_at: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -41,6 +49,8 @@ struct KnownGroup {
     stored: StoredFacts,
     /// The nodes that have been sent the facts, or get each change in the group itself.
     told: BTreeMap<Incarnation, UserName>,
+    /// The nodes that have been sent the presences.
+    told_presences: BTreeMap<Incarnation, UserName>,
     /// The nodes in the last view.
     present: BTreeSet<Incarnation>,
     /// The title that the front ends have.
@@ -65,6 +75,8 @@ fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
 impl KnownGroup {
     fn publish(&self, core: &mut Core, group: GroupName) {
         core.secrets.set_lineage(group, self.stored.facts.earlier.iter().copied().collect(), self.entitled());
+        let departed = self.stored.presences.values().filter(|presence| !presence.is_in);
+        core.rosters.set_departed(group, departed.map(|presence| presence.user).collect());
     }
 
     fn save(&mut self, core: &mut Core, group: GroupName) {
@@ -123,7 +135,7 @@ impl Facts {
         let entitled = known.entitled();
         let gone = known.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
         // A successor waits for an admin's decision.
-        let waiting: BTreeSet<UserKey> = core.retirements.0.iter().map(|it| it.new).collect();
+        let waiting: BTreeSet<UserKey> = core.people.keys.iter().map(|it| it.new).collect();
         let is_undecided = |key: &UserKey| !gone.is_empty() || waiting.contains(key);
         core.strike_off(group, |key| !entitled.contains(key) && (gone.contains(key) || !is_undecided(key)));
     }
@@ -163,7 +175,17 @@ impl Facts {
 
 impl Part for Facts {
     fn announce(&mut self, core: &mut Core) {
-        self.repeat_offers(core);
+        self.repeat_moves(core);
+    }
+
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
+        Some(Wakeup { at: self.next_orphaned(core)?, reason: "session: follow the last person" })
+    }
+
+    fn handle_timeout(&mut self, core: &mut Core) {
+        if self.next_orphaned(core).is_some_and(|at| at <= core.now) {
+            self.take_due_offers(core);
+        }
     }
 
     fn is_idle(&self, _: &Core) -> bool {

@@ -47,7 +47,7 @@ impl KnownGroup {
         let leaving = &(&self.with_visitors(gone.clone()) - &gone) & &self.entitled();
         core.strike_off(group, |key| leaving.contains(key));
         let visitors = self.stored.facts.roster.iter().filter(|(key, _)| leaving.contains(key));
-        visitors.map(|(&key, &name)| core.name_of(name, key)).collect()
+        visitors.map(|(&key, &name)| core.people.name_of(name, key)).collect()
     }
 }
 
@@ -68,14 +68,14 @@ impl Facts {
         };
         let left_out = self.groups.get(&group).into_iter().flat_map(|known| known.left_out(core, group));
         let mut users = request.users(facts).into_iter().chain(left_out);
-        let listed = users.find(|&(key, name)| core.name_of(name, key) == user).map(|(key, _)| key);
+        let listed = users.find(|&(key, name)| core.people.name_of(name, key) == user).map(|(key, _)| key);
         // A user whom a full roster has dropped may still have the key.
         let may_have_key =
             |key: &UserKey| facts.roster.len() == ROSTER_MAX || charter.staying().contains(key);
-        let Some(key) = listed.or_else(|| core.known_users.key(user).filter(may_have_key)) else {
+        let Some(key) = listed.or_else(|| core.people.key(user).filter(may_have_key)) else {
             return Err((
                 ErrorCode::NoSuchUser,
-                format!("{} is no member of #{group}", core.names().of(user)).into(),
+                format!("{} is no member of #{group}", core.people.names().of(user)).into(),
             ));
         };
         let is_founder = charter.founder() == core.me;
@@ -166,24 +166,19 @@ impl Facts {
         known.stored.unposted = addressed.iter().copied().filter(|(key, _)| is_absent(*key)).collect();
         // The user may have missed earlier keys.
         let former = charter.removals().map(|(_, removal)| removal.left).collect();
-        self.adopt(core, (re, group), charter);
-        for visitor in visitors {
-            core.report_change(re, PeopleNotice::Removed(group, visitor));
-        }
+        self.adopt_without(core, (re, group), charter, &visitors);
         self.post(core, outbox);
         for (key, name) in addressed {
             // Of a member whom this computer has never met, the roster says whether the program syncs.
             let syncs = core.rosters.get(group, key).is_some_and(|entry| !entry.has_left);
             if !core.people.get(key).map_or(syncs, |person| person.has_card) {
-                core.note_key(name, key);
-                invite(core, request, core.name_of(name, key));
+                core.update_people(|people| people.know(name, key));
+                invite(core, request, core.people.name_of(name, key));
             }
         }
-        if core.retirements.is_retired(key) {
+        if core.people.keys.is_retired(key) {
             return;
         }
-        let staying = stay.iter().map(|&(key, name)| core.name_of(name, key)).collect();
-        core.report_change(re, PeopleNotice::NewKey(group, staying));
         // As effects, these follow the recall, which would take them along.
         core.push(Effect::TellRemoved(group, name, key, left));
         if is_absent(key) {
@@ -200,7 +195,7 @@ impl Facts {
         left: GroupId,
     ) {
         let note = Note::Removed(left);
-        if let Some((node, _)) = reader(core, core.name_of(name, key)) {
+        if let Some((node, _)) = reader(core, core.people.name_of(name, key)) {
             _ = core.send_private(&node, note.encode());
         } else {
             outbox.post_note(core, (name, key), Some(group), &note);
@@ -229,7 +224,7 @@ impl Facts {
         let own = known.stored.facts.charter.as_ref();
         let mut charter = own.cloned().unwrap_or_else(|| other.blank());
         // A thief may have signed them. A newcomer needs all, in order to arrive at the key that it has.
-        let other = &other.without(|by| own.is_some() && core.retirements.is_retired(by));
+        let other = &other.without(|by| own.is_some() && core.people.keys.is_retired(by));
         if !charter.merge(other) && !std::mem::replace(&mut known.has_overflowed, true) {
             core.report_change(None, PeopleNotice::CharterFull(group));
         }
@@ -254,9 +249,33 @@ impl Facts {
             known.enrol_theirs(core, group, theirs, |key| staying.contains(key));
             known.succeed(theirs.earlier.iter().copied().filter(|earlier| *earlier != id));
         }
-        self.adopt(core, (None, group), charter);
-        for visitor in visitors {
-            core.report_change(None, PeopleNotice::Removed(group, visitor));
+        self.adopt_without(core, (None, group), charter, &visitors);
+    }
+
+    /// Adopts a charter that may remove the hosts of these visitors. After a change of the key, the user sees who stays.
+    fn adopt_without(
+        &mut self,
+        core: &mut Core,
+        (re, group): (Option<u64>, GroupName),
+        charter: Charter,
+        visitors: &[UserName],
+    ) {
+        let before = core.secrets.key(group);
+        self.adopt(core, (re, group), charter);
+        for &visitor in visitors {
+            core.report_change(re, PeopleNotice::Removed(group, visitor));
+        }
+        if let Some(known) = self.groups.get(&group).filter(|_| core.secrets.key(group) != before) {
+            let entitled = known.entitled();
+            let others = known
+                .stored
+                .facts
+                .roster
+                .iter()
+                .filter(|(key, _)| **key != core.me && entitled.contains(key));
+            let mut staying = Vec::from_iter(others.map(|(&key, &name)| core.people.name_of(name, key)));
+            staying.sort();
+            core.report_change(re, PeopleNotice::NewKey(group, staying));
         }
     }
 
@@ -285,7 +304,7 @@ impl Facts {
         for (key, name) in
             charter.admins().filter(|(key, _)| charter.may_remove(*key) && !before.may_remove(*key))
         {
-            core.report_change(re, PeopleNotice::Admin(group, core.name_of(name, key)));
+            core.report_change(re, PeopleNotice::Admin(group, core.people.name_of(name, key)));
         }
         let Some((key, order)) = moved else { return };
         core.change_key(group, key, order);
@@ -293,8 +312,8 @@ impl Facts {
         let mut unreported = charter.gone();
         let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);
         for (by, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
-            let user = core.name_of(removal.name, removal.key);
-            if core.retirements.is_retired(removal.key) {
+            let user = core.people.name_of(removal.name, removal.key);
+            if core.people.keys.is_retired(removal.key) {
                 if removal.name != core.config.name {
                     core.report_change(re, KeyNotice::Rekeyed(group, removal.name));
                 }

@@ -15,7 +15,7 @@ impl KnownGroup {
     /// Returns the retired keys that have the group's present key, with their login names.
     fn retired_inside(&self, core: &Core) -> Vec<(UserKey, UserName)> {
         let entitled = self.entitled();
-        let inside = core.retirements.0.iter().filter(|it| entitled.contains(&it.old) && it.old != core.me);
+        let inside = core.people.keys.iter().filter(|it| entitled.contains(&it.old) && it.old != core.me);
         inside.map(|it| (it.old, it.name)).collect()
     }
 }
@@ -27,15 +27,23 @@ fn may_expel(core: &Core, charter: &Charter, key: UserKey) -> bool {
 }
 
 impl Facts {
+    /// Whether a user may remove members from a group of this node, in whose roster one of these keys is.
+    pub(crate) fn is_admin_over(&self, core: &Core, admin: UserKey, keys: [UserKey; 2]) -> bool {
+        self.groups.iter().any(|(&group, known)| {
+            known.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(admin))
+                && keys.iter().any(|key| core.rosters.get(group, *key).is_some())
+        })
+    }
+
     /// Does what the known retirements require in each group.
     pub(crate) fn apply_retirements(&mut self, core: &mut Core, outbox: &mut Outbox) {
-        if core.retirements.0.is_empty() || core.phase.is_over() {
+        if core.people.keys.is_empty() || core.phase.is_over() {
             return;
         }
         for group in core.groups.joined() {
             let Some(view) = core.view(group) else { continue };
             // A thief's computer must not decide for the user.
-            if !core.retirements.is_retired(core.me) {
+            if !core.people.keys.is_retired(core.me) {
                 self.manage_keys(core, outbox, &Request { re: None, group, view });
             }
             match core.view(group) {
@@ -51,7 +59,7 @@ impl Facts {
         let group = request.group;
         let Some(known) = self.groups.get_mut(&group) else { return };
         let Some(charter) = known.stored.facts.charter.clone() else { return };
-        if core.retirements.successors(charter.founder()).contains(&core.me) {
+        if core.people.keys.successors(charter.founder()).contains(&core.me) {
             return self.secure(core, request, &[]);
         }
         let inside = known.retired_inside(core);
@@ -59,12 +67,12 @@ impl Facts {
             return self.remove_key(core, outbox, request, charter, (name, key));
         }
         for &(key, name) in inside.iter().filter(|(key, _)| known.asked_about.insert(*key)) {
-            if core.retirements.successors(key).contains(&core.me) {
+            if core.people.keys.successors(key).contains(&core.me) {
                 let admins = core
                     .rosters
                     .entries(group)
                     .filter(|(key, entry)| !entry.has_left && charter.may_remove(*key));
-                let admins = admins.map(|(key, entry)| core.name_of(entry.name, key)).collect();
+                let admins = admins.map(|(key, entry)| core.people.name_of(entry.name, key)).collect();
                 core.notice(None, KeyNotice::AdminAwaited(group, admins));
             } else if key != charter.founder() {
                 core.notice(None, KeyNotice::RekeyAwaited(group, name));
@@ -87,11 +95,11 @@ impl Facts {
         let accepted = core
             .rosters
             .entries(group)
-            .find(|(key, _)| !decided.contains(key) && core.is_trusted_successor(*key));
+            .find(|(key, _)| !decided.contains(key) && core.people.keys.is_accepted(*key));
         let Some((key, entry)) = accepted else { return };
         core.expect_back(group, key, true);
         self.let_in(core, None, (group, entry.name, key));
-        let was_admin = charter.admins().any(|(admin, _)| core.retirements.successors(admin).contains(&key));
+        let was_admin = charter.admins().any(|(admin, _)| core.people.keys.successors(admin).contains(&key));
         if was_admin && charter.founder() == core.me && charter.has_room() {
             charter.decide(core.letters.user(), Decision::Admin(key, entry.name));
             self.adopt(core, (None, group), charter);

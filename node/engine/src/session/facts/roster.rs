@@ -122,7 +122,7 @@ impl KnownGroup {
         let may_remove =
             self.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(core.me));
         if may_remove && !self.is_visitor(key) {
-            core.notice(None, PeopleNotice::RosterFull(group, core.name_of(name, key)));
+            core.notice(None, PeopleNotice::RosterFull(group, core.people.name_of(name, key)));
         }
     }
 
@@ -132,7 +132,10 @@ impl KnownGroup {
         let Some(charter) = charter.as_ref().filter(|charter| charter.may_remove(core.me)) else { return };
         for key in charter.gone().into_iter().filter(|key| !before.roster.contains_key(key)) {
             if let Some(&name) = roster.get(&key) {
-                core.report_change(None, MembershipNotice::InvitedAgain(group, core.name_of(name, key)));
+                core.report_change(
+                    None,
+                    MembershipNotice::InvitedAgain(group, core.people.name_of(name, key)),
+                );
             }
         }
     }

@@ -27,7 +27,7 @@ fn author(core: &Core, message: &StoredMessage) -> Option<UserKey> {
     match &message.proof {
         Some(proof) if message.proven => Some(proof.author),
         _ if message.from == core.config.name => Some(core.me),
-        _ => core.known_users.key(message.from),
+        _ => core.people.key(message.from),
     }
 }
 

@@ -92,7 +92,7 @@ impl FileCache {
                 && file.from != core.config.name
                 && file.state != FileState::Cancelled
                 && (1..=CACHED_MAX.min(room)).contains(&file.offer.bytes)
-                && !core.is_blocked(file.from, None)
+                && !core.people.is_blocked(file.from, None)
             {
                 room -= file.offer.bytes;
                 wanted.push(file);

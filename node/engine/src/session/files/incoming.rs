@@ -170,7 +170,7 @@ impl IncomingFile {
 /// Returns the nodes in reach that may have a file: those of its author first.
 fn sources(core: &Core, file: &FileReport) -> Vec<NodeContact> {
     let nodes_of = |user| {
-        let others = core.key_of(user).into_iter().flat_map(|key| core.endpoint.nodes_of(key));
+        let others = core.people.key(user).into_iter().flat_map(|key| core.endpoint.nodes_of(key));
         core.endpoint.find(user).into_iter().chain(others)
     };
     let mut nodes = Vec::from_iter(nodes_of(file.from));

@@ -93,7 +93,8 @@ impl Files {
 
     /// Lists the known files, the oldest first.
     pub(crate) fn list(&self, core: &mut Core, re: Option<u64>) {
-        let files = self.known.iter().filter(|file| !core.is_blocked(file.from, None)).cloned().collect();
+        let files =
+            self.known.iter().filter(|file| !core.people.is_blocked(file.from, None)).cloned().collect();
         core.emit(SessionEvent::Files { re, files });
     }
 

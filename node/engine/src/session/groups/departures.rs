@@ -9,6 +9,7 @@ use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::payload::note::{GroupIds, Note};
+use decury_model::presence::Presence;
 use decury_model::roster::RosterEntry;
 use decury_model::times::Times;
 use decury_model::{MembershipNotice, StoreTask};
@@ -84,8 +85,12 @@ impl Departures {
         core: &mut Core,
         group: GroupName,
         words: &[(StoredMessage, Times)],
+        left_at: u64,
     ) {
         let Some(Farewell { ids, readers, absent, .. }) = self.farewells.remove(&group) else { return };
+        // Only a user who keeps the key can have another computer.
+        let id = ids.first().filter(|_| !core.config.is_guest && core.config.host.is_none());
+        let presence = id.map(|id| Box::new(Presence::signed(core.letters.user(), *id, left_at, false)));
         let mut is_whole = true;
         for (key, entry) in readers {
             let mut encoded = Vec::new();
@@ -102,7 +107,7 @@ impl Departures {
             core.push(Effect::Announce(
                 entry.name,
                 key,
-                Box::new(Note::Farewell(ids.clone(), encoded.into())),
+                Box::new(Note::Farewell(ids.clone(), encoded.into(), presence.clone())),
             ));
         }
         if !absent.is_empty() && !core.config.is_guest {

@@ -18,6 +18,7 @@ use decury::base::member::NodeContact;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
 use decury::order::Order;
 use decury::wire::membership;
+use decury_model::MembershipNotice;
 use decury_model::rows::SystemLine;
 use decury_model::timeline::lines;
 use decury_model::{ErrorCode, JournalRecord, SessionEvent};
@@ -56,7 +57,7 @@ impl Groups {
             }
             return;
         }
-        if is_elsewhere(core, group, intent) {
+        if intent.is_alone || is_elsewhere(core, group, intent) {
             return self.enter_alone(core, group, intent);
         }
         if !core.config.trackers.is_empty() {
@@ -245,6 +246,7 @@ impl Groups {
     pub(super) fn enter(&mut self, core: &mut Core, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
         let earlier = core.secrets.earlier(group).to_vec();
+        core.forget_former_namesake(group, id);
         core.endpoint.shun(group, core.shunned(group));
         let joined = match core.secrets.key(group) {
             Some(key) if intent.is_alone => core.endpoint.found_successor(core.now, join, key, earlier),
@@ -312,12 +314,19 @@ impl Groups {
             }
             // The user's other computer may be out of this one's reach. This one merges in once that is gone.
             membership::Refusal::NameTaken if intent.re.is_none() && core.returns_to(group) => {
+                if !core.has_namesake_in_reach() {
+                    core.notice(None, MembershipNotice::PlaceTaken(group));
+                }
                 return self.enter_alone(core, group, JoinIntent { order: Some(order), ..intent });
             }
             membership::Refusal::Full => full(group),
             membership::Refusal::NameTaken => {
                 let user = core.config.name;
-                let text = format!("#{group} already has a member called {user}; group not joined");
+                let mut text = format!("#{group} already has a member called {user}; group not joined");
+                if core.has_namesake_in_reach() {
+                    text += ". Two of one name can share a group only if no member has an older version of Decury";
+                    core.push(Effect::NameTaken(id));
+                }
                 (ErrorCode::NameTaken, text.into())
             }
             membership::Refusal::NotHere => {
@@ -346,6 +355,14 @@ impl Groups {
         };
         if *until <= core.now {
             let intent = *intent;
+            // The computer that has the user's place would refuse this one, if it could reach it.
+            let is_in_reach = |key| !core.endpoint.nodes_of(key).is_empty();
+            if intent.re.is_none()
+                && core.rosters.entries(group).any(|(key, entry)| !entry.has_left && is_in_reach(key))
+            {
+                core.notice(None, MembershipNotice::PlaceTaken(group));
+                return self.leave(core, group, Leave::Retry(JoinIntent { is_alone: true, ..intent }));
+            }
             let text = format!("no answer from the members of #{group}; group not joined");
             return self.abort(core, group, intent, (ErrorCode::Unreachable, text.into()));
         }

@@ -78,7 +78,7 @@ impl Keeper {
             changes.extend(core.names_elsewhere(group).into_iter().map(|user| (user, None)));
         }
         for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
-            changes.insert(core.name_of(name.unmarked(), subscription.key), Some(subscription));
+            changes.insert(core.people.name_of(name.unmarked(), subscription.key), Some(subscription));
         }
         for (user, subscription) in changes {
             self.subscribe(core, group, user, subscription);
@@ -95,7 +95,7 @@ impl Keeper {
         theirs: &[(UserName, Subscription)],
     ) {
         for &(name, subscription) in theirs {
-            let user = core.name_of(name.unmarked(), subscription.key);
+            let user = core.people.name_of(name.unmarked(), subscription.key);
             let is_away = subscription.key != core.me && !core.rosters.is_here(group, subscription.key);
             let is_missing = |entry: RosterEntry| entry.ticket.is_none() && !entry.has_left;
             if is_away && core.rosters.get(group, subscription.key).is_none_or(is_missing) {

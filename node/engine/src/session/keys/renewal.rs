@@ -2,7 +2,7 @@
 
 use decury::identity::{KeyChange, UserSecret};
 use decury_model::retirement::Retirement;
-use decury_model::{ErrorCode, JournalRecord, StoreTask};
+use decury_model::{ErrorCode, JournalRecord, Person, StoreTask};
 
 use crate::session::context::{Core, Part};
 
@@ -35,7 +35,9 @@ impl Renewal {
         }
         let secret = UserSecret::from_bytes(&core.secrets.random());
         let statement = KeyChange::signed(core.config.name, core.letters.user(), &secret, core.latest_time());
-        core.pass_name_on(statement.new);
+        if let Some(profile) = core.people.get(core.me) {
+            core.append(JournalRecord::Person(Box::new(Person { key: statement.new, ..profile.clone() })));
+        }
         core.append(JournalRecord::NewKey(Box::new((secret, Retirement::of(statement)))));
         *self = Renewal::Saving { re, records: core.journal.records() };
     }

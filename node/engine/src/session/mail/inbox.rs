@@ -253,16 +253,17 @@ impl Inbox {
                 core.letters.open(from, key, to, parcel.letter()).and_then(|it| ParcelContent::decode(&it));
             let Some(ParcelContent::Note(note)) = content else { return OpenedLetter::Damaged };
             match Note::decode(&note) {
-                Some(note) => core.push(Effect::Note(core.name_of(from, key), key, Box::new(note))),
+                Some(note) => core.push(Effect::Note(core.people.name_of(from, key), key, Box::new(note))),
                 None => log::info!("dropped a note from {from}: it is malformed, or that of a later release"),
             }
             return OpenedLetter::Done;
         }
-        if core.known_users.key(from).is_some_and(|known| known != key) {
-            core.note_key(from, key);
-            // The letter stays at the tracker until both users have compared a code.
+        // The letter stays at the tracker, so that it joins the conversation once both users have compared a code.
+        if core.people.is_claim(from, key) {
             return OpenedLetter::Stays;
         }
+        core.update_people(|people| people.sight(from, key));
+        let from = core.people.name_of(from, key);
         if after.is_some_and(|after| after != id && !core.intake.private.contains(from, after)) {
             return OpenedLetter::Early;
         }
@@ -278,7 +279,7 @@ impl Inbox {
             }
             Ok(Payload::Message(id, text)) => {
                 // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
-                core.note_key(from, key);
+                core.update_people(|people| people.meet(from, key));
                 if core.accept_private(Origin::Stored, from, id, text) {
                     self.announce_count(core);
                 }

@@ -1,12 +1,14 @@
-//! Reports two users with the same name. Their sides of a group cannot merge, and the users should know why.
+//! Reports two users with the same name whom an older program keeps from sharing a group.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::time::Instant;
+use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::Notice;
+use decury_model::payload::note::Note;
 
 use crate::session::context::{Core, Part};
 
@@ -20,16 +22,50 @@ pub(crate) struct NameConflicts(BTreeMap<(GroupName, UserName), Option<Instant>>
 /// Whether all nodes with a name belong to one user, and stay in step with each other.
 fn has_several_computers(core: &Core, user: UserName) -> bool {
     let is_me = user == core.config.name;
-    let Some(key) = is_me.then_some(core.me).or_else(|| core.known_users.key(user)) else { return false };
+    let Some(key) = core.people.key(user) else { return false };
     core.endpoint.certificates().all(|its| its.name != user || its.user == key)
         && core.capable_nodes(key).len() + usize::from(is_me) > 1
 }
 
+/// Whether a member in reach is not with this node in a group.
+fn is_cut_off(core: &Core, group: GroupName) -> bool {
+    let shunned = core.shunned(group);
+    let mut outside =
+        core.rosters.entries(group).filter(|(key, it)| !it.has_left && !core.rosters.is_here(group, *key));
+    core.leader(group).is_none()
+        && outside.any(|(key, _)| !shunned.contains(&key) && !core.endpoint.nodes_of(key).is_empty())
+}
+
+/// Tells the users in reach that this node's name keeps it out of a group. A secret one is not listed, so they cannot see that.
+pub(crate) fn tell_members(core: &mut Core, id: GroupId) {
+    let nodes = Vec::from_iter(core.users_in_reach().into_iter().filter_map(|user| core.endpoint.find(user)));
+    for node in nodes {
+        if core.knows_people(node.incarnation) {
+            _ = core.send_private(&node, Note::NameTaken(id).encode());
+        }
+    }
+}
+
 impl NameConflicts {
+    /// Reports such a note, if another user has its sender's name in that group.
+    pub(crate) fn handle_note(&mut self, core: &mut Core, from: UserName, key: UserKey, id: GroupId) {
+        let (Some(group), user) = (core.groups.with_id(id), from.unmarked()) else { return };
+        let mut members = core.view(group).into_iter().flat_map(|view| view.members);
+        if members.any(|member| member.name.unmarked() == user && member.key != Some(key))
+            && self.0.insert((group, user), None) != Some(None)
+        {
+            core.notice(None, Notice::NameConflict { group, user });
+        }
+    }
+
     /// Updates the list of users with the name of a member.
     pub(crate) fn update(&mut self, core: &Core) {
         let mut found = core.endpoint.name_conflicts();
         found.retain(|&(_, user)| !has_several_computers(core, user));
+        if core.has_namesake_in_reach() {
+            let groups = core.groups.joined().filter(|group| is_cut_off(core, *group));
+            found.extend(groups.map(|group| (group, core.config.name)));
+        }
         self.0.retain(|conflict, _| found.contains(conflict));
         let report_at = core.now + core.endpoint.suspect_after() + REPORT_AFTER;
         for conflict in found {
@@ -53,6 +89,9 @@ impl Part for NameConflicts {
         for (&(group, user), report_at) in &mut self.0 {
             if report_at.take_if(|at| *at <= core.now).is_some() {
                 core.notice(None, Notice::NameConflict { group, user });
+                if let Some(id) = core.groups.id(group).filter(|_| user == core.config.name) {
+                    tell_members(core, id);
+                }
             }
         }
     }

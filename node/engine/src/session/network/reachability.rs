@@ -171,8 +171,12 @@ impl Reachability {
         result: Result<Reply, QuestionFailure>,
     ) -> Option<Whereabouts> {
         let (other, listed) = match &result {
-            Ok(Reply::Found(found)) => (core.other_at(found.contact.incarnation), Some(&found.contact)),
-            _ => (core.other_with_name(name), None),
+            Ok(Reply::Found(found)) => {
+                let its = core.endpoint.certificate(found.contact.incarnation);
+                let user = its.map(|its| core.people.name_of(its.name, its.user));
+                (user.filter(UserName::is_marked), Some(&found.contact))
+            }
+            _ => (core.namesake_in_reach(name), None),
         };
         // The tracker's answer may be older than what this node knows, or have the name of a node that is in reach.
         let listed = listed.filter(|it| {

@@ -59,7 +59,7 @@ fn place(core: &Core, group: GroupName) -> String {
 }
 
 fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
-    let name = core.names().of(latest.from);
+    let name = core.people.names().of(latest.from);
     let mut body = latest.text.without_markup();
     if let Some((end, _)) = body.char_indices().nth(BODY_CHARS) {
         body.replace_range(end.., "…");
@@ -116,7 +116,7 @@ impl Notifications {
                 self.silent_until = Some(core.now + FIRST_SYNC_FOR);
             }
             SessionEvent::Message(arrival)
-                if is_wanted(rules, &Me::new(Some(core.config.name), core.names()), arrival) =>
+                if is_wanted(rules, &Me::new(Some(core.config.name), core.people.names()), arrival) =>
             {
                 let wait = if arrival.origin.is_late() {
                     GATHER_FOR

@@ -36,7 +36,7 @@ impl Questions {
 
 /// Returns a notice in a few words, if it waits for the user. Its own text has commands and codes, which only a screen needs.
 fn summary(core: &Core, notice: &Notice) -> Option<String> {
-    let name = |user| core.names().of(user);
+    let name = |user| core.people.names().of(user);
     Some(match *notice {
         Notice::People(
             PeopleNotice::Knock(group, _, ref visitor) | PeopleNotice::KnockAgain(group, _, ref visitor, _),

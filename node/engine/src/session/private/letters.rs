@@ -35,7 +35,7 @@ impl PrivateMessages {
             let waits = Notice::from(AccountNotice::MessageWaits { user: to });
             core.notice(
                 None,
-                if core.has_retired_key(to) { KeyNotice::TrustNeeded(to).into() } else { waits },
+                if core.people.has_retired_key(to) { KeyNotice::TrustNeeded(to).into() } else { waits },
             );
         }
         self.queues.pause(core.now, to);
@@ -59,12 +59,12 @@ impl PrivateMessages {
 
     /// Gives the tracker the messages to a user who is away, one after the other.
     pub(crate) fn write_letters(&mut self, core: &mut Core, outbox: &mut Outbox, to: UserName, key: UserKey) {
-        if core.has_retired_key(to) {
+        if core.people.has_retired_key(to) {
             return self.hold(core, to);
         }
-        core.note_key(to, key);
-        if core.known_users.key(to).is_some_and(|known| known != key) {
-            if core.is_rejected(to.marked(key.mark())) {
+        core.update_people(|people| people.meet(to, key));
+        if core.people.key(to).is_some_and(|known| known != key) {
+            if core.is_attended || !core.people.is_asked_about(core.people.name_of(to, key)) {
                 return self.hold(core, to);
             }
             let text = format!(
@@ -78,7 +78,9 @@ impl PrivateMessages {
         let Some(message) = self.queues.unposted(to) else { return };
         let (id, payload) = (message.id, private_codec::encode(message.id, &message.text));
         let envelope = private_codec::envelope(self.queues.before(to, id).unwrap_or(id));
-        if let Some(name) = core.own_name().filter(|name| self.introduced.get(&to) != Some(name)).cloned() {
+        if let Some(name) =
+            core.people.own_name().filter(|name| self.introduced.get(&to) != Some(name)).cloned()
+        {
             outbox.post_note(core, (to, key), None, &Note::Name(name.clone()));
             self.introduced.insert(to, name);
         }

@@ -116,19 +116,19 @@ impl PrivateMessages {
         } else if to == core.config.name {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
-        } else if core.retirements.is_retired(core.me) && re.is_some() {
+        } else if core.people.keys.is_retired(core.me) && re.is_some() {
             let text = Sentence::advising(
                 "this computer's key is retired, so others drop what it writes",
                 "type !newkey first",
             );
             core.error(re, ErrorCode::NotAllowed, text);
-        } else if core.config.host.is_some() && core.known_users.key(to).is_none() {
+        } else if core.config.host.is_some() && core.people.key(to).is_none() {
             core.error(
                 re,
                 ErrorCode::NoSuchUser,
                 format!("{to} is no member of your group; message not sent"),
             );
-        } else if core.is_blocked(to, None) && re.is_some() {
+        } else if core.people.is_blocked(to, None) && re.is_some() {
             core.error(
                 re,
                 ErrorCode::NotAllowed,
@@ -148,7 +148,10 @@ impl PrivateMessages {
             }
             // The question to the tracker stays open, but its answer may take longer than the program runs.
             let is_stuck = self.queues.stage(to) == Some(QueueStage::Asking) && !core.is_signed_in();
-            if is_stuck && core.keeps_unsent() && core.other_with_name(to).is_none() && self.accept(core, to)
+            if is_stuck
+                && core.keeps_unsent()
+                && core.namesake_in_reach(to).is_none()
+                && self.accept(core, to)
             {
                 core.notice(None, AccountNotice::MessageWaits { user: to });
             }
@@ -169,7 +172,7 @@ impl PrivateMessages {
 
     /// Sends the queued messages if the user can be reached, and has the user located otherwise.
     fn look_for(&mut self, core: &mut Core, to: UserName) {
-        if core.has_retired_key(to) {
+        if core.people.has_retired_key(to) {
             self.hold(core, to);
         } else if let Some(node) = core.endpoint.find(to) {
             self.send(core, &node);
@@ -193,9 +196,9 @@ impl PrivateMessages {
         };
         if let Some(until) = sought.filter(|&until| until > core.now) {
             self.queues.set_stage(to, QueueStage::Seeking { until });
-        } else if let Some(other) = core.other_with_name(to).filter(|other| !core.is_rejected(*other)) {
+        } else if let Some(other) = core.namesake_in_reach(to) {
             self.refuse_unsent(core, to, other_key(to, other));
-        } else if core.known_users.key(to).is_some() {
+        } else if core.people.key(to).is_some() {
             self.hold(core, to);
         } else {
             self.refuse_unsent(core, to, not_found(core, to));
@@ -226,7 +229,7 @@ impl PrivateMessages {
             let payload = private_codec::encode(message.id, &message.text);
             match core.send_private(node, payload) {
                 Ok(id) => {
-                    core.note_key_of(node.incarnation);
+                    core.meet_node(node.incarnation);
                     if let Some(PrivateMessage { re, id, text, .. }) = self.queues.sent(to, id) {
                         core.record_sent(re, to, id, text);
                     }
@@ -255,7 +258,7 @@ impl PrivateMessages {
             return;
         }
         let refusal = match whereabouts {
-            _ if core.has_retired_key(to) => return self.hold(core, to),
+            _ if core.people.has_retired_key(to) => return self.hold(core, to),
             Whereabouts::InReach(node) => return self.send(core, &node),
             Whereabouts::Away(key) | Whereabouts::OutOfReach(Some(key), Silent | CutOff(_)) => {
                 return self.write_letters(core, outbox, to, key);
@@ -264,11 +267,13 @@ impl PrivateMessages {
             Whereabouts::OutOfReach(Some(key), Unreachable(_)) if self.queues.has_sent(to) => {
                 return self.write_letters(core, outbox, to, key);
             }
-            Whereabouts::Unknown(_) if core.known_users.key(to).is_some() => return self.hold(core, to),
+            Whereabouts::Unknown(_) if core.people.key(to).is_some() => return self.hold(core, to),
             Whereabouts::Unknown(QuestionFailure::Unavailable) if core.keeps_unsent() => {
                 return self.hold(core, to);
             }
-            Whereabouts::Namesake(other) if core.is_rejected(other) => return self.hold(core, to),
+            Whereabouts::Namesake(other) if core.is_attended || !core.people.is_asked_about(other) => {
+                return self.hold(core, to);
+            }
             Whereabouts::Namesake(other) => other_key(to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
                 (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}").into())
@@ -319,7 +324,7 @@ impl PrivateMessages {
     pub(crate) fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         let Some(PrivateMessage { re, id, text, status, .. }) = self.queues.confirm(by, id) else { return };
         // A node acknowledges what a retired key sends, and then drops it.
-        if core.retirements.is_retired(core.me) {
+        if core.people.keys.is_retired(core.me) {
             core.give_up_private(by, id);
             let text = private_codec::text(id, text).excerpt();
             let text = format!("{by} may not get {text}, because this computer's key is retired");
@@ -340,14 +345,14 @@ impl PrivateMessages {
     pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, to: UserName) {
         for PrivateMessage { re, id, text, .. } in self.queues.interrupt(core.now, to) {
             let text = private_codec::text(id, text).excerpt();
-            let to = core.names().of(to);
+            let to = core.people.names().of(to);
             let text = format!("{to} has not confirmed {text}; it will be sent again when {to} is back");
             core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text: text.into() });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
             core.give_up_private(to, id);
             let text = private_codec::text(id, text).excerpt();
-            let to = core.names().of(to);
+            let to = core.people.names().of(to);
             let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
             core.emit(SessionEvent::Error {
                 re,
@@ -400,7 +405,7 @@ impl PrivateMessages {
     pub(crate) fn end(&self, core: &mut Core) {
         for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
             let text = private_codec::text(id, text.clone()).excerpt();
-            let to = core.names().of(to);
+            let to = core.people.names().of(to);
             let text = match core.journal.is_in_trouble() {
                 true => format!("{to} has not confirmed {text}, and it could not be saved: it is lost"),
                 false if core.config.is_guest => {
@@ -440,7 +445,7 @@ impl Part for PrivateMessages {
     /// Keeps the unsent messages for the next run, or refuses them, so that each line gets its answer.
     fn give_up(&mut self, core: &mut Core) {
         for (to, _) in self.queues.waiting() {
-            let is_known = core.known_users.key(to).is_some() && !core.config.is_guest;
+            let is_known = core.people.key(to).is_some() && !core.config.is_guest;
             if is_known || (core.keeps_unsent() && !core.config.trackers.is_empty()) {
                 self.accept(core, to);
             }

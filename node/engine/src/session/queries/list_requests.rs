@@ -121,7 +121,7 @@ pub(crate) fn own_members(
     group: GroupName,
     absent: impl Iterator<Item = MemberSummary>,
 ) -> Vec<MemberSummary> {
-    let users = &core.known_users;
+    let users = &core.people;
     let view = core.endpoint.view(group);
     let host_of = |name| {
         let member = view.as_ref()?.members.iter().find(|member| member.name == name)?;
@@ -139,8 +139,11 @@ pub(crate) fn own_members(
     };
     let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
     let reached = Reached::Via(core.config.name);
-    let through_device =
-        |name| MemberSummary { is_verified: users.is_verified(name), ..MemberSummary::new(name, reached) };
+    let through_device = |name| MemberSummary {
+        is_verified: users.is_verified(name),
+        host: users.host_of(name),
+        ..MemberSummary::new(name, reached)
+    };
     for other in core.names_elsewhere(group).into_iter().map(through_device).chain(absent) {
         if members.iter().all(|member| member.name != other.name) {
             members.push(other);
@@ -185,7 +188,8 @@ fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: b
     let end = found.last().filter(|_| more).map(|last| last.name);
     let is_wanted = |user: &UserSummary| {
         let is_in_part = Some(user.name) > search.after && end.is_none_or(|end| user.name <= end);
-        is_in_part && search.pattern.as_ref().is_none_or(|pattern| pattern.matches(user.name, core.names()))
+        is_in_part
+            && search.pattern.as_ref().is_none_or(|pattern| pattern.matches(user.name, core.people.names()))
     };
     let mut wanted = all.into_values().filter(is_wanted);
     let users: Vec<UserSummary> = wanted.by_ref().take(USERS_LISTED).collect();

@@ -78,7 +78,7 @@ fn not_found(core: &Core, message: MessageRef) -> String {
     match message {
         MessageRef::Id(id) => format!("there is no message {id} here"),
         MessageRef::Last => "there is no message here yet".to_owned(),
-        MessageRef::LatestOf(user) => format!("{} has written nothing here", core.names().of(user)),
+        MessageRef::LatestOf(user) => format!("{} has written nothing here", core.people.names().of(user)),
     }
 }
 
@@ -100,7 +100,7 @@ fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refu
             ErrorCode::NotAllowed,
             format!(
                 "this message is from {}; only its author can edit or withdraw it",
-                core.names().of(from)
+                core.people.names().of(from)
             )
             .into(),
         ),

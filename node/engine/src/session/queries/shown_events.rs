@@ -84,7 +84,7 @@ impl Part for ShownEvents {
     /// Shows the messages that the former run may not have shown.
     fn announce(&mut self, core: &mut Core) {
         for UnshownMessages { chat, mut messages } in std::mem::take(&mut self.former) {
-            messages.retain(|(message, _)| !core.is_blocked(message.from, None));
+            messages.retain(|(message, _)| !core.people.is_blocked(message.from, None));
             let surplus = messages.len().saturating_sub(UNSHOWN_MAX);
             messages.drain(..surplus);
             if let Chat::Group(group) = chat

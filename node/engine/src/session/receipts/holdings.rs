@@ -1,6 +1,6 @@
 //! Tells the members of each new view which of their messages this node has stored, until they echo it.
 //!
-//! An author who has not echoed it, and is away, gets the report in a parcel.
+//! An author who has not echoed it, and is away, gets the report in a parcel and in the mailbox.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -12,6 +12,7 @@ use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury::wire::RECEIPTS;
 use decury_model::payload::holding::{Holding, RANGES_MAX};
+use decury_model::payload::note::Note;
 use decury_model::payload::parcel::ParcelContent;
 use decury_model::rows::{ByAuthor, MessageRange, Receipt};
 use decury_model::{Chat, StoreTask};
@@ -57,8 +58,10 @@ impl Holdings {
         if message.from == core.config.name {
             return self.handle_recovered(core, group, message.id);
         }
-        let author =
-            core.rosters.entries(group).find(|(key, entry)| core.name_of(entry.name, *key) == message.from);
+        let author = core
+            .rosters
+            .entries(group)
+            .find(|(key, entry)| core.people.name_of(entry.name, *key) == message.from);
         let key = author.map(|(key, _)| key).or(message.proof.as_ref().map(|proof| proof.author));
         // The computer that has the user's place in the view reports for this one.
         if core.leader(group).is_none() && self.untold.len() < REPORTED_MAX {
@@ -91,17 +94,29 @@ impl Holdings {
             if its != group || core.rosters.is_here(group, key) || self.due.contains_key(&group) {
                 self.untold.insert((its, key));
             } else if let Some(entry) = core.rosters.get(group, key).filter(|entry| !entry.has_left)
-                && let Some(ranges) = stored.remove(&core.name_of(entry.name, key))
+                && let Some(ranges) = stored.remove(&core.people.name_of(entry.name, key))
             {
                 let holding = Holding {
                     group: core.public_name(group),
                     is_echo: false,
                     ranges: ranges.into_iter().rev().take(RANGES_MAX).collect(),
                 };
+                core.push(Effect::Post(entry.name, key, Box::new(Note::Holding(Box::new(holding.clone())))));
                 core.push(Effect::Dispatch(entry.name, key, Box::new(ParcelContent::Holding(holding))));
             }
         }
         self.handle_timeout(core);
+    }
+
+    /// Handles the report of a member who is away.
+    pub(crate) fn handle_note(core: &mut Core, from: UserName, key: UserKey, holding: &Holding) {
+        // The store ignores the ranges in a namesake that lacks these messages.
+        let groups = core.rosters.groups_of(key).filter(|group| core.public_name(*group) == holding.group);
+        for group in Vec::from_iter(groups) {
+            for &range in holding.ranges.iter() {
+                core.record_receipt(Chat::Group(group), from, range, Receipt::Delivered);
+            }
+        }
     }
 
     pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {

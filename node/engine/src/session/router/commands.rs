@@ -16,6 +16,7 @@ use decury_model::{
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;
 use crate::session::context::{Effect, Part};
+use crate::session::people::Reply;
 use crate::session::queries::list_requests::UserSearch;
 
 /// The number of messages that a search returns.
@@ -49,6 +50,9 @@ impl Session {
 
     fn execute(&mut self, request: InputLine) {
         self.core.timeline.handle_command();
+        if matches!(request.command, Command::Send { .. } | Command::Private { .. }) {
+            self.note_typed();
+        }
         let (waiting, re, changes_group) = (self.waiting.len(), request.re, request.command.changes_group());
         if request.command.keyed_group().is_some_and(|group| self.core.groups.is_leaving(group)) {
             self.postpone(re, request.command);
@@ -112,8 +116,9 @@ impl Session {
                 self.peers.try_address(core, re, address);
             }
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, re, name),
-            Command::Verify { user, code } => self.verify(re, user, code.as_deref()),
-            Command::Trust { user } => self.trust(re, user),
+            Command::Verify { user, code } => self.answer(re, user, Reply::Verify(code.as_deref())),
+            Command::Trust { user, code } => self.answer(re, user, Reply::Trust(code.as_deref())),
+            Command::TellApart { user, code } => self.answer(re, user, Reply::Other(code.as_deref())),
             Command::NewKey => self.renew_key(re),
             Command::Device(command) => self.pairing.execute(core, re, command),
             Command::Upkeep(task) => core.emit(SessionEvent::Upkeep { re, task }),
@@ -165,7 +170,7 @@ impl Session {
     /// Writes a private message. It is sent, queued or refused.
     pub(crate) fn write(&mut self, re: Option<u64>, to: UserName, text: Bytes) {
         self.core.meet_absent(to);
-        let to = self.core.known_users.current_name(to);
+        let to = self.core.people.current_name(to);
         if let Some(text) = self.private.write(&mut self.core, re, to, text) {
             self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });
         }
@@ -174,8 +179,8 @@ impl Session {
     /// Confirms a choice of `!notify`. One for a mistyped name would have no effect, and no one would notice.
     fn choose_alerts(&mut self, re: Option<u64>, of: Alerts, chat: Option<Chat>) {
         let is_known = |user: UserName| {
-            self.core.known_users.get(user).is_some()
-                || self.core.names().called(user.as_str()).contains(&user)
+            self.core.people.key(user).is_some()
+                || self.core.people.names().called(user.as_str()).contains(&user)
         };
         match chat {
             Some(Chat::Group(group)) if self.core.groups.get(group).is_none() => match group.as_str().parse()
@@ -277,7 +282,7 @@ impl Session {
         if is_behind || !self.history.has_room() {
             return self.postpone(re, Command::Export { chat: Some(chat), format, path });
         }
-        let names = self.core.people.names().clone();
+        let names = self.core.people.names().shown().clone();
         let hidden = self.core.people.blocked();
         let request = ExportRequest { chat, format, names, hidden, path };
         self.history.ask(&mut self.core, re, StoreTask::Export(request));

@@ -46,6 +46,9 @@ impl Session {
                 }
             }
             DeviceNote::Group(choice) => self.merge_group(*choice),
+            DeviceNote::People(facts) => {
+                core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
+            }
             DeviceNote::Delivered(id, user, range) => {
                 let is_own = range.sender.incarnation == core.endpoint.incarnation();
                 if let Some(group) = core.groups.with_id(id).filter(|_| is_own) {
@@ -67,7 +70,7 @@ impl Session {
         }
     }
 
-    fn merge_choice(&mut self, dated: DatedChoice) {
+    pub(super) fn merge_choice(&mut self, dated: DatedChoice) {
         if let Some(choice) = self.devices.choices.merge(&mut self.core, dated) {
             self.adopt(choice);
         }
@@ -116,13 +119,12 @@ impl Session {
                     self.keeper.set_own(core, group, None);
                 }
             }
-            Choice::Block(name, key, is_on) => core.set_blocked(None, core.name_of(name, key), key, is_on),
+            Choice::Block(name, key, is_on) => self.set_blocked(None, name, key, is_on),
             Choice::Verified(name, key) => {
-                if let Some(marked) = core.trust(None, core.name_of(name, key), key) {
-                    self.rename(marked);
-                }
+                let latest = core.latest_time();
+                core.update_people(|people| people.adopt_verified(name, key, latest));
             }
-            Choice::Nick(name) => core.set_nick(None, name),
+            Choice::Nick(name) => self.set_nick(None, name),
         }
     }
 

@@ -6,11 +6,14 @@ use decury::base::address::outside_node;
 use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_model::payload::holding::HOLDING;
+use decury_model::payload::note::Note;
 use decury_model::{Notice, StoreReply, StoreTask};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
 use crate::session::Session;
 use crate::session::context::Effect;
+use crate::session::devices::{INTRODUCTION, Introductions};
+use crate::session::facts::PRESENCE;
 use crate::session::files::{FileReply, FileTask};
 use crate::session::groups::Groups;
 use crate::session::keeper::report::REPORT;
@@ -47,8 +50,18 @@ impl Session {
                 match datagram.payload.first() {
                     Some(&HOLDING) => self.holdings.handle_datagram(&mut self.core, &datagram),
                     Some(&REPORT) => self.keeper.handle_datagram(&mut self.core, &datagram),
+                    Some(&INTRODUCTION) => Introductions::handle_datagram(&mut self.core, &datagram),
+                    Some(&PRESENCE) => match Note::decode(&datagram.payload[1..]) {
+                        Some(Note::Presence(ids, presence)) => {
+                            self.handle_presence(Some(datagram.from), &ids, *presence)
+                        }
+                        _ => log::debug!("dropped a datagram about a departure that does not decode"),
+                    },
                     _ => self.files.handle_datagram(&mut self.core, &datagram),
                 }
+            }
+            if let Some((group, node)) = self.core.endpoint.take_turned_away() {
+                self.facts.handle_turned_away(&mut self.core, group, node);
             }
             self.foreign_traffic.check(&mut self.core);
         }
@@ -122,7 +135,9 @@ impl Session {
             StoreReply::Backlog(group, to, backlog) => {
                 self.keeper.handle_backlog(core, &mut self.outbox, (group, to), backlog)
             }
-            StoreReply::LastWords(group, words) => self.departures.handle_last_words(core, group, &words),
+            StoreReply::LastWords(group, words) => {
+                self.departures.handle_last_words(core, group, &words, self.devices.choices.date_of(group));
+            }
             StoreReply::Restored(restored) => self.handle_restored(restored),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),

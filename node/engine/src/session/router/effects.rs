@@ -9,6 +9,7 @@ use super::waiting_lines::GroupAction;
 use crate::session::Session;
 use crate::session::context::{Effect, Label};
 use crate::session::facts::Facts;
+use crate::session::network::name_conflicts;
 
 impl Session {
     /// Does everything that follows from an input. Each public method that takes input ends with this.
@@ -20,7 +21,7 @@ impl Session {
                 self.handle_effect(effect);
             } else if let Some(event) = self.core.tracker.poll_event() {
                 self.handle_tracker(event);
-            } else if self.core.refresh_people() {
+            } else if self.core.read_cards() {
                 self.core.push(Effect::ShareFacts);
             } else if self.core.endpoint.take_peers_changed() {
                 self.handle_peer_changes();
@@ -80,7 +81,19 @@ impl Session {
                 }
             }
             Effect::Announce(name, key, note) => self.carrier.announce_to(core, name, key, &note),
+            Effect::Post(name, key, note) => {
+                let has_mailbox =
+                    core.people.key(name.unmarked()) == Some(key) && !core.people.keys.is_retired(key);
+                if has_mailbox
+                    && core.is_signed_in()
+                    && core.config.host.is_none()
+                    && core.capable_nodes(key).is_empty()
+                {
+                    outbox.post_note(core, (name.unmarked(), key), None, &note);
+                }
+            }
             Effect::Retired(retirement) => self.handle_retired(*retirement),
+            Effect::Renamed(from, to) => self.rename(from, to),
             Effect::Recall(user, key, why) => self.recall(user, key, why),
             Effect::TellRemoved(group, name, key, left) => {
                 Facts::tell_removed(core, outbox, group, (name, key), left)
@@ -111,10 +124,14 @@ impl Session {
                 core.recognise_members();
                 self.key_news.share(core);
                 self.facts.apply_retirements(core, outbox);
+                self.facts.apply_handovers(core);
                 self.facts.take_due_offers(core);
                 self.devices.look(core);
                 self.facts.show_changes(core);
                 self.facts.share(core);
+                self.facts.share_presences(core);
+                self.introductions.look(core);
+                self.name_conflicts.update(core);
                 self.facts.ask_about_left_out(core);
                 self.sync.look(core);
                 self.files.handle_peers(core);
@@ -126,6 +143,7 @@ impl Session {
             }
             Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
             Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, user, key, &content),
+            Effect::NameTaken(id) => name_conflicts::tell_members(core, id),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
             Effect::StepAside(group) => self.groups.step_aside(core, group),
             Effect::Follow(group, order) => self.groups.follow(core, group, order),
@@ -143,14 +161,14 @@ impl Session {
     fn handle_peer_changes(&mut self) {
         let core = &mut self.core;
         self.groups.handle_peer_changes(core);
-        core.note_keys();
+        let peers = Vec::from_iter(core.endpoint.certificates().copied());
+        core.update_people(|people| peers.iter().for_each(|its| people.sight(its.name, its.user)));
         core.push(Effect::ShareFacts);
         self.peers.update(core);
         self.nearby.update(core);
         self.groups.find_conflicts(core);
         self.reachability.update(core);
         self.address_book.update(core);
-        self.name_conflicts.update(core);
         let users = core.users_in_reach();
         users.iter().for_each(|user| core.note_seen(*user));
         self.private.look_again(core, |to, _| users.contains(&to));

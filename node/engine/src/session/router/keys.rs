@@ -11,75 +11,86 @@ use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Restored};
 use decury_tracker::client::TrackerQuestion;
 
 use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
+use crate::session::people::Reply;
 use crate::session::{Session, keys};
 
 impl Session {
     /// Stops all that is on its way to a retired key, and spreads the news.
     pub(super) fn handle_retired(&mut self, retirement: Retirement) {
-        let (core, Retirement { name, old, new, .. }) = (&mut self.core, retirement);
+        let (core, Retirement { name, old, .. }) = (&mut self.core, retirement);
         keys::spread(core, &retirement);
-        core.pass_entries_on(old, new);
+        core.pass_entries_on(&retirement);
         self.carrier.recall(core, old);
-        // The tracker empties the mailbox when the account moves, and carriers drop their parcels.
-        self.private.queues.forget_copies(name);
-        if core.known_users.key(name) == Some(old) && core.tracker.can_recall() {
-            core.ask(Asker::Recall(name, 0), TrackerQuestion::Recall { to: name });
+        if core.people.key(name) == Some(old) {
+            self.recall_letters(name);
         }
-        core.save_retirement(Retirement { is_handled: true, ..retirement });
+        let core = &mut self.core;
+        core.update_people(|people| people.set_handled(retirement));
         // The members must have the statement before anything that is written after it.
         self.key_news.share(core);
         self.facts.apply_retirements(core, &mut self.outbox);
         core.push(Effect::ShareFacts);
     }
 
-    /// Shows the code to compare with a user, or checks it.
-    pub(super) fn verify(&mut self, re: Option<u64>, user: UserName, code: Option<&str>) {
-        // The code is about the key that waits for the user's decision.
-        let user = match keys::offered_key(&self.core, user) {
-            Ok(Some(key)) => self.core.name_of(user.unmarked(), key),
-            Ok(None) => user,
-            Err((code, text)) => return self.core.error(re, code, text),
-        };
-        if let Some(marked) = self.core.verify(re, user, code) {
-            self.rename(marked);
+    /// Takes back the letters that a user's retired key could fetch. They are sent again once there is another one.
+    fn recall_letters(&mut self, user: UserName) {
+        self.private.queues.forget_copies(user);
+        if self.core.tracker.can_recall() && user != self.core.config.name {
+            self.core.ask(Asker::Recall(user, 0), TrackerQuestion::Recall { to: user });
         }
     }
 
-    /// Accepts a user's new key. If no statement has retired the old one, the user's word does.
-    pub(super) fn trust(&mut self, re: Option<u64>, user: UserName) {
+    /// Takes what the user says about another one's key.
+    pub(super) fn answer(&mut self, re: Option<u64>, user: UserName, reply: Reply<'_>) {
+        self.look_up(user);
+        let (core, name) = (&mut self.core, user.unmarked());
+        let (latest, before) = (core.latest_time(), core.people.key(name));
+        let was_in_use = !core.people.has_retired_key(name);
+        match core.update_people(|people| people.answer(user, reply, latest)) {
+            Ok(notice) => core.report_change(re, notice),
+            Err((code, text)) => return core.error(re, code, text),
+        }
+        // Letters wait for the answer.
+        self.inbox.rewind(core);
+        if was_in_use && core.people.key(name) != before {
+            self.recall_letters(name);
+        }
+    }
+
+    /// Makes someone known whom the user names, and who is only a member or a peer so far.
+    pub(super) fn look_up(&mut self, user: UserName) {
         let core = &mut self.core;
-        let (user, name) = (core.known_users.current_name(user), user.unmarked());
-        let (old, new) = match (core.known_users.key(name), keys::offered_key(core, user)) {
-            (_, Err((code, text))) => return core.error(re, code, text),
-            (Some(old), Ok(Some(new))) => (old, new),
-            _ => return self.verify(re, user, None),
-        };
-        if !core.retirements.successors(old).contains(&new) {
-            core.retire(Retirement {
-                name,
-                old,
-                new,
-                cutoff: core.latest_time(),
-                statement: None,
-                is_handled: false,
-            });
-        }
-        if let Some(marked) = core.trust(re, core.name_of(name, new), new) {
-            self.rename(marked);
+        core.meet_absent(user);
+        let peer = core.endpoint.certificates().find(|its| core.people.name_of(its.name, its.user) == user);
+        if let Some(&its) = peer {
+            core.update_people(|people| people.know(its.name, its.user));
         }
     }
 
-    /// Passes on that a name has lost its mark.
-    pub(super) fn rename(&mut self, from: UserName) {
-        let (core, to) = (&mut self.core, from.unmarked());
+    /// Accepts the key that an admin has accepted, if no person is here to compare codes.
+    pub(super) fn handle_accepted(&mut self, by: UserKey, name: UserName, old: UserKey, new: UserKey) {
+        let core = &mut self.core;
+        let is_meant = name != core.config.name
+            && !core.people.keys.is_retired(new)
+            && !core.people.keys.is_accepted(new);
+        if is_meant && core.is_unattended() && self.facts.is_admin_over(core, by, [old, new]) {
+            let latest = core.latest_time();
+            core.update_people(|people| people.accept_after(name, old, new, latest));
+        }
+    }
+
+    /// Passes on that a key has got the handle of a known person.
+    pub(super) fn rename(&mut self, from: UserName, to: UserName) {
+        let core = &mut self.core;
         for group in core.groups.joined() {
-            core.append(JournalRecord::Trusted(group, from));
+            core.append(JournalRecord::Trusted(group, from, to));
         }
         self.private.queues.rename(from, to);
         self.private.look_again(core, |user, _| user == to);
         self.carrier.renew(core, to);
-        self.groups.show_renamed(core, to);
+        self.groups.show_renamed(core, to.unmarked());
         self.inbox.rewind(core);
+        self.devices.handle_renamed(core, to);
         core.push(Effect::ShareFacts);
     }
 
@@ -172,7 +183,7 @@ pub(super) fn report_recall(core: &mut Core, user: UserName, count: usize, in_ma
     let mut carriers = Vec::new();
     for key in core.rosters.expected().into_iter().filter(|key| core.capable_nodes(*key).is_empty()) {
         carriers.extend(
-            core.rosters.name_of(key).map(|name| core.name_of(name, key)).filter(|name| *name != user),
+            core.rosters.name_of(key).map(|name| core.people.name_of(name, key)).filter(|name| *name != user),
         );
     }
     core.notice(None, KeyNotice::Recalled { user, count, carriers, in_mailbox });

@@ -1,15 +1,18 @@
 //! Leaves a group for good, and takes in the departures of others.
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, GroupName, UserName};
+use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
+use decury_model::choice::{Choice, DatedChoice};
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
+use decury_model::presence::Presence;
 use decury_model::times::Times;
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
+use crate::session::facts::send_presence;
 
 /// How long before a member was last seen its departure may be dated, in microseconds: an hour. It has come back otherwise.
 const SEEN_AFTER_MAX: u64 = 3_600 * 1_000_000;
@@ -25,8 +28,8 @@ impl Session {
             && let [(key, name), others @ ..] = &self.facts.heirs(core, group)[..]
             && !others.is_empty()
         {
-            let others = others.iter().map(|&(key, name)| core.name_of(name, key)).collect();
-            return self.departures.ask(core, re, group, core.name_of(*name, *key), others);
+            let others = others.iter().map(|&(key, name)| core.people.name_of(name, key)).collect();
+            return self.departures.ask(core, re, group, core.people.name_of(*name, *key), others);
         }
         self.act_on(re, Some(group), GroupAction::Leave);
     }
@@ -55,16 +58,27 @@ impl Session {
             return;
         }
         let core = &mut self.core;
-        let author =
-            core.rosters.entries(group).find(|(key, entry)| core.name_of(entry.name, *key) == message.from);
+        let author = core
+            .rosters
+            .entries(group)
+            .find(|(key, entry)| core.people.name_of(entry.name, *key) == message.from);
         let at = times.sort_time.unwrap_or_default();
+        let is_of_former_stay = core.endpoint.correspondent(group, message.id.sender).is_none();
+        let author = author.filter(|(key, _)| !(is_of_former_stay && self.facts.is_back(group, *key)));
         if let Some((key, _)) = author.filter(|(_, entry)| entry.seen <= at.saturating_add(SEEN_AFTER_MAX)) {
             core.note_departure(group, key, Some(message.id.sender), at);
         }
     }
 
     /// Handles the note of a member who has left the group that had these ids.
-    pub(super) fn handle_farewell(&mut self, from: UserName, key: UserKey, ids: &[GroupId], words: &Bytes) {
+    pub(super) fn handle_farewell(
+        &mut self,
+        from: UserName,
+        key: UserKey,
+        ids: &[GroupId],
+        words: &Bytes,
+        presence: Option<Presence>,
+    ) {
         let Some(group) = self.core.group_with(ids, key) else {
             return log::info!("dropped a farewell of {from}: it is for none of the user's groups");
         };
@@ -75,6 +89,52 @@ impl Session {
             }
             _ => log::warn!("dropped the last words of {from}: they are malformed, or another user's"),
         }
+        if let Some(presence) = presence.filter(|presence| presence.user == key) {
+            self.facts.take_presence(&mut self.core, group, presence);
+            if self.facts.is_back(group, key) {
+                return;
+            }
+        }
         self.core.note_departure(group, key, None, 0);
+    }
+
+    /// Handles a presence, which proves itself. `node` has sent it if that waits for this user's answer.
+    pub(super) fn handle_presence(&mut self, node: Option<Incarnation>, ids: &[GroupId], presence: Presence) {
+        if presence.user == self.core.me {
+            self.handle_own_departure(node, ids, &presence);
+        } else if let Some(group) = self.facts.group_of(&self.core, ids, presence.user) {
+            self.facts.take_presence(&mut self.core, group, presence);
+        }
+    }
+
+    /// Leaves a group that the user has left on another computer, or tells a member that the user has joined it since.
+    fn handle_own_departure(&mut self, node: Option<Incarnation>, ids: &[GroupId], presence: &Presence) {
+        let (core, Some(&id)) = (&self.core, ids.first()) else { return };
+        let returned = core.rosters.groups().find(|group| core.known_ids(*group).contains(&id));
+        let Some(group) = returned
+            .or_else(|| core.groups.entering(id))
+            .filter(|_| !presence.is_in && presence.is_genuine())
+        else {
+            return;
+        };
+        // Otherwise a member could show the departure from another group.
+        if returned.is_none() || core.known_ids(group).contains(&presence.group) {
+            self.merge_choice(DatedChoice { at: presence.at, choice: Choice::Group(group, None) });
+        }
+        let (core, choices) = (&mut self.core, &self.devices.choices);
+        let is_leaving =
+            choices.expected_of(group) == Some(Choice::Group(group, None)) || core.groups.is_leaving(group);
+        if is_leaving {
+            return;
+        }
+        let at = choices.date_of(group).max(presence.at.saturating_add(1));
+        let back = Presence::signed(core.letters.user(), presence.group, at, true);
+        let members =
+            core.view(group).into_iter().flat_map(|view| view.members).map(|member| member.id.incarnation);
+        for node in node.map_or_else(|| Vec::from_iter(members), |node| vec![node]) {
+            if core.knows_people(node) {
+                send_presence(core, node, id, back.clone());
+            }
+        }
     }
 }

@@ -1,31 +1,33 @@
 //! Passes commands about people, and news about them, to the parts that handle these.
 
 use decury::base::id::{GroupName, UserName};
-use decury::identity::UserKey;
+use decury::identity::{KeyChange, UserKey};
 use decury_model::Sentence;
 use decury_model::journal_record::Lookup;
 use decury_model::payload::note::Note;
 use decury_model::payload::stamp::Stamp;
 use decury_model::{
-    Chat, Command, DoorRequest, ErrorCode, InvitationLine, Management, MessageRef, Names, PeopleCommand,
-    Response, Review, SessionEvent,
+    Chat, Command, DisplayName, DoorRequest, ErrorCode, InvitationLine, JournalRecord, Management,
+    MessageRef, Names, PeopleCommand, PeopleNotice, Response, Review, SessionEvent,
 };
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
-use crate::session::context::{BadStatement, Part as _};
-use crate::session::facts::{ReceivedFacts, Request};
+use crate::session::context::{DAY, Effect, Part as _, Recall};
+use crate::session::facts::{Move, ReceivedFacts, Request};
+use crate::session::people::BadStatement;
+use crate::session::receipts::holdings::Holdings;
 
 impl Session {
     /// Returns what people are called now.
     pub fn names(&self) -> &Names {
-        self.core.names()
+        self.core.people.names()
     }
 
     pub(super) fn route_people(&mut self, re: Option<u64>, command: PeopleCommand) {
         match command {
-            PeopleCommand::Nick(name) => self.core.set_nick(re, name),
-            PeopleCommand::Block(user, is_on) => self.core.block(re, user, is_on),
+            PeopleCommand::Nick(name) => self.set_nick(re, name),
+            PeopleCommand::Block(user, is_on) => self.block(re, user, is_on),
             PeopleCommand::Respond { chat, message, response } => self.respond(re, chat, message, response),
             PeopleCommand::Manage(None, what @ Management::Follow(_)) => {
                 let offered = Vec::from_iter(self.facts.offered());
@@ -34,6 +36,69 @@ impl Session {
             }
             PeopleCommand::Manage(group, what) => self.act_on(re, group, GroupAction::Manage(what)),
             PeopleCommand::Door(request) => self.answer_door(re, request),
+        }
+    }
+
+    /// Sets the display name of this node's user.
+    pub(super) fn set_nick(&mut self, re: Option<u64>, name: Option<DisplayName>) {
+        let core = &mut self.core;
+        let (user, me) = (core.config.name, core.me);
+        core.update_people(|people| people.edit(user, me, |me| me.display_name.clone_from(&name)));
+        core.show_card();
+        let is_ambiguous = core.people.names().shown().get(&user) != name.as_ref();
+        core.report_change(re, PeopleNotice::Nick(name, is_ambiguous));
+    }
+
+    /// Notes once a day that a person writes here, so that none of the user's computers counts as unattended.
+    pub(super) fn note_typed(&mut self) {
+        let core = &mut self.core;
+        let (user, me, now) = (core.config.name, core.me, core.time_of_day());
+        let is_person = if self.is_aside { core.timeline.has_screens() } else { !core.config.input_can_wait };
+        let is_noted = core.people.get(me).is_some_and(|me| me.typed_at.abs_diff(now) < DAY);
+        if is_person && !is_noted && (self.is_aside || !core.config.is_unattended) {
+            core.update_people(|people| people.edit(user, me, |me| me.typed_at = now));
+        }
+    }
+
+    /// Blocks a user, or no longer.
+    fn block(&mut self, re: Option<u64>, user: UserName, is_on: bool) {
+        self.look_up(user);
+        let core = &mut self.core;
+        let user = core.people.current_name(user);
+        match core.people.key(user).or_else(|| core.people.profile_key(user)) {
+            Some(key) if key == core.me => {
+                core.error(re, ErrorCode::BadCommand, format!("you are {user}, and can only block others"));
+            }
+            None => core.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
+            Some(key) => self.set_blocked(re, user, key, is_on),
+        }
+    }
+
+    /// Does the same for the user with this key.
+    pub(super) fn set_blocked(&mut self, re: Option<u64>, name: UserName, key: UserKey, is_on: bool) {
+        let core = &mut self.core;
+        let user = core.people.name_of(name, key);
+        // What the user has written during the block must not come by sync.
+        if !is_on && core.people.is_blocked(user, Some(key)) {
+            core.append(JournalRecord::Horizon { chat: Chat::User(user), sort_time: core.time_of_day() });
+        }
+        core.update_people(|people| people.edit(user, key, |person| person.is_blocked = is_on));
+        core.report_change(re, PeopleNotice::Blocked(user, is_on));
+        if is_on {
+            core.push(Effect::Recall(user, key, Recall::Blocked));
+        }
+    }
+
+    /// Retires the key that a statement names.
+    fn take_statement(&mut self, from: UserName, statement: KeyChange) {
+        let core = &mut self.core;
+        let (is_member, latest) =
+            (core.rosters.name_of(statement.old) == Some(statement.name), core.latest_time());
+        match core.update_people(|people| people.take_statement(statement, is_member, latest)) {
+            Ok(()) | Err(BadStatement::Repeated) => {}
+            Err(why) => {
+                log::info!("ignored the news from {from} that {} has a new key: {why}", statement.name)
+            }
         }
     }
 
@@ -48,7 +113,7 @@ impl Session {
         } else if let DoorRequest::Deny(typed) = &request
             && let Some((group, name, key)) = self.facts.find_left_out(core, typed)
         {
-            let removal = Management::Remove(core.name_of(name, key));
+            let removal = Management::Remove(core.people.name_of(name, key));
             self.act_on(re, Some(group), GroupAction::Manage(removal));
         } else {
             core.emit(SessionEvent::Door { re, request });
@@ -145,7 +210,7 @@ impl Session {
         }
         file.into_iter().for_each(|hash| self.files.withdraw(core, &original, hash));
         for (from, change) in changes {
-            if !core.is_blocked(from, None) && !core.is_blocked(original.from, None) {
+            if !core.people.is_blocked(from, None) && !core.people.is_blocked(original.from, None) {
                 core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });
             }
         }
@@ -155,25 +220,28 @@ impl Session {
     pub(super) fn handle_note(&mut self, from: UserName, key: UserKey, note: Note) {
         let core = &mut self.core;
         match note {
-            Note::KeyChange(statement) => match core.take_statement(*statement) {
-                Ok(()) | Err(BadStatement::Repeated) => {}
-                Err(why) => {
-                    log::info!("ignored the news from {from} that {} has a new key: {why}", statement.name)
-                }
-            },
-            _ if core.retirements.is_retired(key) => {
+            Note::KeyChange(statement) => self.take_statement(from, *statement),
+            _ if core.people.keys.is_retired(key) => {
                 log::info!("dropped a note from the retired key of {from}")
             }
-            Note::Farewell(ids, words) => self.handle_farewell(from, key, &ids, &words),
-            Note::Moved(ids, moved) => {
+            Note::Farewell(ids, words, presence) => {
+                self.handle_farewell(from, key, &ids, &words, presence.map(|it| *it))
+            }
+            Note::Presence(ids, presence) => self.handle_presence(None, &ids, *presence),
+            Note::Holding(holding) => Holdings::handle_note(core, from, key, &holding),
+            Note::Receipt(id) => core.push(Effect::Receipt(from, id)),
+            Note::Handover(handover) => self.facts.take_handover(core, key, *handover),
+            Note::NameTaken(id) => self.name_conflicts.handle_note(core, from, key, id),
+            Note::Moved(ids, to, invited) => {
                 if let Some(group) = core.group_with(&ids, key) {
-                    self.facts.handle_moved(core, group, key, moved);
+                    self.facts.handle_moved(core, group, Move { by: key, ids: ids.to_vec(), to, invited });
                 }
             }
-            Note::Name(name) if core.known_users.key(from) == Some(key) => {
-                core.note_name(from, key, Stamp { micros: core.time_of_day(), name: Some(name) });
+            Note::Name(name) if core.people.key(from) == Some(key) => {
+                core.take_stamp(from, key, Stamp { micros: core.time_of_day(), name: Some(name) });
             }
             Note::Name(_) => {}
+            Note::Accepted(name, old, new) => self.handle_accepted(key, name, old, new),
             Note::Facts(id, facts) => self.facts.receive(core, ReceivedFacts { from: key, id, facts }),
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use decury::base::id::UserName;
 use decury::base::time::Instant;
+use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::mentions::Me;
 use decury_model::payload;
@@ -23,7 +25,7 @@ impl Session {
         self.core.now = now;
         self.core.timeline.handle_request(screen, request);
         if !self.core.timeline.has_screens() {
-            self.core.watch_users();
+            self.core.watch_cards();
         }
         self.settle();
     }
@@ -86,7 +88,7 @@ impl Session {
     }
 
     pub(super) fn draw_screens(&mut self) {
-        self.core.watch_users();
+        self.core.watch_cards();
         let core = &self.core;
         let groups: BTreeMap<_, _> = self.groups.memberships(&self.core).collect();
         let mut lacking = Vec::new();
@@ -97,16 +99,25 @@ impl Session {
         }
         lacking.retain(|&(.., receipt)| receipt != Receipt::Delivered);
         let members = |&group| (group, own_members(core, group, self.reachability.absent_from(group)));
-        let verified = || core.known_users.iter().filter(|it| it.is_verified);
+        let verified = || core.people.iter().filter(|(user, _)| core.people.is_verified(*user));
+        let former_name = |(user, key): (UserName, UserKey)| {
+            Some(user.marked(key.mark()))
+                .filter(|marked| *marked != user && core.people.current_name(*marked) == user)
+        };
         let present = Present {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
-            names: core.names().clone(),
-            listed_names: core.names_with_strangers(),
+            names: core.people.names().clone(),
+            listed_names: core.listed_names(),
             alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
-            verified: verified().map(|it| it.user).collect(),
-            former_names: verified().map(|it| it.user.marked(it.key.mark())).collect(),
+            verified: verified().map(|(user, _)| user).collect(),
+            former_names: verified().filter_map(former_name).collect(),
+            hosts: core
+                .people
+                .iter()
+                .filter_map(|(user, _)| Some((user, core.people.host_of(user)?)))
+                .collect(),
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),

@@ -35,7 +35,7 @@ fn author(
     if scope.is_own() {
         let name = run.name.unmarked();
         let from = match (chat, run.author()) {
-            (_, Some(key)) => core.name_of(name, key),
+            (_, Some(key)) => core.people.name_of(name, key),
             (Chat::User(user), None) => user,
             (Chat::Group(_), None) => name,
         };
@@ -51,7 +51,10 @@ fn author(
     }
     let name = run.name.unmarked();
     let lineage = [&[id], core.secrets.earlier(group)].concat();
-    Some((run.author().map_or(name, |key| core.name_of(name, key)), is_sources || run.is_signed(&lineage)))
+    Some((
+        run.author().map_or(name, |key| core.people.name_of(name, key)),
+        is_sources || run.is_signed(&lineage),
+    ))
 }
 
 /// Returns the message that a row withdraws, if any.

@@ -214,7 +214,7 @@ impl StoreSync {
             && !self.peers.contains_key(&id)
             && self.announced.len() < KNOWN_USERS_MAX
         {
-            core.note_key(name.unmarked(), key);
+            core.update_people(|people| people.know(name.unmarked(), key));
             self.announced.insert(user);
             self.look(core);
         }

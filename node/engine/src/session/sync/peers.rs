@@ -83,7 +83,7 @@ impl Peer {
 pub(super) fn scope_of(core: &Core, chat: Chat, with: UserKey) -> Option<Scope> {
     match chat {
         Chat::User(user) if with == core.me => {
-            Some(Scope::OwnPrivate(user.unmarked(), core.known_users.key(user)?))
+            Some(Scope::OwnPrivate(user.unmarked(), core.people.key(user)?))
         }
         Chat::User(_) => Some(Scope::Private),
         Chat::Group(group) => {
@@ -99,7 +99,7 @@ pub(super) fn chat_of(core: &Core, user: UserName, scope: Scope) -> Option<Chat>
     match scope {
         Scope::Group(id, _) | Scope::OwnGroup(id) => core.groups.with_id(id).map(Chat::Group),
         Scope::Private => Some(Chat::User(user)),
-        Scope::OwnPrivate(name, key) => Some(Chat::User(core.name_of(name, key))),
+        Scope::OwnPrivate(name, key) => Some(Chat::User(core.people.name_of(name, key))),
     }
 }
 
@@ -107,9 +107,9 @@ pub(super) fn chat_of(core: &Core, user: UserName, scope: Scope) -> Option<Chat>
 pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) -> Option<UserKey> {
     let key = core.endpoint.certificate(node)?.user;
     let has_visitor = core.config.host.is_some() || core.host_tag(node).is_some();
-    let is_known = core.known_users.key(user) == Some(key) && key != core.me;
-    let awaits_trust = user.is_marked() && core.retirements.is_successor(key);
-    (is_known && !has_visitor && !awaits_trust && !core.is_blocked(user, Some(key))).then_some(key)
+    let is_known = core.people.key(user) == Some(key) && key != core.me;
+    let awaits_trust = core.people.is_unaccepted(user, key);
+    (is_known && !has_visitor && !awaits_trust && !core.people.is_blocked(user, Some(key))).then_some(key)
 }
 
 /// Returns the nodes that share a conversation with this one, and can sync it.
@@ -143,7 +143,7 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
             peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
             // The other user may have asked before, and was not told what has come from another computer since.
             // Or the user was refused, for a new key that was not trusted yet.
-            if core.devices.has_met_any() || core.retirements.is_successor(key) {
+            if core.devices.has_met_any() || core.people.keys.is_successor(key) {
                 schedule(&mut peer.news, core.now + PAUSE, News::since(0));
             }
             peers.insert(id, peer);
@@ -155,7 +155,7 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
             .joined()
             .filter(|group| core.groups.id(*group).is_some_and(|id| own.company(id).is_some()));
         let users = core.sort_times.correspondents().chain(announced.iter().copied());
-        let users = users.filter(|user| core.known_users.key(*user).is_some());
+        let users = users.filter(|user| core.people.key(*user).is_some());
         for chat in shared.map(Chat::Group).chain(users.map(Chat::User)) {
             peers.insert((chat, own.node.incarnation), Peer::new(core.now, own.node.clone(), core.me, None));
         }

@@ -112,7 +112,7 @@ fn bounded(mut query: Query) -> Query {
 
 /// Replaces this node's name for an author with the login name and the key.
 fn translate(core: &Core, run: &mut Run) {
-    let key = if run.name == core.config.name { Some(core.me) } else { core.known_users.key(run.name) };
+    let key = if run.name == core.config.name { Some(core.me) } else { core.people.key(run.name) };
     run.key = key.filter(|_| run.proof.is_none());
     run.name = run.name.unmarked();
 }

@@ -1,7 +1,8 @@
 //! Tests of users who are recognised by their keys.
 
 use decury::identity::UserKey;
-use decury_model::journal_record::{KNOWN_USERS_MAX, KnownUser};
+use decury_model::journal_record::KNOWN_USERS_MAX;
+use decury_model::person::KnownUser;
 use decury_model::{ErrorCode, JournalRecord, Notice, SessionEvent};
 use decury_model::{in_group, in_private};
 
@@ -68,6 +69,8 @@ fn last_view(world: &SessionWorld, node: usize) -> Vec<String> {
 #[test]
 fn another_user_with_a_known_name_gets_no_private_messages_until_both_compare_a_code() {
     let (mut world, ann, other, other_bob) = two_bobs();
+    // A person's message would wait for the answer.
+    world.nodes[ann].session.core.is_attended = false;
     assert_eq!(code(&world.answer(ann, "!p bob a secret")), Some(ErrorCode::KeyMismatch));
     world.pass(2 * SECOND);
     assert_eq!(texts(&world, other), [""; 0]);
@@ -155,7 +158,7 @@ fn a_full_table_of_keys_is_reported_once_and_messages_still_arrive() {
     world.kill(ann);
     for number in 0..KNOWN_USERS_MAX {
         let user = format!("user{number}").parse().unwrap();
-        let known = KnownUser { user, key: UserKey([1; 32]), is_verified: false };
+        let known = KnownUser::new(user, UserKey([1; 32]));
         world.nodes[ann].store.plant(JournalRecord::UserKeyKnown(known));
     }
     let ann = world.restart(ann);

@@ -201,7 +201,7 @@ fn letters_stay_at_the_tracker_until_the_disk_has_room_for_them() {
 }
 
 #[test]
-fn a_letter_from_another_user_with_a_known_name_stays_at_the_tracker() {
+fn a_letter_from_another_user_with_a_known_name_has_a_conversation_of_its_own() {
     let mut world = with_accounts(&["ann", "bob"]);
     quit(&mut world, 1);
     world.type_line(0, "!p bob one");
@@ -221,19 +221,9 @@ fn a_letter_from_another_user_with_a_known_name_stays_at_the_tracker() {
     quit(&mut world, other);
     let bob = returns(&mut world, bob);
     world.pass(5 * SECOND);
-    assert_eq!(received(&world, bob), []);
-    quit(&mut world, bob);
-    let other = returns(&mut world, other);
-    world.pass(5 * SECOND);
-    assert_eq!(count(&world, other, is_receipt), 0);
-    let key = world.nodes[other].session.core.me;
-    quit(&mut world, other);
-    let bob = returns(&mut world, bob);
-    world.wait(bob, |event| is_notice(event, "key_changed"));
-    let code = key.safety_code(&world.nodes[bob].session.core.me);
-    world.type_line(bob, &format!("!verify ann~{} {code}", key.short()));
-    world.pass(SECOND);
-    assert_eq!(received(&world, bob), [("it is me".to_owned(), true)], "until both have compared a code");
+    assert_eq!(received(&world, bob), [("it is me".to_owned(), true)]);
+    assert_eq!(count(&world, bob, |event| matches!(event, in_private!({ from, .. }) if from.is_marked())), 1);
+    assert_eq!(count(&world, bob, |event| is_notice(event, "key_changed")), 1);
 }
 
 /// Posts junk to the second node's user: the first parts of a letter with two.
@@ -299,7 +289,7 @@ fn a_letter_stays_at_the_tracker_while_only_its_own_record_is_missing() {
     let mut world = with_accounts(&["ann", "bob"]);
     // Bob learns Ann's key now, so that it needs no record later.
     let (ann, key) = (world.nodes[0].session.core.config.name, world.nodes[0].session.core.me);
-    world.nodes[1].session.core.note_key(ann, key);
+    world.nodes[1].session.core.update_people(|people| people.meet(ann, key));
     quit(&mut world, 1);
     world.type_line(0, "!p bob one");
     world.wait(0, is_stored);

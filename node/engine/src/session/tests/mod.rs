@@ -27,11 +27,13 @@ mod secret;
 mod shown;
 mod shutdown;
 mod sleep;
+mod stale_computers;
 mod stories;
 mod succession;
 mod sync_limits;
 mod timeline;
 mod tracker_trouble;
+mod who_is_who;
 mod world;
 
 use std::time::Duration;

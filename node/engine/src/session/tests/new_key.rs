@@ -1,18 +1,16 @@
 //! A lost computer: new keys, trust, and the recall of what waits.
 
-use decury::identity::{KeyChange, UserSecret};
 use decury_model::{Alerts, Change, PeopleCommand, Response};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, start, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, start, stop};
 use super::stories::{has_notice, run, typed};
 use super::world::SessionWorld;
 use super::*;
-use crate::session::context::BadStatement;
 
 /// Returns the name with the mark of a node's present key.
-fn marked(world: &SessionWorld, node: usize) -> String {
+pub(super) fn marked(world: &SessionWorld, node: usize) -> String {
     let core = &world.nodes[node].session.core;
     core.config.name.marked(core.me.mark()).to_string()
 }
@@ -36,7 +34,7 @@ fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() 
         run(&mut world, BOB, "waiting");
         assert_eq!(code(&run(&mut world, laptop, "!p ann help")), Some(ErrorCode::NotAllowed));
         // A thief's program ignores the news.
-        world.nodes[laptop].session.core.retirements.0.clear();
+        world.nodes[laptop].session.core.people.keys = Default::default();
         run(&mut world, laptop, "forged");
         run(&mut world, laptop, "!p ann forged");
         assert_eq!(typed(&mut world, BOB, "#camp"), ["before", "waiting"]);
@@ -220,27 +218,6 @@ fn the_sender_learns_which_absent_members_may_still_carry_a_copy() {
 }
 
 #[test]
-fn forged_repeated_foreign_and_surplus_statements_change_nothing() {
-    let mut world = camp();
-    let old = world.nodes[BOB].session.core.letters.user().clone();
-    let secret = |n: u8| UserSecret::from_bytes(&[n - 100; 32]);
-    let signed = |name: &str, old: &UserSecret, new| {
-        KeyChange::signed(name.parse().unwrap(), old, &secret(new), EPOCH)
-    };
-    let mut forged = signed("bob", &secret(100), 101);
-    forged.old = old.key();
-    let core = &mut world.nodes[ANN].session.core;
-    assert_eq!(core.take_statement(forged), Err(BadStatement::Forged));
-    assert_eq!(core.take_statement(signed("bob", &secret(100), 101)), Err(BadStatement::Stranger));
-    assert_eq!(core.take_statement(signed("cid", &old, 101)), Err(BadStatement::Stranger));
-    assert!(core.retirements.0.is_empty());
-    let results = [101, 101, 102, 103].map(|new| core.take_statement(signed("bob", &old, new)));
-    assert_eq!(results, [Ok(()), Err(BadStatement::Repeated), Ok(()), Err(BadStatement::TooMany)]);
-    let chain = (102..200).take_while(|&n| core.take_statement(signed("bob", &secret(n), n + 1)).is_ok());
-    assert_eq!(chain.count(), 14);
-}
-
-#[test]
 fn a_deletion_by_a_new_key_takes_effect_once_that_is_trusted() {
     let mut world = camp();
     run(&mut world, BOB, "before");
@@ -266,6 +243,6 @@ fn a_new_key_keeps_the_display_name_and_gives_one_warning() {
     stop(&mut world, BOB);
     let bob = come_back(&mut world, BOB, None);
     for node in [ANN, bob] {
-        assert_eq!(world.nodes[node].session.core.names().of("bob".parse().unwrap()), "Борис");
+        assert_eq!(world.nodes[node].session.core.people.names().of("bob".parse().unwrap()), "Борис");
     }
 }

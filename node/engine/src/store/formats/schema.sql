@@ -88,11 +88,12 @@ CREATE TABLE met (
 -- The keys of the trackers that this node has signed in at.
 CREATE TABLE trackers (host TEXT PRIMARY KEY, key BLOB NOT NULL) WITHOUT ROWID;
 
--- The keys by which this node knows other users. A user is verified once both have compared a code.
+-- The keys that have been in contact (`KnownUser`), each by the handle that it got then.
 CREATE TABLE users (
     name TEXT PRIMARY KEY,
     key BLOB NOT NULL,
-    verified INTEGER NOT NULL
+    verified INTEGER NOT NULL,
+    is_distinct INTEGER NOT NULL DEFAULT 0
 ) WITHOUT ROWID;
 
 -- The last private message from each run of another user's node.
@@ -136,15 +137,17 @@ CREATE UNIQUE INDEX message_ids ON messages (number >> 40, incarnation, joined, 
 
 CREATE INDEX amendments ON messages (number >> 40, amends) WHERE amends > '';
 
--- Display names and blocks, by key. `named_at` is when the user was last known to have that name. `has_card` is 0 for
--- a user who may run release 0.1.0.
+-- The profiles (`Person`), by key.
 CREATE TABLE people (
     key BLOB PRIMARY KEY,
     name TEXT NOT NULL,
     display_name TEXT,
     named_at INTEGER NOT NULL,
     has_card INTEGER NOT NULL,
-    blocked INTEGER NOT NULL
+    blocked INTEGER NOT NULL,
+    is_unattended INTEGER NOT NULL DEFAULT 0,
+    host BLOB,
+    typed_at INTEGER NOT NULL DEFAULT 0
 ) WITHOUT ROWID;
 
 -- This user's messages that wait for their groups or receivers, numbered from 0. `talk` is a group's name, or a user's
@@ -216,5 +219,16 @@ CREATE TABLE choices (subject TEXT PRIMARY KEY, at INTEGER NOT NULL, choice BLOB
 -- The sealed letters that this node carries (`Parcel`, in postcard), and since when.
 CREATE TABLE parcels (number INTEGER PRIMARY KEY, id BLOB NOT NULL UNIQUE, at INTEGER NOT NULL, parcel BLOB NOT NULL);
 
--- The retired keys (`Retirement`, in postcard). `keys` is the old key and then the new one.
+-- The statements that retire keys (`Retirement`, in postcard), and the decisions of release 0.4.0. `keys` is the old key and
+-- then the new one.
 CREATE TABLE retirements (number INTEGER PRIMARY KEY, keys BLOB NOT NULL UNIQUE, retirement BLOB NOT NULL);
+
+-- The keys that the user has retired (`Retirement` without a statement).
+CREATE TABLE decisions (
+    name TEXT NOT NULL,
+    old BLOB NOT NULL,
+    new BLOB NOT NULL,
+    at INTEGER NOT NULL,
+    is_handled INTEGER NOT NULL,
+    PRIMARY KEY (old, new)
+) WITHOUT ROWID;

@@ -311,15 +311,17 @@ fn typing_on_after_any_answer_keeps_the_whole_sentence() {
 #[test]
 fn the_menu_offers_the_choices_of_a_standing_question() {
     let mut stage = Stage::after(0);
-    let notice = Notice::from(decury_model::KeyNotice::KeyRetired(user("bob"), "123".to_owned()));
+    let claim = decury_model::Claim { user: user("bob~7f3a91c2"), code: "123".to_owned() };
+    let notice = Notice::from(decury_model::KeyNotice::KeyRetired(user("bob"), claim));
     let choices = notice.choices(&Default::default());
     stage.scene.notices.push(Standing { user: Some(user("bob")), choices, ..standing(1, None, "a new key") });
     stage.settle();
     stage.key(KeyCode::Function(3));
     stage.types("\r");
-    stage.shows("The codes match");
+    stage.shows("It is bob");
+    stage.shows("Someone else");
     stage.types("\t\r");
-    assert_eq!(*stage.last_command(), Command::Trust { user: user("bob") });
+    assert_eq!(*stage.last_command(), Command::Verify { user: user("bob~7f3a91c2"), code: None });
 }
 
 #[test]

@@ -70,10 +70,13 @@ fn a_changed_key_stands_until_the_codes_are_compared() {
     test.happens(view(2, &[ann, other]));
     test.happens(view(3, &[ann]));
     test.happens(view(4, &[ann, other]));
-    // This answer goes to the terminal.
-    test.happens(SessionEvent::Notice { re: Some(1), notice: Notice::Verified { user: bob } });
+    // These answers go to the terminal. The first one is about the known Bob.
+    test.happens(SessionEvent::Notice { re: Some(1), notice: Notice::Verified { user: bob, former: None } });
     assert_eq!(begins_with(&mut test, "notice")[0]["kind"], "key_changed");
-    test.happens(view(4, &[ann, bob]));
+    test.happens(SessionEvent::Notice {
+        re: Some(2),
+        notice: Notice::Verified { user: bob, former: Some(other) },
+    });
     assert_eq!(begins_with(&mut test, "notice"), Vec::<Value>::new());
 }
 

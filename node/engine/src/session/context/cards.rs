@@ -1,0 +1,169 @@
+//! The card from which peers learn this user's name and time of day, and what their cards say.
+
+use std::collections::BTreeSet;
+
+use decury::base::id::{Incarnation, UserName};
+use decury::identity::UserKey;
+use decury_model::Names;
+use decury_model::payload::stamp::Stamp;
+use decury_model::visit::HostTag;
+
+use super::Core;
+
+/// The change of the time of day, in microseconds, from which peers get a new card.
+const STEP: u64 = 50_000;
+/// The number of strangers nearby whose display names a screen gets.
+const STRANGERS_MAX: usize = 16;
+/// The microseconds in a day.
+pub(crate) const DAY: u64 = 24 * 3_600 * 1_000_000;
+/// How long a service counts as a person's computer after its user has typed a message on any computer.
+const ATTENDED_FOR: u64 = 30 * DAY;
+
+/// The cards of peers.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cards {
+    /// The nodes that show one.
+    nodes: BTreeSet<Incarnation>,
+    /// The users for whom this node carries messages.
+    receivers: BTreeSet<UserKey>,
+    /// The users between whose computers it may have to relay.
+    relayed: BTreeSet<UserKey>,
+    /// Whether this node's own says that it is unattended.
+    says_unattended: bool,
+}
+
+impl Core {
+    /// Returns the time in microseconds since 1970, or 0 if it is unknown.
+    pub(crate) fn time_of_day(&self) -> u64 {
+        self.config.epoch.map_or(0, |epoch| epoch.saturating_add(self.now.as_micros()))
+    }
+
+    /// Returns a time after all messages so far.
+    pub(crate) fn latest_time(&self) -> u64 {
+        self.time_of_day().max(self.sort_times.highest()).saturating_add(1)
+    }
+
+    pub(crate) fn set_epoch(&mut self, epoch: u64) {
+        if self.config.epoch.is_none_or(|known| known.abs_diff(epoch) >= STEP) {
+            self.config.epoch = Some(epoch);
+            self.show_card();
+        }
+    }
+
+    /// Whether this node is a service at which no person answers questions.
+    pub(crate) fn is_unattended(&self) -> bool {
+        let typed_at = self.people.get(self.me).map_or(0, |me| me.typed_at);
+        self.config.is_unattended
+            && (typed_at == 0 || self.time_of_day().saturating_sub(typed_at) > ATTENDED_FOR)
+    }
+
+    /// Sends the card to the members of all groups, ahead of this node's next messages.
+    pub(crate) fn show_card(&mut self) {
+        let Some(micros) = self.config.epoch else { return };
+        let stamp = Stamp { micros, name: self.people.own_name().cloned() }.encode();
+        self.cards.says_unattended = self.is_unattended();
+        let card = match self.config.host {
+            Some(host) => HostTag::of(host).add_to_card(&stamp),
+            None if self.cards.says_unattended => Stamp::mark_unattended(&stamp),
+            None => stamp,
+        };
+        self.endpoint.set_card(self.now, card);
+    }
+
+    /// Returns the host that a node's card names.
+    pub(crate) fn host_tag(&self, node: Incarnation) -> Option<HostTag> {
+        HostTag::from_card(self.endpoint.card(node)?)
+    }
+
+    /// Returns the name of that host, if it is a known user or a peer.
+    pub(crate) fn host_name(&self, node: Incarnation) -> Option<UserName> {
+        let tag = self.host_tag(node)?;
+        let peer = self.endpoint.certificates().find(|its| HostTag::of(its.user) == tag);
+        peer.map(|its| self.people.name_of(its.name, its.user)).or_else(|| self.people.host(tag))
+    }
+
+    /// Asks for the cards of the users for whom this node carries messages.
+    pub(crate) fn watch_receivers(&mut self, receivers: BTreeSet<UserKey>) {
+        self.cards.receivers = receivers;
+        self.watch_cards();
+    }
+
+    /// Stays in touch with all computers of these users.
+    pub(crate) fn watch_relayed(&mut self, users: BTreeSet<UserKey>) {
+        if !users.is_empty() || !self.cards.relayed.is_empty() {
+            self.cards.relayed = users;
+            self.watch_cards();
+        }
+    }
+
+    /// Asks for the cards that no group brings. Those of strangers cost heartbeats, and only screens need them.
+    pub(crate) fn watch_cards(&mut self) {
+        let mut users = &self.cards.receivers | &self.cards.relayed;
+        if self.config.lists_nearby && self.timeline.has_screens() {
+            let strangers = self.endpoint.certificates().filter(|its| self.people.key(its.name).is_none());
+            users.extend(strangers.map(|its| its.user).take(STRANGERS_MAX));
+        }
+        self.endpoint.watch_users(self.now, users);
+    }
+
+    /// Returns the names for lists of people nearby.
+    pub(crate) fn listed_names(&self) -> Names {
+        let named = |node: &Incarnation| {
+            Some((self.endpoint.certificate(*node)?.name, Stamp::decode(self.endpoint.card(*node)?)?.name?))
+        };
+        self.people.names_with(self.cards.nodes.iter().filter_map(named))
+    }
+
+    /// Notes the display name that a message's label has, unless a card or a later label has another.
+    pub(crate) fn take_stamp(&mut self, user: UserName, key: UserKey, Stamp { micros, name }: Stamp) {
+        let is_present =
+            |node: &Incarnation| self.endpoint.certificate(*node).is_some_and(|its| its.user == key);
+        if key != self.me
+            && self.people.get(key).is_none_or(|person| person.named_at <= micros)
+            && !self.cards.nodes.iter().any(is_present)
+        {
+            self.update_people(|people| {
+                people.edit(user, key, |person| (person.display_name, person.named_at) = (name, micros));
+            });
+        }
+    }
+
+    /// Takes in new cards, and those of users who have become known. Returns whether anything about people is new.
+    pub(crate) fn read_cards(&mut self) -> bool {
+        let mut has_news = std::mem::take(&mut self.has_people_changed);
+        while let Some(node) = self.endpoint.poll_card() {
+            // A user's former node stays a peer for a while, and its card must not count again.
+            let user = |node| self.endpoint.certificate(node).map(|its| its.user);
+            self.cards.nodes.retain(|other| user(*other) != user(node));
+            self.cards.nodes.insert(node);
+            has_news = true;
+        }
+        if self.config.epoch.is_some() && self.cards.says_unattended != self.is_unattended() {
+            self.show_card();
+        }
+        if has_news {
+            self.cards.nodes.retain(|node| self.endpoint.card(*node).is_some());
+            self.cards.nodes.clone().into_iter().for_each(|node| self.read_card(node));
+        }
+        has_news
+    }
+
+    fn read_card(&mut self, node: Incarnation) {
+        let (Some(card), Some(&its)) = (self.endpoint.card(node), self.endpoint.certificate(node)) else {
+            return;
+        };
+        let Some(Stamp { name, .. }) = Stamp::decode(card) else { return };
+        let (host, is_unattended, now) =
+            (HostTag::from_card(card), Stamp::is_unattended(card), self.time_of_day());
+        // A stranger in reach must not fill the table.
+        if its.user == self.me || self.people.key(self.people.name_of(its.name, its.user)) != Some(its.user) {
+            return;
+        }
+        self.update_people(|people| {
+            people.edit(its.name, its.user, |person| {
+                (person.display_name, person.is_unattended, person.named_at) = (name, is_unattended, now);
+                (person.has_card, person.host) = (true, person.host.or(host));
+            });
+        });
+    }
+}

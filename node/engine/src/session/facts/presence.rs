@@ -1,0 +1,98 @@
+//! Keeps out the computers of a user who has left, until that user says to be back (`docs/internals/keys.md`).
+
+use decury::base::id::{GroupId, GroupName, Incarnation};
+use decury::identity::UserKey;
+use decury_model::payload::note::Note;
+use decury_model::presence::Presence;
+use decury_model::roster::ROSTER_ENTRIES;
+
+use super::{Facts, reader};
+use crate::session::context::{Core, Effect};
+
+/// The first byte of a datagram with a presence. A node has only one conversation with each user, who may have two computers.
+pub(crate) const PRESENCE: u8 = 0xfc;
+
+impl Facts {
+    /// Takes another user's word, from whomever it comes.
+    pub(crate) fn take_presence(&mut self, core: &mut Core, group: GroupName, presence: Presence) {
+        let (known, user) = (self.groups.entry(group).or_default(), presence.user);
+        let presences = &mut known.stored.presences;
+        let is_news = match presences.get(&user) {
+            Some(before) => (before.at, before.is_in) < (presence.at, presence.is_in),
+            None => core.rosters.get(group, user).is_some(),
+        };
+        if !is_news || !core.known_ids(group).contains(&presence.group) || !presence.is_genuine() {
+            return;
+        }
+        let is_in = presence.is_in;
+        presences.insert(user, presence);
+        // Those who are no longer in the roster make room.
+        if presences.len() > ROSTER_ENTRIES {
+            presences.retain(|key, _| core.rosters.get(group, *key).is_some());
+        }
+        known.told_presences.clear();
+        known.save(core, group);
+        if !is_in && !core.rosters.is_here(group, user) {
+            core.note_departure(group, user, None, 0);
+        }
+        core.push(Effect::ShareFacts);
+    }
+
+    /// Whether a user has come back to a group after the last departure that is known here.
+    pub(crate) fn is_back(&self, group: GroupName, user: UserKey) -> bool {
+        self.groups.get(&group).and_then(|known| known.stored.presences.get(&user)).is_some_and(|it| it.is_in)
+    }
+
+    /// Returns the group that has had one of these ids, and in which this user is a member or has been one.
+    pub(crate) fn group_of(&self, core: &Core, ids: &[GroupId], user: UserKey) -> Option<GroupName> {
+        let has_left = |group: &GroupName| {
+            self.groups[group].stored.presences.contains_key(&user)
+                && core.known_ids(*group).iter().any(|id| ids.contains(id))
+        };
+        core.group_with(ids, user).or_else(|| self.groups.keys().copied().find(has_left))
+    }
+
+    /// Sends the presences to the members in the view, and to the user's other computers.
+    pub(crate) fn share_presences(&mut self, core: &mut Core) {
+        for (&group, known) in self.groups.iter_mut().filter(|(_, known)| !known.stored.presences.is_empty())
+        {
+            let Some(view) = core.view(group) else { continue };
+            if !core.has_shunned_member(group) {
+                core.endpoint.shun(group, core.shunned(group));
+            }
+            let mut readers = Vec::from_iter(view.names().filter_map(|user| Some(reader(core, user)?.0)));
+            readers.extend(core.devices.nodes.values().map(|own| own.node.clone()));
+            known.told_presences.retain(|told, _| readers.iter().any(|node| node.incarnation == *told));
+            let ids = core.known_ids(group);
+            for node in readers {
+                let mut notes = known
+                    .stored
+                    .presences
+                    .values()
+                    .map(|it| Note::Presence(ids.clone(), Box::new(it.clone())));
+                if core.knows_people(node.incarnation)
+                    && !known.told_presences.contains_key(&node.incarnation)
+                    && notes.all(|note| core.send_private(&node, note.encode()).is_ok())
+                {
+                    known.told_presences.insert(node.incarnation, node.name);
+                }
+            }
+        }
+    }
+
+    /// Shows a user's departure to a computer of that user that tries to enter. It tries again if the datagram is lost.
+    pub(crate) fn handle_turned_away(&self, core: &mut Core, group: GroupName, node: Incarnation) {
+        let user = core.endpoint.certificate(node).map(|its| its.user).filter(|_| core.knows_people(node));
+        let presence =
+            user.and_then(|user| self.groups.get(&group)?.stored.presences.get(&user)).filter(|it| !it.is_in);
+        if let Some((presence, id)) = presence.zip(core.rosters.id(group)) {
+            send_presence(core, node, id, presence.clone());
+        }
+    }
+}
+
+/// Sends a presence about the group with this id.
+pub(crate) fn send_presence(core: &mut Core, node: Incarnation, id: GroupId, presence: Presence) {
+    let note = Note::Presence([id].into_iter().collect(), Box::new(presence));
+    core.send_datagram(node, [&[PRESENCE][..], &note.encode()].concat().into());
+}

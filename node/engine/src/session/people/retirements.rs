@@ -1,0 +1,136 @@
+//! The keys that are retired, and the keys that claim or have their places.
+
+use std::collections::BTreeSet;
+
+use decury::identity::{KeyChange, UserKey};
+use decury_model::retirement::Retirement;
+
+use super::STATEMENTS_MAX;
+
+/// The statements and the user's decisions, in the order in which this node has heard of them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Retirements {
+    all: Vec<Retirement>,
+    retired: BTreeSet<UserKey>,
+}
+
+fn is_same(one: &Retirement, other: &Retirement) -> bool {
+    (one.old, one.new, one.statement.is_some()) == (other.old, other.new, other.statement.is_some())
+}
+
+/// Returns the keys that these steps lead to from `start`.
+fn reached(start: UserKey, steps: impl Iterator<Item = (UserKey, UserKey)> + Clone) -> BTreeSet<UserKey> {
+    let (mut reached, mut open) = (BTreeSet::new(), vec![start]);
+    while let Some(key) = open.pop() {
+        let next = steps.clone().filter(|(from, _)| *from == key).map(|(_, to)| to);
+        open.extend(next.filter(|to| *to != start && reached.insert(*to)));
+    }
+    reached
+}
+
+impl Retirements {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Retirement> + Clone {
+        self.all.iter()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    pub(super) fn has(&self, retirement: &Retirement) -> bool {
+        self.all.iter().any(|known| is_same(known, retirement))
+    }
+
+    /// Adds a retirement. Returns what is known of it, if that has changed.
+    pub(super) fn insert(&mut self, new: Retirement) -> Option<Retirement> {
+        self.retired.insert(new.old);
+        let Some(known) = self.all.iter_mut().find(|known| is_same(known, &new)) else {
+            self.all.push(new);
+            return Some(new);
+        };
+        let before = *known;
+        known.cutoff = known.cutoff.min(new.cutoff);
+        known.is_handled |= new.is_handled;
+        (*known != before).then_some(*known)
+    }
+
+    pub(crate) fn is_retired(&self, key: UserKey) -> bool {
+        self.retired.contains(&key)
+    }
+
+    pub(crate) fn retired(&self) -> &BTreeSet<UserKey> {
+        &self.retired
+    }
+
+    /// Returns a statement that retires this key.
+    pub(crate) fn statement_about(&self, key: UserKey) -> Option<KeyChange> {
+        self.iter().filter(|retirement| retirement.old == key).find_map(|retirement| retirement.statement)
+    }
+
+    /// Whether a key claims the place of another, or has it.
+    pub(crate) fn is_successor(&self, key: UserKey) -> bool {
+        self.iter().any(|retirement| retirement.new == key)
+    }
+
+    /// Whether the user has accepted a key in the place of another, and it is not retired itself.
+    pub(crate) fn is_accepted(&self, key: UserKey) -> bool {
+        !self.is_retired(key) && self.acceptances().any(|acceptance| acceptance.new == key)
+    }
+
+    fn acceptances(&self) -> impl Iterator<Item = &Retirement> + Clone {
+        self.iter().filter(|retirement| retirement.is_acceptance())
+    }
+
+    /// Returns the keys that have claimed this one's place, also by way of others.
+    pub(crate) fn descendants(&self, key: UserKey) -> BTreeSet<UserKey> {
+        reached(key, self.iter().map(|it| (it.old, it.new)))
+    }
+
+    /// Returns those of them that are not retired themselves.
+    pub(crate) fn successors(&self, key: UserKey) -> BTreeSet<UserKey> {
+        &self.descendants(key) - &self.retired
+    }
+
+    /// Returns the keys whose places this one has claimed, also by way of others.
+    pub(super) fn ancestors(&self, key: UserKey) -> BTreeSet<UserKey> {
+        reached(key, self.iter().map(|it| (it.new, it.old)))
+    }
+
+    /// Returns the keys of the person who has this one.
+    pub(super) fn of_person(&self, key: UserKey) -> BTreeSet<UserKey> {
+        let mut keys = reached(key, self.acceptances().flat_map(|it| [(it.old, it.new), (it.new, it.old)]));
+        keys.insert(key);
+        keys
+    }
+
+    /// Returns the current key of that person. If two computers have accepted different ones, the later decision counts.
+    pub(super) fn current(&self, key: UserKey) -> UserKey {
+        let keys = self.of_person(key);
+        let accepted = self.acceptances().filter(|it| keys.contains(&it.new));
+        accepted.max_by_key(|it| (!self.is_retired(it.new), it.cutoff, it.new)).map_or(key, |it| it.new)
+    }
+
+    /// Returns the time up to which the messages of a retired key count.
+    ///
+    /// The statement for the accepted key decides, or else the earliest time. So a thief can neither raise nor lower the owner's.
+    pub(crate) fn cutoff(&self, key: UserKey) -> Option<u64> {
+        let all = self.iter().filter(|retirement| retirement.old == key);
+        let leads_to_accepted =
+            |new| self.is_accepted(new) || self.successors(new).iter().any(|it| self.is_accepted(*it));
+        let owners = all.clone().filter(|it| it.statement.is_some() && leads_to_accepted(it.new));
+        owners.map(|it| it.cutoff).min().or_else(|| all.map(|it| it.cutoff).min())
+    }
+
+    /// Returns the statements that lead to this key, the oldest first.
+    pub(crate) fn leading_to(&self, key: UserKey) -> Vec<KeyChange> {
+        let mut statements: Vec<KeyChange> = Vec::new();
+        while statements.len() < STATEMENTS_MAX
+            && let new = statements.last().map_or(key, |last| last.old)
+            && let Some(statement) = self.iter().filter_map(|it| it.statement).find(|it| it.new == new)
+        {
+            statements.push(statement);
+        }
+        statements.reverse();
+        statements
+    }
+}

@@ -1,0 +1,178 @@
+//! Computers that know less than the group: a laptop on a trip, a restored backup, a desktop that was off.
+
+use decury::base::version::Capabilities;
+use decury_model::rows::Receipt;
+
+use super::devices::second;
+use super::invitation::{accept, invite};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, stop};
+use super::secret::create;
+use super::stories::{away, has_notice, run, typed};
+use super::who_is_who::{accept_key, last_words, press, standing};
+use super::world::{SessionWorld, address};
+use super::*;
+
+/// Starts a user's program again, so that it cannot reach these nodes.
+fn travel(world: &mut SessionWorld, former: usize, out_of_reach: &[usize]) -> usize {
+    world.blocked.extend(out_of_reach.iter().map(|node| (*node, world.nodes.len())));
+    let laptop = come_back(world, former, None);
+    world.pass(20 * SECOND);
+    laptop
+}
+
+#[test]
+fn a_laptop_in_a_hotel_takes_part_while_the_desktop_is_on_at_home() {
+    for (mut world, out_of_reach) in [(camp(), &[ANN][..]), (super::routes::camp(), &[ANN, BOB, CID])] {
+        let laptop = second(&mut world, ANN);
+        stop(&mut world, laptop);
+        world.pass(60 * SECOND);
+        let laptop = travel(&mut world, laptop, out_of_reach);
+        run(&mut world, BOB, "how is the trip?");
+        run(&mut world, laptop, "fine");
+        world.pass(120 * SECOND);
+        run(&mut world, CID, "and now?");
+        for node in [ANN, BOB, laptop] {
+            assert_eq!(
+                typed(&mut world, node, "#camp"),
+                ["how is the trip?", "fine", "and now?"],
+                "{out_of_reach:?}"
+            );
+        }
+        assert!(!has_notice(&world, laptop, "place_taken"));
+    }
+}
+
+#[test]
+fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    stop(&mut world, laptop);
+    stop(&mut world, ANN);
+    world.peers = vec![address(BOB)];
+    // Its program is too old to serve another computer.
+    let desktop = world.restart(ANN);
+    world.nodes[desktop].session.limit_capabilities(Capabilities::NEGOTIATION);
+    world.pass(10 * SECOND);
+    let laptop = travel(&mut world, laptop, &[desktop]);
+    assert!(standing(&mut world, laptop).contains(&"place_taken"), "{:?}", world.nodes[laptop].events);
+    stop(&mut world, desktop);
+    world.pass(20 * SECOND);
+    assert!(!standing(&mut world, laptop).contains(&"place_taken"));
+}
+
+#[test]
+fn a_removal_outlasts_the_founders_old_backup_and_no_one_is_dropped_silently() {
+    for knows_removal in [true, false] {
+        let mut world = camp();
+        let eve = enter(&mut world, "eve", ANN, None);
+        let backup = world.nodes[ANN].store.clone();
+        if !knows_removal {
+            stop(&mut world, CID);
+        }
+        run(&mut world, ANN, "!remove eve");
+        let dee = enter(&mut world, "dee", ANN, None);
+        for node in [ANN, BOB, dee, eve].into_iter().chain(knows_removal.then_some(CID)) {
+            stop(&mut world, node);
+        }
+        world.nodes[ANN].store = backup;
+        let ann = come_back(&mut world, ANN, None);
+        run(&mut world, ann, "!newkey");
+        let cid = come_back(&mut world, CID, None);
+        accept_key(&mut world, cid, "ann");
+        let [bob, dee] = [BOB, dee].map(|node| come_back(&mut world, node, None));
+        for node in [bob, dee] {
+            accept_key(&mut world, node, "ann");
+        }
+        assert!(!last_words(&world, ann, "secured").contains("eve"));
+        assert!(standing(&mut world, dee).contains(&"left_behind"));
+        assert_eq!(noticed(&world, ann, "left_out"), ["dee"]);
+        press(&mut world, ann, "Admit");
+        run(&mut world, bob, "all together");
+        for node in [ann, cid, dee] {
+            assert!(key(&world, node) == key(&world, bob), "{knows_removal} {node}");
+            assert_eq!(typed(&mut world, node, "#camp"), ["all together"]);
+            assert_eq!(standing(&mut world, node), [""; 0], "{knows_removal} {node}");
+        }
+        assert_eq!(away(&mut world, ann), [""; 0]);
+    }
+}
+
+#[test]
+fn after_a_new_key_all_members_see_that_the_finders_friend_stays() {
+    let mut world = camp();
+    let laptop = second(&mut world, BOB);
+    stop(&mut world, BOB);
+    world.pass(10 * SECOND);
+    enter(&mut world, "pal", laptop, None);
+    let bob = come_back(&mut world, BOB, None);
+    run(&mut world, bob, "!newkey");
+    for node in [ANN, CID] {
+        assert!(last_words(&world, node, "new_key").ends_with("pal"));
+    }
+}
+
+#[test]
+fn a_departure_holds_for_a_computer_that_was_off_and_the_user_can_join_again() {
+    for mut world in [camp(), super::routes::camp()] {
+        let desktop = second(&mut world, CID);
+        run(&mut world, ANN, "before");
+        stop(&mut world, desktop);
+        stop(&mut world, BOB);
+        run(&mut world, CID, "!e");
+        stop(&mut world, CID);
+        run(&mut world, ANN, "meanwhile");
+        let bob = come_back(&mut world, BOB, None);
+        stop(&mut world, ANN);
+        let desktop = come_back(&mut world, desktop, None);
+        world.pass(20 * SECOND);
+        assert_eq!(world.nodes[desktop].restored().groups, []);
+        assert_eq!(typed(&mut world, desktop, "#camp"), ["before"]);
+
+        let invitation = invite(&mut world, bob);
+        accept(&mut world, desktop, &invitation);
+        let ann = come_back(&mut world, ANN, None);
+        run(&mut world, ann, "welcome back");
+        assert_eq!(typed(&mut world, desktop, "#camp").last().unwrap(), "welcome back");
+        stop(&mut world, desktop);
+        assert_eq!(away(&mut world, ann), ["cid"]);
+    }
+}
+
+#[test]
+fn a_receipt_comes_through_the_mailbox() {
+    let mut world = super::routes::camp();
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    run(&mut world, ANN, "anyone?");
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    stop(&mut world, cid);
+    let ann = come_back(&mut world, ANN, None);
+    let scene = super::timeline::open(&mut world, ann, "#camp");
+    let receipts = scene.items.iter().filter_map(|item| item.message()).flat_map(|message| &message.receipts);
+    assert!(
+        receipts.into_iter().any(|(user, receipt)| user.as_str() == "cid" && *receipt == Receipt::Delivered)
+    );
+    assert!(!has_notice(&world, ann, "mailbox"));
+}
+
+#[test]
+fn nothing_of_a_former_group_reaches_its_namesake() {
+    let mut world = camp();
+    run(&mut world, BOB, "in the first");
+    run(&mut world, ANN, "in the first too");
+    run(&mut world, BOB, "!e");
+    world.peers = vec![address(BOB)];
+    let dee = super::people::start(&mut world, "dee", None);
+    create(&mut world, dee, "camp");
+    run(&mut world, dee, "in the second");
+    let invitation = invite(&mut world, dee);
+    accept(&mut world, BOB, &invitation);
+    run(&mut world, BOB, "hello");
+    stop(&mut world, dee);
+    let back = come_back(&mut world, dee, None);
+    for node in [dee, back, BOB] {
+        assert!(!has_notice(&world, node, "history_gap"), "{node}");
+    }
+    assert_eq!(typed(&mut world, back, "#camp"), ["in the second", "hello"]);
+}
