@@ -138,7 +138,10 @@ impl HouseholdRun<'_> {
     /// A computer starts that has not heard of its user's departure. It must get nothing new, and leave too.
     fn return_unaware(&mut self, computer: HostId) -> Verdict {
         self.meet(&self.members())?;
-        self.write_for(FOUNDER, "", &self.people());
+        // Those who join later get it as history.
+        let others =
+            Vec::from_iter(self.setup.all_hosts().filter(|host| *host != self.setup.owner(computer)));
+        self.write_for(FOUNDER, "", &others);
         self.morning(&[computer]);
         self.wait(|run, diary| checks::has_left(&run.setup, diary, computer))?;
         self.count("computers of a user who has left");

@@ -18,9 +18,9 @@ impl HouseholdRun<'_> {
     }
 
     /// Ends a host's program, and gives its next run another disk.
-    fn replace_disk(&mut self, host: HostId, disk: Option<NodeDisk>) {
+    fn replace_disk(&mut self, host: HostId, disk: NodeDisk) {
         self.world.kill(host);
-        self.diary.borrow_mut().restore(host, disk);
+        self.diary.borrow_mut().restore(host, Some(disk));
     }
 
     /// A second computer is stolen, and its thief may be the first to make a new key. It keeps coming to the evenings.
@@ -121,10 +121,11 @@ impl HouseholdRun<'_> {
         let finder = self.setup.stranger();
         self.meet(&self.members())?;
         self.night();
-        let lost = self.diary.borrow().users[NAMESAKE.0].disk.clone();
+        // There is no copy of a disk in the middle of a commit.
+        let Some(lost) = self.diary.borrow().users[NAMESAKE.0].disk.clone() else { return Ok(()) };
         self.replace_disk(finder, lost);
         let secret = UserSecret::from_bytes(&[200; 32]);
-        self.replace_disk(NAMESAKE, Some(NodeDisk::new(self.setup.name(NAMESAKE), &secret)));
+        self.replace_disk(NAMESAKE, NodeDisk::new(self.setup.name(NAMESAKE), &secret));
         self.diary.borrow_mut().afresh = Some(NAMESAKE);
 
         let others = Vec::from_iter(self.members().into_iter().filter(|host| *host != NAMESAKE));
@@ -159,7 +160,7 @@ impl HouseholdRun<'_> {
     pub(super) fn old_backup(&mut self) -> Verdict {
         self.meet(&self.members())?;
         self.night();
-        let backup = self.diary.borrow().users[FOUNDER.0].disk.clone();
+        let Some(backup) = self.diary.borrow().users[FOUNDER.0].disk.clone() else { return Ok(()) };
         let before = self.members();
         self.remove()?;
         let removed = before.into_iter().find(|host| !self.members().contains(host));

@@ -22,6 +22,9 @@ use super::{Core, Effect};
 /// The interval at which the store learns who is still here, in case this node crashes.
 const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);
 
+/// A time of day that lies in the future is shown as the present one, in steps of so many microseconds, so that screens rest.
+const MINUTE: u64 = 60_000_000;
+
 /// The time within which a stale view ends.
 const STALE_FOR: Duration = Duration::from_secs(60);
 
@@ -544,7 +547,7 @@ impl Core {
             if !entry.has_left && !is_here {
                 away.push(AwayMember {
                     name: self.people.name_of(entry.name, key),
-                    last_seen: entry.seen.min(today),
+                    last_seen: if entry.seen > today { today - today % MINUTE } else { entry.seen },
                 });
             }
         }

@@ -357,9 +357,7 @@ impl Groups {
             let intent = *intent;
             // The computer that has the user's place would refuse this one, if it could reach it.
             let is_in_reach = |key| !core.endpoint.nodes_of(key).is_empty();
-            if intent.re.is_none()
-                && core.rosters.entries(group).any(|(key, entry)| !entry.has_left && is_in_reach(key))
-            {
+            if intent.re.is_none() && core.rosters.entries(group).any(|(key, _)| is_in_reach(key)) {
                 core.notice(None, MembershipNotice::PlaceTaken(group));
                 return self.leave(core, group, Leave::Retry(JoinIntent { is_alone: true, ..intent }));
             }

@@ -108,7 +108,8 @@ pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) 
     let key = core.endpoint.certificate(node)?.user;
     let has_visitor = core.config.host.is_some() || core.host_tag(node).is_some();
     let is_known = core.people.key(user) == Some(key) && key != core.me;
-    let awaits_trust = core.people.is_unaccepted(user, key);
+    // Such a key may have a copy of the known person's conversation.
+    let awaits_trust = core.people.is_unaccepted(user, key) || core.people.is_asked_about(user);
     (is_known && !has_visitor && !awaits_trust && !core.people.is_blocked(user, Some(key))).then_some(key)
 }
 
@@ -155,7 +156,9 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
             .joined()
             .filter(|group| core.groups.id(*group).is_some_and(|id| own.company(id).is_some()));
         let users = core.sort_times.correspondents().chain(announced.iter().copied());
-        let users = users.filter(|user| core.people.key(*user).is_some());
+        // The name that a key had before it was accepted would mean the person's conversation there.
+        let users =
+            users.filter(|user| core.people.key(*user).is_some() && core.people.current_name(*user) == *user);
         for chat in shared.map(Chat::Group).chain(users.map(Chat::User)) {
             peers.insert((chat, own.node.incarnation), Peer::new(core.now, own.node.clone(), core.me, None));
         }

@@ -257,6 +257,20 @@ fn a_pi_follows_one_person_only_after_the_founder_has_been_away_for_a_week_and_a
 }
 
 #[test]
+fn the_conversation_with_a_key_before_its_acceptance_gets_no_copy_of_the_persons() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    run(&mut world, BOB, "!p ann old times");
+    run(&mut world, BOB, "!newkey");
+    run(&mut world, BOB, "!p ann it is me");
+    accept_key(&mut world, ANN, "bob");
+    stop(&mut world, laptop);
+    let (laptop, before) = (come_back(&mut world, laptop, None), format!("@{}", marked(&world, BOB)));
+    assert!(!typed(&mut world, laptop, &before).contains(&"old times".to_owned()));
+    assert_eq!(typed(&mut world, laptop, "@bob"), ["old times", "it is me"]);
+}
+
+#[test]
 fn a_second_computer_knows_all_that_the_first_does_about_people_and_reports_no_problem() {
     let mut world = camp();
     let pia = enter(&mut world, "pia", BOB, Some(BOB));
