@@ -68,6 +68,9 @@ pub struct StoredFacts {
     /// Set if this group is a continuation that the user has founded.
     #[serde(skip)]
     pub founding: Option<Founding>,
+    /// The earlier ids under which this node has been in the group. Any member can add to those in the facts.
+    #[serde(skip)]
+    pub own_ids: BTreeSet<GroupId>,
     /// The last word of each user who has left.
     #[serde(skip)]
     pub presences: BTreeMap<UserKey, Presence>,
@@ -85,7 +88,7 @@ impl StoredFacts {
     pub fn encode(&self) -> Vec<u8> {
         // Encoding into memory cannot fail.
         let succession = (&self.predecessor, &self.continuations, &self.former_charter);
-        let people = (&self.terms, &self.founding, &self.presences);
+        let people = (&self.terms, &self.founding, &self.own_ids, &self.presences);
         postcard::to_stdvec(&(self, &self.facts.details, &self.former_title, succession, people))
             .unwrap_or_default()
     }
@@ -103,7 +106,7 @@ impl StoredFacts {
             (stored.former_charter, rest) = postcard::take_from_bytes(rest)?;
         }
         if !rest.is_empty() {
-            (stored.terms, stored.founding, stored.presences) = postcard::from_bytes(rest)?;
+            (stored.terms, stored.founding, stored.own_ids, stored.presences) = postcard::from_bytes(rest)?;
         }
         Ok(stored)
     }

@@ -48,6 +48,8 @@ pub struct Founding {
     pub passed_over: BTreeSet<UserKey>,
     /// The users whose removals the founder has heard of since the offer.
     pub removed: BTreeSet<UserKey>,
+    /// The members who have been in its view. The former group's charter has no more say through them.
+    pub arrived: BTreeSet<UserKey>,
     /// The members whom only others knew. The founder is asked about each.
     pub latecomers: BTreeMap<UserKey, RosterEntry>,
 }
@@ -60,6 +62,7 @@ impl Founding {
             origin,
             passed_over: BTreeSet::new(),
             removed: BTreeSet::new(),
+            arrived: BTreeSet::new(),
             latecomers: BTreeMap::new(),
         }
     }

@@ -70,7 +70,7 @@ impl KeyNotice {
         match self {
             Self::KeyReplaced(_) => "you have a new key, and whoever hears of it sends nothing to the old one. Call your \
                 friends, whose screens ask about it; !verify USER shows the code that you read to each. Add your other \
-                computers again with !device. Earlier links to your page, and visits, have ended"
+                computers again with !device. Earlier links to your page, and visits, have ended. Check who is in your groups"
                 .to_owned(),
             Self::OwnKeyRetired => "your key was replaced on another computer, so this one gets no more messages. If you \
                 did that, type !device there, and start this one again with the code. If not, type !newkey and warn your friends"
@@ -106,7 +106,7 @@ impl KeyNotice {
                 listed(admins, names)
             ),
             Self::RekeyAwaited(group, user) => format!(
-                "the old key of {} is shut out of #{group}, but knows the group's key until an admin has heard of it. \
+                "the old key of {} may still get into #{group}, until an admin has accepted the new one too. \
                  Tell an admin. If none comes, !secret continues the group",
                 names.of(*user)
             ),

@@ -97,7 +97,7 @@ impl MembershipNotice {
                 who = names.of(*user)
             ),
             Self::LeftBehind(group, user) => format!(
-                "{} has moved on to a new #{group}, and no invitation has reached you; ask its founder for one",
+                "{} has moved on to a new #{group}, and no invitation has reached you yet; if none comes, ask its founder",
                 names.of(*user)
             ),
             Self::PlaceTaken(group) => format!(

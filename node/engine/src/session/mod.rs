@@ -214,7 +214,7 @@ impl Session {
     pub fn new(config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
         let mut core = Core::new(config, &mut restored, now);
         // The former run has ended between storing a new key and using it.
-        if core.people.keys.iter().any(|it| it.new == core.me && !it.is_handled) {
+        if core.people.keys.iter().any(|it| it.new == core.me && it.statement.is_some() && !it.is_handled) {
             core.notice(None, KeyNotice::KeyReplaced(core.me));
         }
         let mut session = Session::with(core, restored);

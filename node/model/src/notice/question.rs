@@ -165,7 +165,8 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
             format!("{} has a new key. Your message waits until you have compared codes.", names.of(*user))
         }
         KeyNotice::KeyReplaced(_) => "You have a new key. Call your friends, and read each of them the code under “Compare \
-            codes” at their name. Then add your other computers, phones and visitors again."
+            codes” at their name. Then check who is in your groups, and add your other \
+            computers, phones and visitors again."
             .to_owned(),
         KeyNotice::OwnKeyRetired => "Your key was replaced on another computer, so this one gets no more messages. If you \
             did that, choose “Connect to my other computer” in Settings. If not, choose “Replace my key” there, and warn your friends."
@@ -175,7 +176,7 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
              under Advanced in its details."
         ),
         KeyNotice::RekeyAwaited(group, user) => format!(
-            "The old key of {} is shut out of #{group}, but knows the group’s key until an admin has heard of it. \
+            "The old key of {} may still get into #{group}, until an admin has accepted the new one too. \
              Tell an admin.",
             names.of(*user)
         ),

@@ -141,10 +141,7 @@ impl Notice {
                 format!("{} is verified; !lm shows it", names.of(*user))
             }
             Notice::Verified { user, former: Some(_) } => {
-                format!(
-                    "{} is verified, and goes on with the new key; the old one gets nothing more",
-                    names.of(*user)
-                )
+                format!("{} goes on with the new key; the old one gets nothing more", names.of(*user))
             }
             Notice::LeftUnheard { group } => {
                 format!("left #{group} before the others confirmed your last messages; some may be lost")

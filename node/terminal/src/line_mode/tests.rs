@@ -271,7 +271,7 @@ fn the_user_has_left_a_group_after_the_question_about_a_successor() {
     let notice = decury_model::MembershipNotice::SuccessorAsked { group, heir, others }.into();
     let asked = SessionEvent::Notice { re: Some(1), notice };
     let left = SessionEvent::Left { re: None, group };
-    let (out, _) = shown(true, &[ready(None), joined(&["alice", "bob", "cid"], true), asked, left]);
+    let (_, out) = shown(true, &[ready(None), joined(&["ann", "bob", "cid"], true), asked, left]);
     assert!(out.contains("!admin bob, or !admin cid") && out.contains("you have left #lobby"), "{out}");
 }
 

@@ -92,13 +92,15 @@ export async function compareCodes(user) {
  * Shows the answer to `!verify`.
  * @param {{ user: string, code: string, page_text: string, choices: NoticeChoice[] }} answer
  */
-export function showVerifyCode({ user, code, page_text: text, choices: [yes, ...others] }) {
+export function showVerifyCode({ user, code, page_text: text, choices: [yes, other] }) {
   /** @type {(choice: NoticeChoice, kind?: string) => HTMLElement} */
   const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line)) }, label);
-  const cancel = () => make('button', { onclick: closeSheet }, 'Cancel');
-  showSheet(others.length ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => [
+  const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, 'Cancel'));
+  // The question that has led here would stand above the dialog. It stays in the conversation's details.
+  close(({ kind }) => kind === 'key_changed' || kind === 'key_retired');
+  showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => [
     paragraph(text),
     paragraph(code, 'digits'),
-    ['buttons', () => make('footer', {}, cancel(), ...others.map((other) => button(other)), button(yes, 'main'))],
+    ['buttons', () => make('footer', {}, no(), button(yes, 'main'))],
   ]);
 }

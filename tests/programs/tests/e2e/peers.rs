@@ -238,7 +238,7 @@ fn nodes_that_were_all_killed_find_each_other_and_their_group_again() {
 }
 
 #[test]
-fn two_sides_with_a_duplicate_name_report_why_they_do_not_merge() {
+fn two_sides_with_users_of_one_name_merge() {
     let world = TestWorld::new();
     let start = |data: &str, name: &str| {
         world.start_in(data, name, &["--ui", "json", "--no-tracker", "--join", "lobby"])
@@ -250,9 +250,11 @@ fn two_sides_with_a_duplicate_name_report_why_they_do_not_merge() {
     let there = address(&nodes[0]);
     nodes[1].types(&format!("!peer {there}"));
     for node in &nodes {
-        let told = node.notice("merge_refused");
-        assert_eq!((&told["group"], &told["user"]), (&"lobby".into(), &"ann".into()));
+        node.event("both", |event| event["members"].as_array().is_some_and(|members| members.len() == 2));
     }
+    nodes[1].types("hello");
+    let hello = nodes[0].event("the text", |event| event["text"] == "hello");
+    assert!(hello["from"].as_str().unwrap().starts_with("ann~"), "{hello}");
     nodes[1].types("!e lobby");
     nodes[1].types("!q");
     assert_eq!(nodes[1].ended().code, Some(0));

@@ -85,6 +85,13 @@ impl Core {
             .find(|other| other.unmarked() == user && self.people.is_asked_about(*other) && !self.is_attended)
     }
 
+    /// Whether a program in reach may keep two users of one name apart. Without protection, all do.
+    pub(crate) fn has_older_peer(&self) -> bool {
+        let mut nodes =
+            self.endpoint.certificates().flat_map(|its| self.endpoint.nodes_of(its.user)).peekable();
+        nodes.peek().is_none() || nodes.any(|node| !self.knows_people(node.incarnation))
+    }
+
     /// Whether another user in reach has the name of this node's user.
     pub(crate) fn has_namesake_in_reach(&self) -> bool {
         let is_other =

@@ -51,6 +51,8 @@ pub(super) struct GroupRoster {
     departing: BTreeMap<UserKey, MemberId>,
     /// The users whose last word is that they have left.
     departed: BTreeSet<UserKey>,
+    /// The view that this node has first given up for each key that only its own user has retired.
+    avoided: BTreeMap<UserKey, ViewId>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
     is_rejoined: bool,
 }
@@ -78,6 +80,7 @@ impl GroupRoster {
             doubted: BTreeMap::new(),
             departing: BTreeMap::new(),
             departed: BTreeSet::new(),
+            avoided: BTreeMap::new(),
             is_rejoined: false,
         }
     }
@@ -130,6 +133,22 @@ impl Rosters {
 
     pub(crate) fn set_departed(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
         self.0.entry(group).and_modify(|known| known.departed = users);
+    }
+
+    /// Notes that this node gives up the present view for the sake of these keys.
+    pub(crate) fn avoid(&mut self, group: GroupName, keys: &BTreeSet<UserKey>) {
+        if let Some(GroupRoster { view: Some(view), avoided, .. }) = self.0.get_mut(&group) {
+            keys.iter()
+                .filter(|key| view.users.contains_key(key))
+                .for_each(|key| _ = avoided.entry(*key).or_insert(view.id));
+        }
+    }
+
+    /// Whether other members have brought such a key into a later view. They don't know better, and this node cannot keep it out alone.
+    fn is_tolerated(&self, group: GroupName, key: UserKey) -> bool {
+        let avoided = self.0.get(&group).and_then(|known| known.avoided.get(&key));
+        self.is_here(group, key)
+            && avoided.is_some_and(|id| self.view(group).is_some_and(|view| view.id != *id))
     }
 
     /// Returns the users who have left, unless one of their computers is still in the view.
@@ -213,8 +232,12 @@ impl Core {
     pub(crate) fn shunned(&self, group: GroupName) -> BTreeSet<UserKey> {
         let keys = &self.people.keys;
         let mut shunned = keys.retired().clone();
-        for &key in keys.retired().iter().filter(|key| self.secrets.is_entitled(group, **key)) {
-            shunned.extend(keys.successors(key));
+        for &key in keys.retired() {
+            if self.rosters.is_tolerated(group, key) && !keys.has_statement(key) {
+                shunned.remove(&key);
+            } else if self.secrets.is_entitled(group, key) && keys.has_statement(key) {
+                shunned.extend(keys.successors(key));
+            }
         }
         let can_answer =
             |key: &UserKey| self.endpoint.nodes_of(*key).iter().all(|it| self.knows_people(it.incarnation));
@@ -420,6 +443,12 @@ impl Core {
         let Some(limit) = floor else { return lowered };
         let me = self.me;
         for &(key, told) in theirs.iter().filter(|(key, _)| ![me, member].contains(key)) {
+            // A member who has missed a removal may take the removed user's next key for a successor.
+            let is_outsider =
+                member != me && self.secrets.contains(group) && !self.secrets.is_entitled(group, key);
+            if is_outsider && told.has_left && self.rosters.get(group, key).is_none() {
+                continue;
+            }
             let mut entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(told.name, 0));
             // Without a floor, this node has only heard of the user.
             if !self.rosters.is_here(group, key) && (told.seen > entry.seen || entry.floor.is_none()) {
@@ -485,7 +514,10 @@ impl Core {
             if old != self.me {
                 self.set_entry(group, old, None);
             }
-            let Some(inherited) = inherited.filter(|_| new != self.me) else { continue };
+            let Some(inherited) = inherited.filter(|entry| new != self.me && entry.name == retirement.name)
+            else {
+                continue;
+            };
             match self.rosters.get(group, new) {
                 None => self.set_entry(
                     group,

@@ -102,7 +102,7 @@ impl SecretGroups {
     }
 
     /// Whether a user has a secret group's present key, or was promised it.
-    pub(super) fn is_entitled(&self, group: GroupName, user: UserKey) -> bool {
+    pub(crate) fn is_entitled(&self, group: GroupName, user: UserKey) -> bool {
         self.lineages.get(&group).is_some_and(|(_, entitled)| entitled.contains(&user))
     }
 

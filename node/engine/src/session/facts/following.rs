@@ -35,8 +35,10 @@ impl KnownGroup {
     /// Returns the time of day from which the group counts as having no admin.
     fn orphaned_at(&self, core: &Core, group: GroupName) -> u64 {
         let Some(charter) = &self.stored.facts.charter else { return 0 };
+        // Any member could say that an admin has left.
+        let has_left = |key: &UserKey| self.stored.presences.get(key).is_some_and(|presence| !presence.is_in);
         let admins =
-            core.rosters.entries(group).filter(|(key, entry)| !entry.has_left && charter.may_remove(*key));
+            core.rosters.entries(group).filter(|(key, _)| !has_left(key) && charter.may_remove(*key));
         let seen =
             admins.map(|(key, entry)| if core.rosters.is_here(group, key) { u64::MAX } else { entry.seen });
         seen.max().map_or(0, |seen| seen.saturating_add(ORPHANED_AFTER))
@@ -60,7 +62,12 @@ impl KnownGroup {
         let (keys, founder) = (&core.people.keys, self.stored.facts.charter.as_ref().map(Charter::founder));
         let is_due = |by: &UserKey| {
             let terms = self.stored.terms.get(by);
-            let is_heir = keys.is_accepted(*by) && founder.is_some_and(|it| keys.successors(it).contains(by));
+            // Another group's admin must not choose this one's founder, so the user must have compared the code.
+            let is_verified = core
+                .rosters
+                .name_of(*by)
+                .is_some_and(|name| core.people.is_verified(core.people.name_of(name, *by)));
+            let is_heir = founder.is_some_and(|founder| keys.has_replaced(*by, founder)) && is_verified;
             let has_followed = founder == Some(*by) && self.stored.predecessor.is_some() && terms.is_some();
             match terms {
                 Some(terms) if terms.is_wanted => !self.invites_removed(core, group, terms),

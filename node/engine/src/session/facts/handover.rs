@@ -43,7 +43,12 @@ impl Facts {
         };
         let (entitled, is_stale) = (known.entitled(), !core.known_ids(group).contains(&handover.id));
         let Some(founding) = &mut known.stored.founding else { return };
-        if let Some((origin, theirs)) = founding.origin.as_mut().zip(handover.charter.as_ref()) {
+        if let Some((origin, theirs)) = founding
+            .origin
+            .as_mut()
+            .zip(handover.charter.as_ref())
+            .filter(|_| !founding.arrived.contains(&from))
+        {
             let is_back =
                 |key: &UserKey| handover.members.iter().any(|(member, _)| member == key) || *key == from;
             founding.removed.extend(merge_removals(origin, theirs).into_iter().filter(|key| !is_back(key)));

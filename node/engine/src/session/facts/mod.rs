@@ -40,6 +40,8 @@ pub(crate) struct Facts {
     posting: BTreeSet<(GroupName, UserKey)>,
     /// What the user has called the groups that this node is joining, by the names that were derived from it.
     suggested: VecDeque<(GroupName, Title)>,
+    /// Friends, each with the key whose place this user has there.
+    predecessors: VecDeque<(UserKey, UserKey)>,
     /// The time of day at which the offers were last looked at.
     looked_at: u64,
 }
@@ -161,6 +163,10 @@ impl Facts {
             *charter =
                 charter.take().filter(|charter| charter.fits(key)).or_else(|| Charter::founded(core.me, key));
             known.enrol_view(core, group, view);
+            if let Some(founding) = &mut known.stored.founding {
+                founding.arrived.extend(view.members.iter().filter_map(|member| member.key));
+                founding.arrived.retain(|key| known.stored.facts.roster.contains_key(key));
+            }
         }
         if known.stored != before {
             known.report_returned(core, group, &before.facts);

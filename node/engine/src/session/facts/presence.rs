@@ -2,26 +2,49 @@
 
 use decury::base::id::{GroupId, GroupName, Incarnation};
 use decury::identity::UserKey;
+use decury_model::group_facts::EARLIER_MAX;
 use decury_model::payload::note::Note;
 use decury_model::presence::Presence;
 use decury_model::roster::ROSTER_ENTRIES;
 
-use super::{Facts, reader};
+use super::{Facts, KnownGroup, reader};
 use crate::session::context::{Core, Effect};
 
 /// The first byte of a datagram with a presence. A node has only one conversation with each user, who may have two computers.
 pub(crate) const PRESENCE: u8 = 0xfc;
 
+impl KnownGroup {
+    pub(super) fn note_own_id(&mut self, id: GroupId) {
+        if self.stored.own_ids.len() == EARLIER_MAX {
+            self.stored.own_ids.pop_first();
+        }
+        self.stored.own_ids.insert(id);
+    }
+}
+
 impl Facts {
+    /// Whether a group has had this id for certain. Otherwise a member could show a departure from another group.
+    pub(crate) fn has_had_id(&self, core: &Core, group: GroupName, id: GroupId) -> bool {
+        let is_earlier = |known: &KnownGroup| {
+            let charter = known.stored.facts.charter.as_ref().zip(core.rosters.order(group));
+            known.stored.own_ids.contains(&id)
+                || charter.is_some_and(|(charter, order)| charter.ids(order).contains(&id))
+        };
+        core.rosters.id(group) == Some(id) || self.groups.get(&group).is_some_and(is_earlier)
+    }
+
     /// Takes another user's word, from whomever it comes.
     pub(crate) fn take_presence(&mut self, core: &mut Core, group: GroupName, presence: Presence) {
+        if !self.has_had_id(core, group, presence.group) {
+            return;
+        }
         let (known, user) = (self.groups.entry(group).or_default(), presence.user);
         let presences = &mut known.stored.presences;
         let is_news = match presences.get(&user) {
             Some(before) => (before.at, before.is_in) < (presence.at, presence.is_in),
             None => core.rosters.get(group, user).is_some(),
         };
-        if !is_news || !core.known_ids(group).contains(&presence.group) || !presence.is_genuine() {
+        if !is_news || !presence.is_genuine() {
             return;
         }
         let is_in = presence.is_in;

@@ -288,6 +288,7 @@ impl Facts {
             let (present, id, ids) = (core.group_id(group, order), key.group(order), charter.ids(order));
             if present != id {
                 known.leave_id(present);
+                known.note_own_id(present);
             }
             for (_, removal) in charter.removals().filter(|(_, removal)| removal.left != id) {
                 known.leave_id(removal.left);

@@ -11,6 +11,9 @@ use super::{Facts, KnownGroup, Request};
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
 
+/// The number of friends whose word about the user's former key waits for a common group.
+const PREDECESSORS_MAX: usize = 32;
+
 impl KnownGroup {
     /// Returns the retired keys that have the group's present key, with their login names.
     fn retired_inside(&self, core: &Core) -> Vec<(UserKey, UserName)> {
@@ -27,16 +30,41 @@ fn may_expel(core: &Core, charter: &Charter, key: UserKey) -> bool {
 }
 
 impl Facts {
-    /// Whether a user may remove members from a group of this node, in whose roster one of these keys is.
-    pub(crate) fn is_admin_over(&self, core: &Core, admin: UserKey, keys: [UserKey; 2]) -> bool {
-        self.groups.iter().any(|(&group, known)| {
-            known.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(admin))
-                && keys.iter().any(|key| core.rosters.get(group, *key).is_some())
+    /// Whether a user may remove members from a group of this node in which this key is, or has been.
+    pub(crate) fn is_admin_over(&self, admin: UserKey, key: UserKey) -> bool {
+        self.groups.values().any(|known| {
+            let charter = known.stored.facts.charter.as_ref().filter(|charter| charter.may_remove(admin));
+            charter.is_some_and(|charter| known.entitled().contains(&key) || charter.gone().contains(&key))
         })
+    }
+
+    /// Notes that a friend has accepted this user's key in the place of another. That may have founded a group.
+    pub(crate) fn note_predecessor(&mut self, friend: UserKey, old: UserKey) {
+        self.predecessors.retain(|(other, _)| *other != friend);
+        self.predecessors.truncate(PREDECESSORS_MAX - 1);
+        self.predecessors.push_front((friend, old));
+    }
+
+    /// A founder who has started afresh cannot be removed, and must continue the group like one with a statement.
+    fn retire_former_founder(&mut self, core: &mut Core) {
+        let is_founder = |&&(friend, old): &&(UserKey, UserKey)| {
+            self.groups.values().any(|known| {
+                let facts = &known.stored.facts;
+                facts.charter.as_ref().is_some_and(|charter| charter.founder() == old)
+                    && facts.roster.get(&old) == Some(&core.config.name)
+                    && known.entitled().contains(&friend)
+            })
+        };
+        if let Some(&(_, old)) = self.predecessors.iter().find(is_founder) {
+            self.predecessors.retain(|(_, other)| *other != old);
+            let latest = core.latest_time();
+            core.update_people(|people| people.retire_own(old, latest));
+        }
     }
 
     /// Does what the known retirements require in each group.
     pub(crate) fn apply_retirements(&mut self, core: &mut Core, outbox: &mut Outbox) {
+        self.retire_former_founder(core);
         if core.people.keys.is_empty() || core.phase.is_over() {
             return;
         }
@@ -48,7 +76,10 @@ impl Facts {
             }
             match core.view(group) {
                 // The members need each other's frames in order to part cleanly, so the rule begins with the next stay.
-                Some(_) if core.has_shunned_member(group) => core.push(Effect::StepAside(group)),
+                Some(_) if core.has_shunned_member(group) => {
+                    core.rosters.avoid(group, core.people.keys.retired());
+                    core.push(Effect::StepAside(group));
+                }
                 Some(_) => core.endpoint.shun(group, core.shunned(group)),
                 None => {}
             }
@@ -99,7 +130,7 @@ impl Facts {
         let Some((key, entry)) = accepted else { return };
         core.expect_back(group, key, true);
         self.let_in(core, None, (group, entry.name, key));
-        let was_admin = charter.admins().any(|(admin, _)| core.people.keys.successors(admin).contains(&key));
+        let was_admin = charter.admins().any(|(admin, _)| core.people.keys.has_replaced(key, admin));
         if was_admin && charter.founder() == core.me && charter.has_room() {
             charter.decide(core.letters.user(), Decision::Admin(key, entry.name));
             self.adopt(core, (None, group), charter);

@@ -239,6 +239,7 @@ impl Facts {
         // The new charter needs half of the room for its own ids.
         let earlier = std::mem::replace(&mut facts.earlier, [core.group_id(group, order)].into());
         known.succeed(earlier);
+        known.note_own_id(core.group_id(group, order));
         known.told.clear();
         // No successor inherits a place in a group that the old key has never been in.
         core.strike_off(group, |key| !known.stored.facts.roster.contains_key(key));

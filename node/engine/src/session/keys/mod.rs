@@ -30,7 +30,8 @@ struct Told {
 
 /// Returns what a user may learn of a retirement. A retired key only learns of its own.
 ///
-/// An unattended node cannot compare codes, so it also learns which keys of its fellow members this user has accepted.
+/// An unattended node cannot compare codes, so it also learns which keys of its fellow members this user has accepted. And
+/// a user who has started afresh learns the own former key.
 fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Note> {
     let Retirement { name, old, new, statement, .. } = *retirement;
     if core.people.keys.is_retired(reader) && old != reader {
@@ -40,7 +41,7 @@ fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Not
         return Some(Note::KeyChange(Box::new(statement)));
     }
     let is_for_pi = core.people.is_unattended(reader) && core.rosters.companions(reader).contains(&new);
-    (is_for_pi && retirement.is_acceptance()).then_some(Note::Accepted(name, old, new))
+    (is_for_pi || reader == new).then_some(Note::Accepted(name, old, new))
 }
 
 impl KeyNews {

@@ -52,6 +52,7 @@ impl NameConflicts {
         let (Some(group), user) = (core.groups.with_id(id), from.unmarked()) else { return };
         let mut members = core.view(group).into_iter().flat_map(|view| view.members);
         if members.any(|member| member.name.unmarked() == user && member.key != Some(key))
+            && core.has_older_peer()
             && self.0.insert((group, user), None) != Some(None)
         {
             core.notice(None, Notice::NameConflict { group, user });
@@ -66,6 +67,7 @@ impl NameConflicts {
             let groups = core.groups.joined().filter(|group| is_cut_off(core, *group));
             found.extend(groups.map(|group| (group, core.config.name)));
         }
+        found.retain(|_| core.has_older_peer());
         self.0.retain(|conflict, _| found.contains(conflict));
         let report_at = core.now + core.endpoint.suspect_after() + REPORT_AFTER;
         for conflict in found {

@@ -34,6 +34,8 @@ const NAMESAKES_MAX: usize = 32;
 const CLAIMS_MAX: usize = 2;
 /// The number of statements under one name. Beyond that, only a key that the user relies on can be retired.
 const STATEMENTS_MAX: usize = 16;
+/// The number of retirements under all names. Beyond that, only the key of a member or of a verified user can be retired.
+const RETIREMENTS_MAX: usize = 512;
 /// How far the time in a statement may be ahead of all that this node knows, in microseconds: an hour.
 const AHEAD_MAX: u64 = 3_600 * 1_000_000;
 
@@ -177,7 +179,7 @@ impl People {
         bearers.sort_by_cached_key(|it| (it.user.is_marked(), self.keys.ancestors(it.key).len(), it.user));
         let mut taken = BTreeSet::new();
         let persons = bearers.into_iter().map(|known| (known.user, self.keys.current(known.key)));
-        persons.filter(|(_, key)| taken.insert(*key)).collect()
+        persons.filter(|(_, key)| *key != self.me && taken.insert(*key)).collect()
     }
 
     /// Returns what this node calls the user with this login name and this key.
@@ -260,7 +262,9 @@ impl People {
             return Err(BadStatement::Stranger);
         }
         let is_relied_on = self.key(name) == Some(old) || self.is_distinct(name, old);
+        let is_close = is_member || self.known.get(&(name, old)).is_some_and(|known| known.is_verified);
         if statements().filter(|it| it.old == old).count() >= CLAIMS_MAX
+            || (self.keys.iter().count() >= RETIREMENTS_MAX && !is_close)
             || (statements().count() >= STATEMENTS_MAX && !is_relied_on)
         {
             return Err(BadStatement::TooMany);
@@ -280,6 +284,14 @@ impl People {
         }
         self.learn(PersonFact::Known(KnownUser::new(self.name_of(name, new), new)));
         self.learn(PersonFact::Retired(retirement));
+    }
+
+    /// Retires a key that the user had before starting afresh, on a friend's word. It must not be known under another name.
+    pub(crate) fn retire_own(&mut self, old: UserKey, latest: u64) {
+        let (name, new) = (self.name, self.me);
+        if old != new && self.known.keys().all(|known| known.1 != old || known.0 == name) {
+            self.retire(Retirement { name, old, new, cutoff: latest, statement: None, is_handled: false });
+        }
     }
 
     /// Notes that the session has drawn the consequences of a retirement.
@@ -309,7 +321,12 @@ impl People {
                 }
             }
             PersonFact::Retired(retirement) if self.may_adopt(&retirement) => {
+                let is_news = retirement.is_acceptance() && !self.keys.has(&retirement);
                 self.retire(Retirement { is_handled: false, ..retirement });
+                // That computer may be a thief's, so no conversation moves to another key unseen.
+                if is_news {
+                    self.report_accepted(retirement.name, retirement.new);
+                }
             }
             PersonFact::Retired(_) => log::info!("ignored a retirement from another computer"),
             PersonFact::Profile(person) => self.adopt_profile(person),
@@ -323,7 +340,7 @@ impl People {
             Some(signed) => (signed.name, signed.old, signed.new) == (name, old, new) && signed.is_genuine(),
             None => name != self.name && old != new && ![old, new].contains(&self.me),
         };
-        self.keys.has(retirement) || (is_genuine && self.keys.iter().count() < KNOWN_USERS_MAX)
+        self.keys.has(retirement) || (is_genuine && self.keys.iter().count() < 2 * RETIREMENTS_MAX)
     }
 
     /// Returns the handle under which a retired key's earlier group messages stand, if they stay with its person.

@@ -229,6 +229,7 @@ impl People {
         if let (Reply::Verify(None), _) | (Reply::Trust(None), None) = (reply, replaces) {
             return Ok(Notice::VerifyCode { user, code: self.me.safety_code(&key), replaces });
         }
+        self.set_flags(user.unmarked(), key, |known| known.is_verified = true);
         self.accept(replaces.unwrap_or(user), key, latest);
         self.questions.sighted.insert(user, (key, false));
         Ok(Notice::Verified { user: self.name_of(user, key), former: replaces.and(Some(user)) })
@@ -303,7 +304,7 @@ impl People {
         self.know(name, old);
         if let Some(person) = self.given(name, self.keys.current(old)) {
             self.accept(person, new, latest);
-            self.report(Notice::Verified { user: person, former: None });
+            self.report_accepted(name, new);
         }
     }
 
@@ -311,8 +312,18 @@ impl People {
     pub(crate) fn accept_claim(&mut self, name: UserName, key: UserKey, latest: u64) -> bool {
         let Some(person) = self.claimed_by(name, key) else { return false };
         self.accept(person, key, latest);
-        self.report(Notice::Verified { user: person, former: None });
+        self.report_accepted(name, key);
         true
+    }
+
+    /// Says that a person has a new key, for a decision that was not made on this computer's screen.
+    pub(super) fn report_accepted(&mut self, name: UserName, key: UserKey) {
+        let (user, marked) = (self.name_of(name, key), self.known.get(&(name, key)).map(|known| known.user));
+        if let Some((_, is_open)) = marked.and_then(|marked| self.questions.sighted.get_mut(&marked)) {
+            *is_open = false;
+        }
+        self.questions.claims.remove(&user);
+        self.report(Notice::Verified { user, former: marked });
     }
 
     /// Makes a key the person's only one.
@@ -320,7 +331,6 @@ impl People {
         let name = person.unmarked();
         let decision =
             |old, new| Retirement { name, old, new, cutoff: latest, statement: None, is_handled: false };
-        self.set_flags(name, key, |known| known.is_verified = true);
         // This computer may have met the new key first. Groups wait for the user's word all the same.
         let statements = self.keys.iter().filter(|it| it.new == key && !self.is_distinct(name, it.old));
         let earlier = Vec::from_iter(statements.map(|it| it.old).filter(|_| self.key(name) == Some(key)));
@@ -375,8 +385,9 @@ impl People {
 
     /// Follows a computer of release 0.4.0, which cannot say whether a key is a new one of a known person.
     pub(crate) fn adopt_verified(&mut self, name: UserName, key: UserKey, latest: u64) {
-        let is_known = self.known.get(&(name, key)).is_some_and(|known| known.is_verified);
-        if !is_known && !self.accept_claim(name, key, latest) {
+        self.know(name, key);
+        if self.known.get(&(name, key)).is_some_and(|known| !known.is_verified) {
+            self.accept_claim(name, key, latest);
             self.set_flags(name, key, |known| known.is_verified = true);
         }
     }

@@ -15,7 +15,8 @@ pub(crate) struct Retirements {
 }
 
 fn is_same(one: &Retirement, other: &Retirement) -> bool {
-    (one.old, one.new, one.statement.is_some()) == (other.old, other.new, other.statement.is_some())
+    let subject = |it: &Retirement| (it.name, it.old, it.new, it.statement.is_some());
+    subject(one) == subject(other)
 }
 
 /// Returns the keys that these steps lead to from `start`.
@@ -77,6 +78,16 @@ impl Retirements {
         !self.is_retired(key) && self.acceptances().any(|acceptance| acceptance.new == key)
     }
 
+    /// Whether the user has accepted a key in the place of this very one. A statement alone can link any stolen key to it.
+    pub(crate) fn has_replaced(&self, new: UserKey, old: UserKey) -> bool {
+        new != old && self.is_accepted(new) && self.of_person(new).contains(&old)
+    }
+
+    /// Whether a key is retired for all who hear of it, and not only by the user's word.
+    pub(crate) fn has_statement(&self, key: UserKey) -> bool {
+        self.statement_about(key).is_some()
+    }
+
     fn acceptances(&self) -> impl Iterator<Item = &Retirement> + Clone {
         self.iter().filter(|retirement| retirement.is_acceptance())
     }
@@ -112,13 +123,26 @@ impl Retirements {
 
     /// Returns the time up to which the messages of a retired key count.
     ///
-    /// The statement for the accepted key decides, or else the earliest time. So a thief can neither raise nor lower the owner's.
+    /// A thief can put a key of its own before the stolen one, so a key that is no person's outlasts none that has followed it.
     pub(crate) fn cutoff(&self, key: UserKey) -> Option<u64> {
+        let own = self.own_cutoff(key)?;
+        if self.of_person(key).len() > 1 {
+            return Some(own);
+        }
+        Some(self.descendants(key).into_iter().filter_map(|later| self.own_cutoff(later)).fold(own, u64::min))
+    }
+
+    /// The statement for the accepted key decides, or else the earliest time. So a thief can neither raise nor lower the owner's.
+    fn own_cutoff(&self, key: UserKey) -> Option<u64> {
         let all = self.iter().filter(|retirement| retirement.old == key);
-        let leads_to_accepted =
-            |new| self.is_accepted(new) || self.successors(new).iter().any(|it| self.is_accepted(*it));
-        let owners = all.clone().filter(|it| it.statement.is_some() && leads_to_accepted(it.new));
+        let owners = all.clone().filter(|it| it.statement.is_some() && self.leads_to_accepted(it.new, key));
         owners.map(|it| it.cutoff).min().or_else(|| all.map(|it| it.cutoff).min())
+    }
+
+    /// Whether a key is accepted, or is followed by one that is, without a way back to `former`.
+    fn leads_to_accepted(&self, key: UserKey, former: UserKey) -> bool {
+        let steps = self.iter().filter(|it| it.new != former).map(|it| (it.old, it.new));
+        self.is_accepted(key) || reached(key, steps).into_iter().any(|later| self.is_accepted(later))
     }
 
     /// Returns the statements that lead to this key, the oldest first.

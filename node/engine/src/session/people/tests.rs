@@ -189,6 +189,27 @@ fn a_thiefs_statements_neither_crowd_out_the_owner_nor_move_the_cutoff() {
 }
 
 #[test]
+fn a_thiefs_own_keys_before_or_around_the_stolen_one_get_no_later_cutoff() {
+    let mut people = ann();
+    take(&mut people, statement(1, 2, 500)).unwrap();
+    trust(&mut people, 2);
+    for thiefs in [statement(8, 1, NOW), statement(1, 9, 0), statement(9, 1, NOW)] {
+        take(&mut people, thiefs).unwrap();
+    }
+    assert_eq!(people.keys.cutoff(key(1)), Some(500));
+    assert!([8, 9].into_iter().all(|number| people.keys.cutoff(key(number)) <= Some(500)));
+}
+
+#[test]
+fn a_stolen_key_that_names_an_accepted_one_makes_that_no_heir() {
+    let mut people = ann();
+    take(&mut people, statement(1, 2, NOW)).unwrap();
+    trust(&mut people, 2);
+    take(&mut people, statement(7, 2, NOW)).unwrap();
+    assert_eq!([1, 7].map(|old| people.keys.has_replaced(key(2), key(old))), [true, false]);
+}
+
+#[test]
 fn a_code_names_the_whole_key_although_a_thief_has_the_owners_mark() {
     let mut thiefs = key(2);
     thiefs.0[31] ^= 1;

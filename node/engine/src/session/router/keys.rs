@@ -21,6 +21,17 @@ impl Session {
         keys::spread(core, &retirement);
         core.pass_entries_on(&retirement);
         self.carrier.recall(core, old);
+        if !core.people.keys.has_statement(old) {
+            // The carriers don't know, so they get empty parcels in the place of those that they have.
+            let (person, waiting) =
+                (core.people.name_of(name, retirement.new), self.private.queues.stranded());
+            for (id, _) in
+                waiting.into_iter().filter(|(user, _)| *user == person).flat_map(|(_, messages)| messages)
+            {
+                let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
+                self.carrier.dispatch(core, name, old, &content);
+            }
+        }
         if core.people.key(name) == Some(old) {
             self.recall_letters(name);
         }
@@ -67,13 +78,19 @@ impl Session {
         }
     }
 
-    /// Accepts the key that an admin has accepted, if no person is here to compare codes.
+    /// Handles that another user has accepted a key: this user's own, or a member's if no person is here to compare codes.
     pub(super) fn handle_accepted(&mut self, by: UserKey, name: UserName, old: UserKey, new: UserKey) {
         let core = &mut self.core;
-        let is_meant = name != core.config.name
-            && !core.people.keys.is_retired(new)
-            && !core.people.keys.is_accepted(new);
-        if is_meant && core.is_unattended() && self.facts.is_admin_over(core, by, [old, new]) {
+        let is_open = !core.people.keys.is_retired(new) && !core.people.keys.is_accepted(new);
+        if new == core.me {
+            self.facts.note_predecessor(by, old);
+            core.push(Effect::ShareFacts);
+        } else if name != core.config.name
+            && old != core.me
+            && is_open
+            && core.is_unattended()
+            && self.facts.is_admin_over(by, old)
+        {
             let latest = core.latest_time();
             core.update_people(|people| people.accept_after(name, old, new, latest));
         }

@@ -82,6 +82,14 @@ impl Session {
         let Some(group) = self.core.group_with(ids, key) else {
             return log::info!("dropped a farewell of {from}: it is for none of the user's groups");
         };
+        let (core, keys) = (&self.core, &self.core.people.keys);
+        if keys.is_successor(key)
+            && !keys.is_accepted(key)
+            && !core.secrets.is_entitled(group, key)
+            && core.secrets.contains(group)
+        {
+            return log::info!("dropped a farewell of {from}: its key only claims to be a member's");
+        }
         match StoredMessage::decode_all(words) {
             Some(messages) if messages.is_empty() => {}
             Some(messages) if messages.iter().all(|message| message.from == from.unmarked()) => {
@@ -110,15 +118,14 @@ impl Session {
     /// Leaves a group that the user has left on another computer, or tells a member that the user has joined it since.
     fn handle_own_departure(&mut self, node: Option<Incarnation>, ids: &[GroupId], presence: &Presence) {
         let (core, Some(&id)) = (&self.core, ids.first()) else { return };
-        let returned = core.rosters.groups().find(|group| core.known_ids(*group).contains(&id));
+        let returned = core.rosters.groups().find(|group| self.facts.has_had_id(core, *group, id));
         let Some(group) = returned
             .or_else(|| core.groups.entering(id))
             .filter(|_| !presence.is_in && presence.is_genuine())
         else {
             return;
         };
-        // Otherwise a member could show the departure from another group.
-        if returned.is_none() || core.known_ids(group).contains(&presence.group) {
+        if presence.group == id || self.facts.has_had_id(core, group, presence.group) {
             self.merge_choice(DatedChoice { at: presence.at, choice: Choice::Group(group, None) });
         }
         let (core, choices) = (&mut self.core, &self.devices.choices);
@@ -128,7 +135,7 @@ impl Session {
             return;
         }
         let at = choices.date_of(group).max(presence.at.saturating_add(1));
-        let back = Presence::signed(core.letters.user(), presence.group, at, true);
+        let back = Presence::signed(core.letters.user(), id, at, true);
         let members =
             core.view(group).into_iter().flat_map(|view| view.members).map(|member| member.id.incarnation);
         for node in node.map_or_else(|| Vec::from_iter(members), |node| vec![node]) {

@@ -1,6 +1,9 @@
 //! Computers that know less than the group: a laptop on a trip, a restored backup, a desktop that was off.
 
+use decury::base::id::GroupId;
 use decury::base::version::Capabilities;
+use decury_model::payload::note::Note;
+use decury_model::presence::Presence;
 use decury_model::rows::Receipt;
 
 use super::devices::second;
@@ -9,7 +12,7 @@ use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, stop};
 use super::secret::create;
 use super::stories::{away, has_notice, run, typed};
 use super::who_is_who::{accept_key, last_words, press, standing};
-use super::world::{SessionWorld, address};
+use super::world::{SessionWorld, address, group};
 use super::*;
 
 /// Starts a user's program again, so that it cannot reach these nodes.
@@ -136,6 +139,30 @@ fn a_departure_holds_for_a_computer_that_was_off_and_the_user_can_join_again() {
         stop(&mut world, desktop);
         assert_eq!(away(&mut world, ann), ["cid"]);
     }
+}
+
+#[test]
+fn a_departure_from_another_group_makes_no_one_leave() {
+    let mut world = camp();
+    let (core, other) = (&world.nodes[BOB].session.core, GroupId(7));
+    let (id, departure) = (
+        core.rosters.id(group("camp")).unwrap(),
+        Presence::signed(core.letters.user(), other, u64::MAX, false),
+    );
+    let mut facts = world.nodes[CID].restored().facts.remove(&group("camp")).unwrap().facts;
+    facts.earlier.insert(other);
+    let notes =
+        [Note::Facts(id, Box::new(facts)), Note::Presence([id].into_iter().collect(), Box::new(departure))];
+    for user in ["ann", "bob"] {
+        let core = &mut world.nodes[CID].session.core;
+        let node = core.endpoint.find(user.parse().unwrap()).unwrap();
+        notes.iter().for_each(|note| _ = core.send_private(&node, note.encode()).unwrap());
+    }
+    world.pass(10 * SECOND);
+    stop(&mut world, BOB);
+    let bob = come_back(&mut world, BOB, None);
+    run(&mut world, ANN, "still there?");
+    assert_eq!(typed(&mut world, bob, "#camp"), ["still there?"]);
 }
 
 #[test]

@@ -113,6 +113,52 @@ fn every_way_of_saying_yes_shuts_out_the_lost_laptop() {
 }
 
 #[test]
+fn a_founder_who_starts_afresh_continues_the_group_and_carriers_give_the_laptop_nothing() {
+    let mut world = camp();
+    stop(&mut world, ANN);
+    run(&mut world, BOB, "!p ann while lost");
+    let invitation = invite(&mut world, BOB);
+    let fresh = start(&mut world, "ann", None);
+    accept(&mut world, fresh, &invitation);
+    world.pass(5 * SECOND);
+    accept_key(&mut world, BOB, "ann");
+    let laptop = come_back(&mut world, ANN, None);
+    accept_key(&mut world, CID, "ann");
+    run(&mut world, fresh, "after");
+    assert_eq!([BOB, CID, laptop].map(|node| typed(&mut world, node, "#camp").len()), [1, 1, 0]);
+    assert!(!format!("{:?}", world.nodes[laptop].events).contains("while lost"));
+    assert!(typed(&mut world, fresh, "@bob").contains(&"while lost".to_owned()));
+    assert!([BOB, CID, fresh].into_iter().all(|node| !has_notice(&world, node, "merge_refused")));
+}
+
+#[test]
+fn a_member_who_accepts_a_key_before_the_admin_stays_in_the_group_and_is_told_of_the_old_one() {
+    let mut world = camp();
+    enter(&mut world, "bob", ANN, None);
+    accept_key(&mut world, CID, "bob");
+    let views = |world: &SessionWorld| {
+        world.nodes[ANN].events.iter().filter(|it| matches!(it, SessionEvent::View { .. })).count()
+    };
+    let before = views(&world);
+    run(&mut world, CID, "still here");
+    assert_eq!((typed(&mut world, ANN, "#camp"), views(&world)), (vec!["still here".to_owned()], before));
+    assert_eq!(standing(&mut world, CID), ["rekey_awaited"]);
+}
+
+#[test]
+fn a_removed_member_is_not_let_in_by_a_new_key() {
+    let mut world = camp();
+    stop(&mut world, CID);
+    run(&mut world, ANN, "!remove bob");
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    run(&mut world, BOB, "!newkey");
+    let ann = come_back(&mut world, ANN, None);
+    accept_key(&mut world, ann, "bob");
+    assert!(key(&world, cid) == key(&world, ann) && !has_notice(&world, ann, "let_in"));
+}
+
+#[test]
 fn a_finders_new_key_is_asked_about_with_a_code_also_after_the_founder_was_away() {
     let mut world = super::routes::camp();
     let laptop = second(&mut world, BOB);
