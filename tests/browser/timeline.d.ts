@@ -213,7 +213,7 @@ codes: [string, string][],
  */
 choices: Array<NoticeChoice>,
 /**
- * The notice for a person at the page, if `text` tells the user to type something.
+ * The notice for a person at the page, who types no commands.
  */
 page_text: string, };
 export type NoticeChoice = {

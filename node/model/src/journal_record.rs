@@ -256,7 +256,7 @@ impl JournalRecord {
     pub fn person_fact(&self) -> Option<PersonFact> {
         match self {
             Self::UserKeyKnown(known) => Some(PersonFact::Known(*known)),
-            Self::Retired(retirement) => Some(PersonFact::Retired(**retirement)),
+            Self::Retired(retirement) => Some(PersonFact::Retired(retirement.clone())),
             Self::Person(person) => Some(PersonFact::Profile((**person).clone())),
             _ => None,
         }
@@ -595,7 +595,7 @@ impl Restored {
     /// Returns all that is stored about people.
     pub fn person_facts(&self) -> impl Iterator<Item = PersonFact> {
         let known = self.known_users.iter().copied().map(PersonFact::Known);
-        let retired = self.retirements.iter().copied().map(PersonFact::Retired);
+        let retired = self.retirements.iter().copied().map(PersonFact::from);
         known.chain(retired).chain(self.people.iter().cloned().map(PersonFact::Profile))
     }
 }

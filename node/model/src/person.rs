@@ -21,9 +21,15 @@ pub enum PersonFact {
     /// A key has been in contact.
     Known(KnownUser),
     /// A key is no longer in use.
-    Retired(Retirement),
+    Retired(Box<Retirement>),
     /// What a key's user has said about themselves.
     Profile(Person),
+}
+
+impl From<Retirement> for PersonFact {
+    fn from(retirement: Retirement) -> PersonFact {
+        PersonFact::Retired(Box::new(retirement))
+    }
 }
 
 /// A key that this node knows.

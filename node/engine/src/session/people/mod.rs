@@ -131,7 +131,7 @@ impl People {
             }
             PersonFact::Retired(new) => {
                 let is_new = !self.keys.has(&new);
-                let Some(retirement) = self.keys.insert(new) else { return };
+                let Some(retirement) = self.keys.insert(*new) else { return };
                 self.outputs.push_back(Output::Record(JournalRecord::Retired(Box::new(retirement))));
                 self.outputs.extend(is_new.then_some(Output::Retired(retirement)));
                 retirement.name
@@ -283,7 +283,7 @@ impl People {
             self.know(name, old);
         }
         self.learn(PersonFact::Known(KnownUser::new(self.name_of(name, new), new)));
-        self.learn(PersonFact::Retired(retirement));
+        self.learn(retirement.into());
     }
 
     /// Retires a key that the user had before starting afresh, on a friend's word. It must not be known under another name.
@@ -296,14 +296,14 @@ impl People {
 
     /// Notes that the session has drawn the consequences of a retirement.
     pub(crate) fn set_handled(&mut self, retirement: Retirement) {
-        self.learn(PersonFact::Retired(Retirement { is_handled: true, ..retirement }));
+        self.learn(Retirement { is_handled: true, ..retirement }.into());
     }
 
     /// Returns all facts, for another computer of the user. In this order, a new one gives the same handles and asks nothing.
     pub(crate) fn facts(&self) -> Vec<PersonFact> {
         let known = |is_marked| self.known.values().filter(move |known| known.user.is_marked() == is_marked);
         let known = |is_marked| known(is_marked).copied().map(PersonFact::Known);
-        let retired = self.keys.iter().copied().map(PersonFact::Retired);
+        let retired = self.keys.iter().copied().map(PersonFact::from);
         known(false)
             .chain(known(true))
             .chain(retired)
@@ -322,7 +322,7 @@ impl People {
             }
             PersonFact::Retired(retirement) if self.may_adopt(&retirement) => {
                 let is_news = retirement.is_acceptance() && !self.keys.has(&retirement);
-                self.retire(Retirement { is_handled: false, ..retirement });
+                self.retire(Retirement { is_handled: false, ..*retirement });
                 // That computer may be a thief's, so no conversation moves to another key unseen.
                 if is_news {
                     self.report_accepted(retirement.name, retirement.new);

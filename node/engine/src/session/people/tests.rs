@@ -94,7 +94,7 @@ fn draw_facts(rng: &mut Rng, keys: &[UserKey], signed: KeyChange) -> Vec<PersonF
     for _ in 0..rng.below(8) {
         let [old, new] = [0; 2].map(|_| keys[rng.below(keys.len() as u64) as usize]);
         let statement = Some(signed).filter(|_| rng.chance(1, 2));
-        facts.extend((old != new).then_some(PersonFact::Retired(Retirement {
+        facts.extend((old != new).then_some(PersonFact::from(Retirement {
             name: bob(),
             old,
             new,
@@ -256,7 +256,7 @@ fn another_computer_cannot_retire_this_ones_key_or_forge_a_statement() {
         Retirement { name: bob(), ..decision },
         Retirement { old: key(0), ..Retirement::of(statement(1, 2, 0)) },
     ] {
-        people.adopt(PersonFact::Retired(retirement));
+        people.adopt(PersonFact::from(retirement));
     }
     assert!(people.keys.is_empty());
 }
