@@ -1,16 +1,25 @@
-//! Seeded tests of the decoders for sync, parcels and a user's computers.
+//! Seeded tests of the decoders for notes, sync, parcels and a user's computers.
 
 use std::fmt::Debug;
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, Incarnation, MessageId, UserName};
 use decury::base::rng::Rng;
-use decury::identity::UserKey;
+use decury::identity::{KeyChange, UserKey, UserSecret};
 
 use super::device::{DeviceNote, Status, Welcome};
+use super::holding::Holding;
+use super::note::{GroupIds, Note};
 use super::parcel::{CarrierNote, Parcel, ParcelContent};
 use super::sync::{Answer, Listed, News, Query, Run, RunRow, Scope, SyncNote, Wish};
 use crate::choice::{Choice, DatedChoice};
+use crate::conversation::Continuation;
+use crate::handover::Handover;
+use crate::person::{KnownUser, Person, PersonFact};
+use crate::presence::Presence;
+use crate::retirement::Retirement;
+use crate::roster::RosterEntry;
+use crate::rows::MessageRange;
 use crate::{BadInvitation, INVITATION_MAX, Invitation};
 use crate::{DeviceCode, PairingSecret};
 
@@ -26,17 +35,72 @@ fn bob() -> UserName {
 
 /// Checks that values survive, that no part of one decodes, and that whatever a damaged one decodes to survives too.
 fn check<T: PartialEq + Debug>(values: &[T], encode: fn(&T) -> Bytes, decode: fn(&[u8]) -> Option<T>) {
+    for value in values {
+        let whole = encode(value);
+        assert!((0..whole.len()).all(|len| decode(&whole[..len]).is_none()), "{value:?}");
+    }
+    check_damage(values, encode, decode);
+}
+
+fn check_damage<T: PartialEq + Debug>(values: &[T], encode: fn(&T) -> Bytes, decode: fn(&[u8]) -> Option<T>) {
     let mut rng = Rng::from_seed(1);
     for value in values {
         let whole = encode(value);
         assert_eq!(decode(&whole).as_ref(), Some(value));
-        assert!((0..whole.len()).all(|len| decode(&whole[..len]).is_none()), "{value:?}");
         for _ in 0..1_000 {
             let mut bytes = whole.to_vec();
             bytes[rng.below(whole.len() as u64) as usize] = rng.bits() as u8;
             assert!(decode(&bytes).is_none_or(|damaged| decode(&encode(&damaged)) == Some(damaged)));
         }
     }
+}
+
+fn group_ids() -> GroupIds {
+    [GroupId(1)].into_iter().collect()
+}
+
+fn departure() -> Box<Presence> {
+    Box::new(Presence::signed(&UserSecret::from_bytes(&[1; 32]), GroupId(1), 5, false))
+}
+
+#[test]
+fn notes_about_people_survive() {
+    let members = [(KEY, RosterEntry::new(bob(), 5))].into_iter().collect();
+    let ranges = [MessageRange::of(id())].into_iter().collect();
+    let notes = [
+        Note::Accepted(bob(), KEY, UserKey([8; 32])),
+        Note::Handover(Box::new(Handover { offer: GroupId(2), id: GroupId(1), charter: None, members })),
+        Note::Presence(group_ids(), departure()),
+        Note::NameTaken(GroupId(1)),
+        Note::Holding(Box::new(Holding { group: "camp".parse().unwrap(), is_echo: false, ranges })),
+        Note::Receipt(id()),
+    ];
+    check(&notes, Note::encode, Note::decode);
+}
+
+#[test]
+fn a_note_with_a_tail_begins_with_the_note_of_earlier_releases() {
+    let onward = Continuation { id: GroupId(2), key: None };
+    let invited = [(KEY, bob())].into_iter().collect();
+    let farewell = |presence| Note::Farewell(group_ids(), "last words".into(), presence);
+    let moved = |invited| Note::Moved(group_ids(), onward.clone(), invited);
+    for (earlier, present) in
+        [(farewell(None), farewell(Some(departure()))), (moved(None), moved(Some(invited)))]
+    {
+        assert!(present.encode().starts_with(&earlier.encode()));
+        check_damage(&[earlier, present], Note::encode, Note::decode);
+    }
+}
+
+#[test]
+fn facts_about_people_survive() {
+    let [old, new] = [1, 2].map(|byte| UserSecret::from_bytes(&[byte; 32]));
+    let facts = [
+        PersonFact::Known(KnownUser::new(bob(), KEY)),
+        Retirement::of(KeyChange::signed(bob(), &old, &new, 5)).into(),
+        PersonFact::Profile(Person { display_name: "José".parse().ok(), ..Person::new(bob(), KEY) }),
+    ];
+    check(&[DeviceNote::People(facts.into_iter().collect())], DeviceNote::encode, DeviceNote::decode);
 }
 
 #[test]

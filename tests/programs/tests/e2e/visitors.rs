@@ -101,6 +101,24 @@ fn the_link_opens_the_users_own_page() {
 }
 
 #[test]
+fn a_new_key_ends_every_way_in_that_a_copy_of_the_disk_has() {
+    let world = TestWorld::new();
+    let mut ann = world.node("ann", &HOST);
+    ask(&mut ann, "!j camp --secret");
+    let (mut pia, visit) = admit(&mut ann, "Pia", "pia");
+    let (entrance, link) = (ask(&mut ann, "!visitors on"), ask(&mut ann, "!link"));
+    let mut phone = connect(&ann, secret_of(&link));
+    phone.event(|event| event["event"] == "ready");
+
+    assert_eq!(ask(&mut ann, "!newkey")["kind"], "key_replaced");
+    assert_eq!(phone.closed(), "the key was replaced");
+    pia.event(|event| event["event"] == "denied");
+    for secret in [secret_of(&link), secret_of(&entrance), &visit] {
+        assert_eq!(connect(&ann, secret).closed(), "wrong secret");
+    }
+}
+
+#[test]
 fn a_visitor_joins_a_host_that_does_not_reach_its_own_advertised_address() {
     let world = TestWorld::new();
     let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();

@@ -52,6 +52,15 @@ impl SocketPage {
         while !self.socket.read().unwrap().is_binary() {}
     }
 
+    /// Waits until the node closes the socket, and returns its reason.
+    pub(crate) fn closed(&mut self) -> String {
+        loop {
+            if let Message::Close(frame) = self.socket.read().unwrap() {
+                return frame.unwrap().reason.to_string();
+            }
+        }
+    }
+
     /// Waits for an event for which `is_it` returns true. Panics if the node closes the socket before.
     pub(crate) fn event(&mut self, is_it: impl Fn(&Value) -> bool) -> Value {
         let deadline = Instant::now() + PATIENCE;
