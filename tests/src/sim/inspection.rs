@@ -42,7 +42,8 @@ pub(super) fn check_capabilities(now: Instant, hosts: &[Host], history: &mut Run
     {
         let (learned, all) = match program.endpoint().zip(others.endpoint()) {
             Some((endpoint, peer)) => {
-                (endpoint.shared_capabilities(peer.incarnation()), decury::wire::CAPABILITIES)
+                let both = program.capabilities().shared_with(others.capabilities());
+                (endpoint.shared_capabilities(peer.incarnation()), both)
             }
             None if others.accepts() => {
                 (program.tracker_capabilities(), decury_tracker::protocol::stream::CAPABILITIES)

@@ -200,6 +200,10 @@ impl<P: Person> HostProgram for PersonHost<P> {
         Some(self.rig.session.endpoint())
     }
 
+    fn capabilities(&self) -> Capabilities {
+        decury::wire::CAPABILITIES.with(decury::wire::PEOPLE)
+    }
+
     fn tracker_capabilities(&self) -> Option<Capabilities> {
         self.rig.session.tracker_capabilities()
     }

@@ -97,6 +97,11 @@ pub trait HostProgram {
         None
     }
 
+    /// Returns what the program's endpoint announces, unless its host limits it.
+    fn capabilities(&self) -> Capabilities {
+        decury::wire::CAPABILITIES
+    }
+
     /// Returns the capabilities that the program shares with the tracker that it is connected to.
     fn tracker_capabilities(&self) -> Option<Capabilities> {
         None

@@ -47,6 +47,8 @@ pub struct Present {
     pub hosts: BTreeMap<UserName, UserName>,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
+    /// Their stored titles. Events tell a title only after the group was joined.
+    pub titles: BTreeMap<GroupName, Title>,
     /// The members in each group's view.
     pub members: BTreeMap<GroupName, Vec<MemberSummary>>,
     /// The members who are expected back in each group.
@@ -113,7 +115,7 @@ impl Drawing<'_> {
     }
 
     fn title_of(&self, group: GroupName) -> Option<&Title> {
-        self.reported.groups.get(&group)?.title.as_ref()
+        self.present.titles.get(&group).or_else(|| self.reported.groups.get(&group)?.title.as_ref())
     }
 
     pub(super) fn unread(&self, chat: Chat, coming: &BTreeSet<Key>) -> Unread {
@@ -159,6 +161,7 @@ impl Drawing<'_> {
             return is_removed.then(|| Group { members: Vec::new(), absent: Vec::new(), ..group });
         };
         group.membership = membership;
+        group.title = self.title_of(name).cloned();
         // These are with another computer of the user.
         for member in self.present.members.get(&name)? {
             if member.reached == Reached::Via(self.present.me) && !group.members.contains(&member.name) {

@@ -346,6 +346,10 @@ impl HostProgram for SessionHost {
         Some(self.rig.session.endpoint())
     }
 
+    fn capabilities(&self) -> Capabilities {
+        decury::wire::CAPABILITIES.with(decury::wire::PEOPLE)
+    }
+
     fn tracker_capabilities(&self) -> Option<Capabilities> {
         self.rig.session.tracker_capabilities()
     }

@@ -1,5 +1,7 @@
 //! A group's title. All members keep the same one, but a user does not see that of someone they have blocked.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::GROUPS_MAX;
@@ -67,16 +69,21 @@ impl KnownGroup {
         self.refresh_title(core, group);
     }
 
-    /// Reports the title if a block, or news of its author, has changed what the user may see.
-    pub(super) fn refresh_title(&mut self, core: &mut Core, group: GroupName) {
-        let title = match &self.stored.former_title {
+    /// Returns the title that the user may see.
+    fn visible_title(&self, core: &Core) -> Option<&Title> {
+        match &self.stored.former_title {
             _ if !is_hidden(core, self.stored.facts.details.title_by) => self.stored.facts.title.1.as_ref(),
             Some((former, by)) if !is_hidden(core, *by) => Some(former),
             _ => None,
-        };
-        if title != self.shown_title.as_ref() {
-            self.shown_title = title.cloned();
-            core.emit(SessionEvent::Titled { group, from: None, title: title.cloned() });
+        }
+    }
+
+    /// Reports the title if a block, or news of its author, has changed what the user may see.
+    pub(super) fn refresh_title(&mut self, core: &mut Core, group: GroupName) {
+        let title = self.visible_title(core).cloned();
+        if title != self.shown_title {
+            self.shown_title.clone_from(&title);
+            core.emit(SessionEvent::Titled { group, from: None, title });
         }
     }
 
@@ -91,6 +98,13 @@ impl KnownGroup {
 }
 
 impl Facts {
+    /// Returns the titles that the user may see, also of the groups that this node has yet to join again.
+    pub(crate) fn titles(&self, core: &Core) -> BTreeMap<GroupName, Title> {
+        let titles =
+            self.groups.iter().map(|(&group, known)| Some((group, known.visible_title(core)?.clone())));
+        titles.flatten().collect()
+    }
+
     /// Reports the title of a group that this node has just joined.
     pub(crate) fn show_title(&mut self, core: &mut Core, group: GroupName) {
         let known = self.groups.entry(group).or_default();

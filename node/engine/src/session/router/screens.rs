@@ -121,6 +121,7 @@ impl Session {
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),
+            titles: self.facts.titles(core),
             groups,
             lacking,
         };
