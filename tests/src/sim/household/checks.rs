@@ -267,7 +267,13 @@ fn same_group(duty: &Duty<'_>, one: &Store<'_>, other: &Store<'_>) -> Verdict {
 
 fn same_private((one, here): (&Store<'_>, Chat), (other, there): (&Store<'_>, Chat)) -> Verdict {
     let (own, theirs) = (times(one.disk, here), times(other.disk, there));
-    let differing = own.iter().find(|(id, time)| theirs.get(id) != Some(time));
+    // A limit of the product: a recalled edit or reaction stays where it was written, since a copy could be passed on.
+    let is_recalled_amendment = |id: MessageId| {
+        one.disk.receipts(id).values().any(|receipt| *receipt == Receipt::Failed)
+            && one.disk.messages(here).iter().all(|line| line.id != id)
+    };
+    let differing =
+        own.iter().find(|(id, time)| theirs.get(id) != Some(time) && !is_recalled_amendment(**id));
     require(differing.is_none(), "same private conversation", || {
         format!("{} has {differing:?}, unlike {}", one.host, other.host)
     })

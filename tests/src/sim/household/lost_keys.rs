@@ -52,7 +52,12 @@ impl HouseholdRun<'_> {
         self.evening()?;
 
         self.morning(&[&self.members()[..], &[laptop]].concat());
-        for host in self.friends_of(owner) {
+        let mut answering = self.friends_of(owner);
+        // The accomplice has a vote too, so one follower is no majority, and a person must answer at the Pi.
+        if has_accomplice && owner == FOUNDER && answering.len() == 1 {
+            answering.extend(self.setup.pi().filter(|pi| self.members().contains(pi)));
+        }
+        for host in answering {
             self.confirm_code(host, owner)?;
             self.diary.borrow_mut().users[host.0].is_misled = false;
         }
