@@ -52,11 +52,13 @@ impl HouseholdRun<'_> {
         let code = self.key_on(host).safety_code(&key);
         let comparison = format!("!verify {}", self.setup.name(called).marked(key.mark()));
         let what = format!("the code of {called}");
+        let earlier = self.diary.borrow().users[host.0].questions.len();
         self.choose(host, &what, |question, choice| {
             confirms(question, choice, &code) || choice.command == comparison
         })?;
-        if self.diary.borrow().users[host.0].questions.last().is_some_and(|last| last.kind() == "verify_code")
-        {
+        // Another question may have come after the code.
+        let shows_code = |question: &Notice| question.kind() == "verify_code";
+        if self.diary.borrow().users[host.0].questions.iter().skip(earlier).any(shows_code) {
             self.choose(host, &what, |question, choice| confirms(question, choice, &code))?;
         }
         Ok(())
