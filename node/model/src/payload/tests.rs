@@ -83,7 +83,7 @@ fn a_note_with_a_tail_begins_with_the_note_of_earlier_releases() {
     let onward = Continuation { id: GroupId(2), key: None };
     let invited = [(KEY, bob())].into_iter().collect();
     let farewell = |presence| Note::Farewell(group_ids(), "last words".into(), presence);
-    let moved = |invited| Note::Moved(group_ids(), onward.clone(), invited);
+    let moved = |invited| Note::Moved(group_ids(), onward, invited);
     for (earlier, present) in
         [(farewell(None), farewell(Some(departure()))), (moved(None), moved(Some(invited)))]
     {
