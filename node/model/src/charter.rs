@@ -61,11 +61,28 @@ pub struct Removal {
     pub left: GroupId,
     /// The part of the next keys that the user lacks.
     pub secret: Half,
-    /// The users who get those keys.
+    /// The users who get those keys. The removed key itself gets none, and [says something else](Removal::is_replacement).
     pub stay: Vec<UserKey>,
     /// The users who were removed before, once for each removal. They stay so if the admin who did it is removed. One who is
     /// also in `stay` has been invited again.
     pub gone: Vec<UserKey>,
+}
+
+impl Removal {
+    /// Notes that the key goes only because its user has a new one.
+    ///
+    /// All releases sign and pass on the same fields, so the key stands among those who stay. That lets it in nowhere, unless
+    /// it is also in `gone`.
+    pub fn set_replacement(&mut self) {
+        if self.stay.len() < ROSTER_MAX && !self.gone.contains(&self.key) {
+            self.stay.push(self.key);
+        }
+    }
+
+    /// Whether the key goes only because its user has a new one.
+    pub fn is_replacement(&self) -> bool {
+        self.stay.contains(&self.key)
+    }
 }
 
 fn hash(parts: &[&[u8]]) -> Half {

@@ -24,6 +24,8 @@ pub enum KeyNotice {
     KeyReplaced(UserKey),
     /// Another computer has retired the key that this node uses.
     OwnKeyRetired,
+    /// This user has accepted another key in the place of the one that this node uses.
+    OwnKeyRefused(UserName),
     /// A user's key is retired, and this one claims its place.
     KeyRetired(UserName, Claim),
     /// Several keys claim to be this user's. The one that the user has accepted may be among them.
@@ -58,6 +60,7 @@ impl KeyNotice {
             Self::KeyReplaced(_) | Self::OwnKeyRetired => (None, None),
             Self::KeyRetired(user, _)
             | Self::KeyConflict(user, _)
+            | Self::OwnKeyRefused(user)
             | Self::OtherPerson(user)
             | Self::TrustNeeded(user)
             | Self::Recalled { user, .. } => (None, Some(user)),
@@ -75,6 +78,11 @@ impl KeyNotice {
             Self::OwnKeyRetired => "your key was replaced on another computer, so this one gets no more messages. If you \
                 did that, type !device there, and start this one again with the code. If not, type !newkey and warn your friends"
                 .to_owned(),
+            Self::OwnKeyRefused(user) => format!(
+                "{who} has accepted another key as yours, and no longer exchanges messages with this computer. If you have \
+                 started afresh, use the other computer. If not, someone poses as you: type !newkey and call {who}",
+                who = names.of(*user)
+            ),
             Self::KeyRetired(user, Claim { user: marked, code }) => format!(
                 "is this your {who} with a new key, or someone else? The old key gets nothing more, but a thief could have \
                  replaced it too. Call {who}, who must see this code with !verify: {code}. If so, type !trust {user}; if not, \

@@ -171,6 +171,11 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
         KeyNotice::OwnKeyRetired => "Your key was replaced on another computer, so this one gets no more messages. If you \
             did that, choose “Connect to my other computer” in Settings. If not, choose “Replace my key” there, and warn your friends."
             .to_owned(),
+        KeyNotice::OwnKeyRefused(user) => format!(
+            "{who} has accepted another key as yours, and no longer exchanges messages with this computer. If you have started \
+             afresh, use the other computer. If not, someone poses as you: choose “Replace my key” in Settings, and call {who}.",
+            who = names.of(*user)
+        ),
         KeyNotice::AdminAwaited(group, _) => format!(
             "You are back in #{group} once an admin has accepted your new key. If it has none, continue it as your group, \
              under Advanced in its details."

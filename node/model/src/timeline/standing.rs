@@ -100,6 +100,7 @@ pub fn lasts(notice: &Notice) -> bool {
             | Notice::People(PeopleNotice::LeftOut(..))
             | Notice::Key(
                 KeyNotice::OwnKeyRetired
+                    | KeyNotice::OwnKeyRefused(_)
                     | KeyNotice::KeyRetired(..)
                     | KeyNotice::KeyConflict(..)
                     | KeyNotice::AdminAwaited(..)
@@ -187,7 +188,10 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::Membership(MembershipNotice::Continued(..)),
             Notice::Membership(MembershipNotice::FollowWaits(..)),
         ) => standing.group() == news.group(),
-        (Notice::Key(KeyNotice::OwnKeyRetired), Notice::Key(KeyNotice::KeyReplaced(_))) => true,
+        (
+            Notice::Key(KeyNotice::OwnKeyRetired | KeyNotice::OwnKeyRefused(_)),
+            Notice::Key(KeyNotice::KeyReplaced(_)),
+        ) => true,
         (Notice::KeyChanged { user }, Notice::Verified { user: person, former }) => {
             former.unwrap_or(*person) == *user
         }

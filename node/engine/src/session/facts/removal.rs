@@ -153,10 +153,11 @@ impl Facts {
         let (name, left, secret) =
             (user.unmarked(), core.group_id(group, request.view.order), core.secrets.random());
         let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), charter.removed_so_far());
-        charter.decide(
-            core.letters.user(),
-            Decision::Removal(Removal { key, name, left, secret, stay: keys, gone }),
-        );
+        let mut removal = Removal { key, name, left, secret, stay: keys, gone };
+        if core.people.keys.is_retired(key) {
+            removal.set_replacement();
+        }
+        charter.decide(core.letters.user(), Decision::Removal(removal));
         let visitors = known.dismiss_visitors(core, group, &charter);
         known.stored.facts.roster = stay.iter().copied().collect();
         stay.retain(|(key, _)| *key != core.me);
@@ -265,7 +266,9 @@ impl Facts {
         for &visitor in visitors {
             core.report_change(re, PeopleNotice::Removed(group, visitor));
         }
-        if let Some(known) = self.groups.get(&group).filter(|_| core.secrets.key(group) != before) {
+        if core.secrets.key(group) != before
+            && let Some(known) = self.groups.get(&group)
+        {
             let entitled = known.entitled();
             let others = known
                 .stored
@@ -314,7 +317,7 @@ impl Facts {
         let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);
         for (by, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
             let user = core.people.name_of(removal.name, removal.key);
-            if core.people.keys.is_retired(removal.key) {
+            if core.people.keys.is_retired(removal.key) || removal.is_replacement() {
                 if removal.name != core.config.name {
                     core.report_change(re, KeyNotice::Rekeyed(group, removal.name));
                 }

@@ -31,7 +31,7 @@ struct Told {
 /// Returns what a user may learn of a retirement. A retired key only learns of its own.
 ///
 /// An unattended node cannot compare codes, so it also learns which keys of its fellow members this user has accepted. And
-/// a user who has started afresh learns the own former key.
+/// a user who has started afresh learns the own former key, while that key learns that it is shut out.
 fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Note> {
     let Retirement { name, old, new, statement, .. } = *retirement;
     if core.people.keys.is_retired(reader) && old != reader {
@@ -41,7 +41,13 @@ fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Not
         return Some(Note::KeyChange(Box::new(statement)));
     }
     let is_for_pi = core.people.is_unattended(reader) && core.rosters.companions(reader).contains(&new);
-    (is_for_pi || reader == new).then_some(Note::Accepted(name, old, new))
+    let is_shut_out = reader == old && new != core.me && !core.people.keys.has_statement(old);
+    (is_for_pi || is_shut_out || reader == new).then_some(Note::Accepted(name, old, new))
+}
+
+/// Whether a node understands the notes. Today's say so before their cards come, and so hear of their retirement before any receipt.
+fn reads_news(core: &Core, node: Incarnation) -> bool {
+    core.knows_people(node) || core.knows_identities(node)
 }
 
 impl KeyNews {
@@ -50,7 +56,7 @@ impl KeyNews {
         if core.people.keys.is_empty() {
             return;
         }
-        self.0.retain(|node, _| core.knows_identities(*node));
+        self.0.retain(|node, _| reads_news(core, *node));
         let others = core.users_in_reach().into_iter().filter_map(|user| core.endpoint.find(user));
         let nodes: Vec<Correspondent> = others.chain(core.endpoint.nodes_of(core.me)).collect();
         for node in nodes {
@@ -58,7 +64,7 @@ impl KeyNews {
             let is_known = core.people.key(node.name) == Some(key)
                 || core.rosters.lists(key)
                 || core.people.keys.is_retired(key);
-            if !is_known || !core.knows_identities(node.incarnation) {
+            if !is_known || !reads_news(core, node.incarnation) {
                 continue;
             }
             let new = Told { user: node.name, count: 0, is_unattended: core.people.is_unattended(key) };

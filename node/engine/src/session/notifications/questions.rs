@@ -55,6 +55,9 @@ fn summary(core: &Core, notice: &Notice) -> Option<String> {
             format!("{} has a new key", name(user))
         }
         Notice::Key(KeyNotice::OwnKeyRetired) => "Your key was replaced on another computer".to_owned(),
+        Notice::Key(KeyNotice::OwnKeyRefused(user)) => {
+            format!("{} has accepted another key as yours", name(user))
+        }
         _ => return None,
     })
 }

@@ -20,7 +20,7 @@ use decury::identity::{KeyChange, UserKey};
 use decury_model::journal_record::KNOWN_USERS_MAX;
 use decury_model::person::{KnownUser, PersonFact};
 use decury_model::retirement::Retirement;
-use decury_model::{JournalRecord, PeopleNotice, SessionEvent};
+use decury_model::{JournalRecord, KeyNotice, PeopleNotice, SessionEvent};
 use thiserror::Error;
 
 use profiles::Profiles;
@@ -53,6 +53,8 @@ pub(crate) struct People {
     questions: Questions,
     /// The users for whom there was no room. Known users are never displaced, or a flood of names could free theirs.
     refused: Recent<UserName, ()>,
+    /// The known keys that have accepted another key as this user's. They say so at each meeting, so this is not stored.
+    refusers: BTreeSet<UserKey>,
     outputs: VecDeque<Output>,
 }
 
@@ -94,6 +96,7 @@ impl People {
             handles: Handles::default(),
             questions: Questions::default(),
             refused: Recent::new(KNOWN_USERS_MAX),
+            refusers: BTreeSet::new(),
             outputs: VecDeque::new(),
         };
         people.give(name, Some(me));
@@ -214,6 +217,18 @@ impl People {
     /// Whether a handle leads to a retired key, so that nothing may be sent to it.
     pub(crate) fn has_retired_key(&self, user: UserName) -> bool {
         self.key(user).is_some_and(|key| self.keys.is_retired(key))
+    }
+
+    /// Whether a user drops what this computer writes, as far as is known here.
+    pub(crate) fn refuses_me(&self, user: UserName) -> bool {
+        self.keys.is_retired(self.me) || self.key(user).is_some_and(|key| self.refusers.contains(&key))
+    }
+
+    /// Notes that a user has accepted another key in the place of this user's. That concerns only the two of them.
+    pub(crate) fn note_refusal(&mut self, user: UserName, key: UserKey) {
+        if self.known.contains_key(&(user.unmarked(), key)) && self.refusers.insert(key) {
+            self.report(KeyNotice::OwnKeyRefused(user));
+        }
     }
 
     /// Makes a key known. A connection alone must not do that, or one node could claim any number of names.

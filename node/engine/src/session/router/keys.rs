@@ -78,15 +78,23 @@ impl Session {
         }
     }
 
-    /// Handles that another user has accepted a key: this user's own, or a member's if no person is here to compare codes.
-    pub(super) fn handle_accepted(&mut self, by: UserKey, name: UserName, old: UserKey, new: UserKey) {
+    /// Handles that another user has accepted a key: this user's own, one in its place, or a member's if no person is here to
+    /// compare codes.
+    pub(super) fn handle_accepted(
+        &mut self,
+        (from, by): (UserName, UserKey),
+        name: UserName,
+        old: UserKey,
+        new: UserKey,
+    ) {
         let core = &mut self.core;
         let is_open = !core.people.keys.is_retired(new) && !core.people.keys.is_accepted(new);
         if new == core.me {
             self.facts.note_predecessor(by, old);
             core.push(Effect::ShareFacts);
+        } else if old == core.me {
+            core.update_people(|people| people.note_refusal(from, by));
         } else if name != core.config.name
-            && old != core.me
             && is_open
             && core.is_unattended()
             && self.facts.is_admin_over(by, old)

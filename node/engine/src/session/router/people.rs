@@ -241,7 +241,7 @@ impl Session {
                 core.take_stamp(from, key, Stamp { micros: core.time_of_day(), name: Some(name) });
             }
             Note::Name(_) => {}
-            Note::Accepted(name, old, new) => self.handle_accepted(key, name, old, new),
+            Note::Accepted(name, old, new) => self.handle_accepted((from, key), name, old, new),
             Note::Facts(id, facts) => self.facts.receive(core, ReceivedFacts { from: key, id, facts }),
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }

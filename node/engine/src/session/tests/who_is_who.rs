@@ -340,3 +340,46 @@ fn a_second_computer_knows_all_that_the_first_does_about_people_and_reports_no_p
     let chat = format!("@{}", marked(&world, other));
     assert_eq!(typed(&mut world, laptop, &chat), ["hello"]);
 }
+
+/// Lets Bob start afresh while his laptop is off. Only Ann accepts the new key.
+fn start_afresh(world: &mut SessionWorld, ann: usize) -> usize {
+    let invitation = invite(world, ann);
+    let fresh = start(world, "bob", None);
+    accept(world, fresh, &invitation);
+    world.pass(5 * SECOND);
+    accept_key(world, ann, "bob");
+    fresh
+}
+
+#[test]
+fn the_computer_that_a_fresh_start_has_replaced_is_told_so_and_shows_no_delivery() {
+    let mut world = camp();
+    stop(&mut world, ANN);
+    stop(&mut world, CID);
+    run(&mut world, BOB, "!p ann written before");
+    stop(&mut world, BOB);
+    let ann = come_back(&mut world, ANN, None);
+    let fresh = start_afresh(&mut world, ann);
+
+    let laptop = come_back(&mut world, BOB, None);
+    assert_eq!(noticed(&world, laptop, "own_key_refused"), ["ann"]);
+    assert!(standing(&mut world, laptop).contains(&"own_key_refused"));
+    assert_eq!(code(&run(&mut world, laptop, "!p ann hello")), Some(ErrorCode::NotAllowed));
+    assert!(!world.nodes[laptop].events.iter().any(|event| matches!(event, SessionEvent::Receipt { .. })));
+    assert!(!has_notice(&world, fresh, "own_key_refused"));
+}
+
+#[test]
+fn members_who_have_not_accepted_a_fresh_start_see_no_removal() {
+    let mut world = camp();
+    let dee = enter(&mut world, "dee", ANN, None);
+    stop(&mut world, dee);
+    stop(&mut world, BOB);
+    start_afresh(&mut world, ANN);
+    stop(&mut world, ANN);
+    let dee = come_back(&mut world, dee, None);
+    for node in [CID, dee] {
+        assert_eq!(noticed(&world, node, "rekeyed"), ["bob"]);
+        assert!(!has_notice(&world, node, "removed"));
+    }
+}
