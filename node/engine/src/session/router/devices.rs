@@ -13,7 +13,7 @@ use decury_model::rows::Receipt;
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
-use crate::session::context::JoinIntent;
+use crate::session::context::{GroupState, JoinIntent};
 
 impl Session {
     /// Handles a note from a node that has the user's key.
@@ -109,9 +109,13 @@ impl Session {
         match choice {
             _ if core.phase.is_over() => {}
             Choice::Group(group, Some((order, key))) => self.adopt_group(group, order, key),
-            Choice::Group(group, None) if core.returns_to(group) => {
-                self.act_on(None, Some(group), GroupAction::Leave);
-            }
+            Choice::Group(group, None) if core.returns_to(group) => match core.groups.get(group) {
+                // The members keep this computer out, so a departure after the join would come when the user is back.
+                Some(GroupState::Asking(_) | GroupState::Joining { .. }) => {
+                    self.groups.leave_on_request(core, None, group);
+                }
+                _ => self.act_on(None, Some(group), GroupAction::Leave),
+            },
             Choice::Group(_, None) => {}
             Choice::Keep(group, is_on) => {
                 self.devices.choices.choose(core, choice);

@@ -142,6 +142,29 @@ fn a_departure_holds_for_a_computer_that_was_off_and_the_user_can_join_again() {
 }
 
 #[test]
+fn a_computer_that_was_kept_out_does_not_repeat_the_departure_when_its_user_is_back() {
+    let mut world = camp();
+    let laptop = second(&mut world, CID);
+    stop(&mut world, laptop);
+    run(&mut world, CID, "!e");
+    let invitation = invite(&mut world, ANN);
+    world.peers = vec![world::address(ANN)];
+    let laptop = world.restart(laptop);
+    super::people::boot(&mut world, laptop, None);
+    world.wait(laptop, |event| matches!(event, SessionEvent::Left { .. }));
+    let has_joined = |event: &SessionEvent| matches!(event, SessionEvent::Joined { .. });
+    assert!(!world.nodes[laptop].events.iter().any(has_joined), "it has waited for the end of its join");
+
+    accept(&mut world, CID, &invitation);
+    world.pass(30 * SECOND);
+    run(&mut world, ANN, "welcome back");
+    assert_eq!(super::people::noticed(&world, ANN, "member_left"), ["cid"]);
+    for node in [CID, laptop] {
+        assert_eq!(typed(&mut world, node, "#camp"), ["welcome back"]);
+    }
+}
+
+#[test]
 fn a_departure_from_another_group_makes_no_one_leave() {
     let mut world = camp();
     let (core, other) = (&world.nodes[BOB].session.core, GroupId(7));
