@@ -3,6 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
+use decury::identity::GroupKey;
 
 use super::invitation::Invitation;
 use super::sanitise::is_unsafe;
@@ -79,6 +80,14 @@ pub fn follow_text(invitation: &Invitation) -> Bytes {
 pub fn is_follow_text(text: &[u8]) -> bool {
     let after_group = text.strip_prefix(b"#").and_then(|rest| rest.splitn(2, |&byte| byte == b' ').nth(1));
     after_group.is_some_and(|rest| rest.starts_with(FOLLOW.as_bytes()))
+}
+
+/// Returns the group's key in such a message.
+pub fn key_to_follow(text: &[u8]) -> Option<GroupKey> {
+    if !is_follow_text(text) {
+        return None;
+    }
+    InvitationLine::read_follow_text(text)?.invitation.key
 }
 
 /// Checks that an invitation in a message is safe to show, and survives both ways of writing it, for the fuzzer.

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::Correspondent;
-use decury::identity::UserKey;
+use decury::identity::{GroupKey, UserKey};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::obstacle::AbsenceCause;
@@ -86,6 +86,8 @@ pub(crate) enum Effect {
     Rekeyed(GroupName),
     /// This node's user has been removed from a group.
     Expelled(GroupName),
+    /// The message that advises a user to follow to this key has waited, and is now on its way.
+    RepeatOffer(UserName, GroupKey),
     /// A user must get this private message.
     Tell(UserName, Bytes),
     /// Members in reach may carry something, or wait for something that this node carries.

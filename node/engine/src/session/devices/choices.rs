@@ -28,8 +28,10 @@ fn of_person(me: UserKey, person: &Person) -> Choice {
 
 /// Release 0.4.0 gives the name to the key, so it must not hear of one with a mark.
 fn of_verified(core: &Core, user: UserName) -> Option<Choice> {
-    let key = core.people.key(user).filter(|_| !user.is_marked() && core.people.is_verified(user))?;
-    Some(Choice::Verified(user, key))
+    if user.is_marked() || !core.people.is_verified(user) {
+        return None;
+    }
+    Some(Choice::Verified(user, core.people.key(user)?))
 }
 
 impl Choices {

@@ -90,9 +90,12 @@ impl KnownGroup {
 
     /// Tells the founder of a continuation all that it may not know.
     fn hand_facts_over(&self, core: &mut Core, group: GroupName, by: UserKey) {
-        let offer = self.stored.continuations.get(&by).filter(|_| self.stored.terms.contains_key(&by));
+        // Release 0.4.0 names no terms, and takes no handover.
+        if !self.stored.terms.contains_key(&by) {
+            return;
+        }
         let (Some(offer), Some(id), Some(entry)) =
-            (offer, core.rosters.id(group), core.rosters.get(group, by))
+            (self.stored.continuations.get(&by), core.rosters.id(group), core.rosters.get(group, by))
         else {
             return;
         };
@@ -158,7 +161,9 @@ impl Facts {
         known.stored.continuations.insert(by, to);
         let is_wanted = known.stored.terms.remove(&by).is_some_and(|terms| terms.is_wanted);
         known.stored.terms.retain(|member, _| known.stored.continuations.contains_key(member));
-        if let Some(invited) = invited.filter(|_| to.key.is_some()) {
+        if to.key.is_some()
+            && let Some(invited) = invited
+        {
             known.stored.terms.insert(by, Terms { ids: ids.into_iter().collect(), invited, is_wanted });
         }
         if known.stored != before {
@@ -292,7 +297,9 @@ impl Facts {
             let known = self.groups.get(&group).filter(|known| !known.stored.continuations.is_empty());
             let Some(by) = known.and_then(|known| known.due_offer(core, group)) else { continue };
             // An unattended node has the word of the people who have followed.
-            if let Some(name) = core.rosters.name_of(by).filter(|_| core.is_unattended()) {
+            if core.is_unattended()
+                && let Some(name) = core.rosters.name_of(by)
+            {
                 let latest = core.latest_time();
                 core.update_people(|people| people.accept_claim(name, by, latest));
             }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
-use decury::identity::UserKey;
+use decury::identity::{GroupKey, UserKey};
 use decury_model::charter::{Charter, ROSTER_MAX};
 use decury_model::handover::Handover;
 use decury_model::payload::note::Note;
@@ -22,15 +22,31 @@ fn merge_removals(origin: &mut Charter, theirs: &Charter) -> BTreeSet<UserKey> {
 impl KnownGroup {
     /// Offers the continuation to a member. One who is new to this computer must first learn whose key this is.
     pub(super) fn send_offer(&self, core: &mut Core, group: GroupName, name: UserName, key: UserKey) {
+        // Release 0.4.0 has kept no founding.
+        let first_key =
+            self.stored.founding.as_ref().map(|founding| founding.key).or(core.secrets.key(group));
         let statements =
             core.people.keys.leading_to(core.me).into_iter().map(|it| Note::KeyChange(Box::new(it)));
-        if let Some(offer) = self.offer(core, group) {
+        if let Some(offer) = first_key.and_then(|first_key| self.offer(core, group, first_key)) {
             statements.chain([offer]).for_each(|note| core.push(Effect::Announce(name, key, Box::new(note))));
         }
     }
 }
 
 impl Facts {
+    /// Repeats the offer of the continuation with this key, since the first one may wait in a mailbox that the user cannot reach.
+    pub(crate) fn repeat_offer(&self, core: &mut Core, user: UserName, group_key: GroupKey) {
+        let (Some(key), Some(founded)) = (core.people.key(user), Charter::founded(core.me, group_key)) else {
+            return;
+        };
+        for (&group, known) in &self.groups {
+            let is_meant = known.stored.facts.charter.as_ref().is_some_and(|it| it.blank() == founded);
+            if is_meant && known.entitled().contains(&key) {
+                known.send_offer(core, group, user.unmarked(), key);
+            }
+        }
+    }
+
     /// Makes the continuation again if a removed user has been invited, and notes the members whom this computer did not know.
     pub(crate) fn take_handover(&mut self, core: &mut Core, from: UserKey, handover: Handover) {
         let is_meant = |(group, known): &(&GroupName, &mut KnownGroup)| {
@@ -43,11 +59,8 @@ impl Facts {
         };
         let (entitled, is_stale) = (known.entitled(), !core.known_ids(group).contains(&handover.id));
         let Some(founding) = &mut known.stored.founding else { return };
-        if let Some((origin, theirs)) = founding
-            .origin
-            .as_mut()
-            .zip(handover.charter.as_ref())
-            .filter(|_| !founding.arrived.contains(&from))
+        if !founding.arrived.contains(&from)
+            && let (Some(origin), Some(theirs)) = (&mut founding.origin, &handover.charter)
         {
             let is_back =
                 |key: &UserKey| handover.members.iter().any(|(member, _)| member == key) || *key == from;
@@ -64,8 +77,8 @@ impl Facts {
         let is_made_again = !founding.removed.is_disjoint(&entitled);
         known.leave_id(handover.id);
         known.save(core, group);
-        if let Some(name) = core.rosters.name_of(from).filter(|_| (is_stale || !is_current) && !is_made_again)
-        {
+        let needs_offer = (is_stale || !is_current) && !is_made_again;
+        if needs_offer && let Some(name) = core.rosters.name_of(from) {
             known.send_offer(core, group, name, from);
         }
         core.push(Effect::ShareFacts);

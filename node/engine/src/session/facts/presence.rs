@@ -105,7 +105,10 @@ impl Facts {
 
     /// Shows a user's departure to a computer of that user that tries to enter. It tries again if the datagram is lost.
     pub(crate) fn handle_turned_away(&self, core: &mut Core, group: GroupName, node: Incarnation) {
-        let user = core.endpoint.certificate(node).map(|its| its.user).filter(|_| core.knows_people(node));
+        if !core.knows_people(node) {
+            return;
+        }
+        let user = core.endpoint.certificate(node).map(|its| its.user);
         let presence =
             user.and_then(|user| self.groups.get(&group)?.stored.presences.get(&user)).filter(|it| !it.is_in);
         if let Some((presence, id)) = presence.zip(core.rosters.id(group)) {

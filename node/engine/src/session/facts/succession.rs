@@ -75,9 +75,8 @@ impl KnownGroup {
         members
     }
 
-    /// Returns the note that invites a member to the continuation that the user has founded.
-    pub(super) fn offer(&self, core: &Core, group: GroupName) -> Option<Note> {
-        let key = self.stored.founding.as_ref()?.key;
+    /// Returns the note that invites a member to the continuation that the user has founded with this key.
+    pub(super) fn offer(&self, core: &Core, group: GroupName, key: GroupKey) -> Option<Note> {
         let entitled = self.entitled();
         let invited =
             self.stored.facts.roster.iter().filter(|(key, _)| **key != core.me && entitled.contains(key));

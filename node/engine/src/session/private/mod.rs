@@ -116,9 +116,12 @@ impl PrivateMessages {
         } else if to == core.config.name {
             let text = format!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
-        } else if core.people.keys.is_retired(core.me) && re.is_some() {
+        } else if core.people.refuses_me(to) && re.is_some() {
             let text = Sentence::advising(
-                "this computer's key is retired, so others drop what it writes",
+                format!(
+                    "this computer's key is retired, so {} drops what it writes",
+                    core.people.names().of(to)
+                ),
                 "type !newkey first",
             );
             core.error(re, ErrorCode::NotAllowed, text);
@@ -226,6 +229,11 @@ impl PrivateMessages {
                 core.give_up_private(to, id);
                 continue;
             }
+            if message.status != KnownStatus::Nothing
+                && let Some(key) = invitation_line::key_to_follow(&message.text)
+            {
+                core.push(Effect::RepeatOffer(to, key));
+            }
             let payload = private_codec::encode(message.id, &message.text);
             match core.send_private(node, payload) {
                 Ok(id) => {
@@ -324,7 +332,7 @@ impl PrivateMessages {
     pub(crate) fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
         let Some(PrivateMessage { re, id, text, status, .. }) = self.queues.confirm(by, id) else { return };
         // A node acknowledges what a retired key sends, and then drops it.
-        if core.people.keys.is_retired(core.me) {
+        if core.people.refuses_me(by) {
             core.give_up_private(by, id);
             let text = private_codec::text(id, text).excerpt();
             let text = format!("{by} may not get {text}, because this computer's key is retired");

@@ -152,6 +152,7 @@ impl Session {
                 self.keeper.handle_rekeyed(core, group);
             }
             Effect::Expelled(group) => self.act_on(None, Some(group), GroupAction::Leave),
+            Effect::RepeatOffer(to, key) => self.facts.repeat_offer(core, to, key),
             Effect::Tell(to, text) => self.write(None, to, text),
             Effect::ReceiptsDue => self.receipts.look(core, &self.keeper),
             Effect::ProgressDue => self.progress.look(core, &self.keeper),

@@ -126,3 +126,16 @@ fn a_departure_is_reported_after_the_last_message_in_total_order() {
     let mut earlier = world.nodes[ANN].events.iter().take_while(|event| !is_notice(event, "member_left"));
     assert!(earlier.any(|event| matches!(event, in_group!({ text, .. }) if text.safe() == "last")));
 }
+
+#[test]
+fn the_advice_to_follow_works_although_the_offer_waits_at_a_tracker_that_is_down() {
+    let mut world = super::routes::camp();
+    stop(&mut world, ANN);
+    stop(&mut world, CID);
+    run(&mut world, BOB, "!secret ann");
+    world.stop_tracker();
+    let cid = come_back(&mut world, CID, None);
+    assert!(typed(&mut world, cid, "@bob")[0].contains("!follow"));
+    assert!(is_notice(&run(&mut world, cid, "!follow"), "followed"));
+    assert_eq!(key(&world, cid), key(&world, BOB));
+}
