@@ -96,6 +96,24 @@ fn a_withdrawal_among_the_missed_messages_reaches_a_member_who_first_meets_a_new
 }
 
 #[test]
+fn a_newcomer_learns_that_a_message_from_before_it_joined_is_withdrawn() {
+    let mut world = camp();
+    write(&mut world, ANN, ["regretted"]);
+    stop(&mut world, CID);
+    stop(&mut world, BOB);
+    run(&mut world, ANN, "!unsend last");
+    write(&mut world, ANN, numbers(150));
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    write(&mut world, cid, ["later than the withdrawal"]);
+    let dee = enter(&mut world, "dee", cid, None);
+    stop(&mut world, cid);
+    assert_eq!(stored(&mut world, dee, "#camp")[0], "regretted");
+    come_back(&mut world, ANN, None);
+    assert!(!stored(&mut world, dee, "#camp").contains(&"regretted".to_owned()));
+}
+
+#[test]
 fn those_who_write_at_different_times_read_one_order() {
     let mut world = camp();
     let mut nodes =
