@@ -7,7 +7,7 @@ use decury_model::{Arrival, MessageRef, Origin};
 use super::devices::{second, unread};
 use super::people::{ANN, BOB, CID, boot, enter, start, stop};
 use super::secret::create;
-use super::stories::stored;
+use super::stories::{run, stored};
 use super::world::{SessionWorld, address, group};
 use super::*;
 
@@ -44,6 +44,19 @@ fn keep(world: &mut SessionWorld, node: usize) {
     world.submit(node, Command::Keep { group: group("camp"), is_on: true });
     world.wait(node, |event| is_notice(event, "keep_on"));
     world.pass(SECOND);
+}
+
+#[test]
+fn a_subscription_that_arrives_after_its_users_removal_does_not_count() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    for line in ["!keep off", "!keep"] {
+        run(&mut world, CID, line);
+    }
+    run(&mut world, ANN, "!remove cid");
+    let bob = super::people::come_back(&mut world, BOB, None);
+    let subscribers = world.nodes[bob].session.core.subscribers(group("camp"));
+    assert!(!subscribers.keys().any(|user| user.as_str() == "cid"), "{subscribers:?}");
 }
 
 /// Starts a user's program again, with notifications.
