@@ -51,6 +51,31 @@ impl Wakeup {
     }
 }
 
+/// Finds the earliest of many deadlines, of which most are not set.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Earliest(Wakeup);
+
+const NEVER: Instant = Instant::from_micros(u64::MAX);
+
+impl Default for Earliest {
+    fn default() -> Earliest {
+        Earliest(Wakeup { at: NEVER, reason: "" })
+    }
+}
+
+impl Earliest {
+    #[inline]
+    pub(crate) fn offer(&mut self, at: Option<Instant>, reason: &'static str) {
+        if let Some(at) = at.filter(|at| *at < self.0.at) {
+            self.0 = Wakeup { at, reason };
+        }
+    }
+
+    pub(crate) fn wakeup(self) -> Option<Wakeup> {
+        (self.0.at < NEVER).then_some(self.0)
+    }
+}
+
 /// A state machine that communicates over UDP.
 pub trait Machine {
     /// Handles a datagram. Garbage is counted and never an error. The bytes may be decoded in place.

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use arrayvec::ArrayString;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
@@ -167,7 +168,18 @@ impl fmt::Display for ViewId {
 
 impl fmt::Display for MessageId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.sender, self.count)
+        // JSON mode prints this with each message, and `write!` would take four times as long.
+        let (mut text, mut digits) = (ArrayString::<48>::new(), itoa::Buffer::new());
+        for place in (0..16).rev() {
+            text.push(char::from(
+                b"0123456789abcdef"[(self.sender.incarnation.0 >> (4 * place)) as usize & 15],
+            ));
+        }
+        text.push('.');
+        text.push_str(digits.format(self.sender.join));
+        text.push('-');
+        text.push_str(digits.format(self.count));
+        f.write_str(&text)
     }
 }
 

@@ -19,6 +19,13 @@ impl<T, const N: usize> List<T, N> {
         List(Vec::new())
     }
 
+    /// Takes the first `N` items.
+    #[inline]
+    pub(crate) fn of(mut items: Vec<T>) -> Self {
+        items.truncate(N);
+        List(items)
+    }
+
     /// Appends an item, or returns it if the list is full.
     pub fn try_push(&mut self, item: T) -> Result<(), T> {
         if self.0.len() == N {

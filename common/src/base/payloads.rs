@@ -45,6 +45,7 @@ impl Payloads {
     }
 
     /// Returns the number of messages.
+    #[inline]
     pub fn len(&self) -> usize {
         usize::from(self.len)
     }
@@ -74,12 +75,24 @@ impl Payloads {
     /// Takes the first message.
     #[inline]
     pub fn pop(&mut self) -> Option<Bytes> {
-        self.len = self.len.checked_sub(1)?;
+        if self.is_empty() {
+            return None;
+        }
         if !self.is_packed {
+            self.len = 0;
             return Some(std::mem::take(&mut self.bytes));
         }
-        let len = usize::from(self.bytes.get_u16_le());
-        Some(self.bytes.split_to(len))
+        Some(self.split_first())
+    }
+
+    /// Takes the first of the packed messages.
+    #[inline(always)]
+    pub(crate) fn split_first(&mut self) -> Bytes {
+        debug_assert!(self.is_packed);
+        self.len -= 1;
+        let len = usize::from(u16::from_le_bytes([self.bytes[0], self.bytes[1]]));
+        self.bytes.advance(PREFIX);
+        self.bytes.split_to(len)
     }
 }
 

@@ -1,12 +1,11 @@
 //! Seals and opens casts: datagrams that go to all members of a view at once, by IP multicast.
 //!
-//! A cast is sealed like any datagram, with a key that all its receivers know. So each of them could forge one. A tag for
-//! each receiver follows, which only the sender and that receiver can compute: an HMAC of the datagram's SHA-256 hash, as
-//! in PBFT (Castro and Liskov, 1999). The cipher's own tag cannot replace the hash, since whoever has the key can steer it.
+//! A cast is sealed like any datagram, with a key that all its receivers know. So each of them could forge one, and a tag for
+//! each receiver follows (`cast_tag.rs`).
 
-use ring::{digest, hmac};
 use subtle::ConstantTimeEq as _;
 
+use super::cast_tag::{TagKey, TagKind, Tagged};
 use super::replay_window::ReplayWindow;
 use crate::base::limits::{CAST_TAG, CHANNEL_OVERHEAD};
 use crate::identity::SecretRng;
@@ -20,8 +19,9 @@ use crate::wire::{DatagramKind, Header};
 pub struct CastSealer {
     cipher: TrafficKey,
     counter: u64,
-    /// Each receiver's keys, in the order of their tags.
-    receivers: Vec<(CastKey, hmac::Key)>,
+    /// Each receiver's keys, in the order of their tags. One that has not been sent its keys gets no tag.
+    receivers: Vec<(CastKey, Option<TagKey>)>,
+    copy: Vec<u8>,
     id: u32,
 }
 
@@ -30,26 +30,17 @@ pub struct CastSealer {
 pub struct CastOpener {
     id: u32,
     cipher: TrafficKey,
-    own: hmac::Key,
+    own: TagKey,
+    copy: Vec<u8>,
     window: ReplayWindow,
-}
-
-fn tag(key: &hmac::Key, hash: &digest::Digest) -> [u8; CAST_TAG] {
-    let mut tag = [0; CAST_TAG];
-    tag.copy_from_slice(&hmac::sign(key, hash.as_ref()).as_ref()[..CAST_TAG]);
-    tag
 }
 
 impl CastSealer {
     /// Draws keys for this many receivers.
     pub fn new(id: u32, receivers: usize, rng: &mut SecretRng) -> Option<CastSealer> {
         let shared = rng.bytes();
-        let receiver = |_| {
-            let own = rng.bytes();
-            (CastKey { id, shared, own }, hmac::Key::new(hmac::HMAC_SHA256, &own))
-        };
-        let receivers = (0..receivers).map(receiver).collect();
-        Some(CastSealer { cipher: TrafficKey::new(&shared)?, counter: 0, receivers, id })
+        let receivers = (0..receivers).map(|_| (CastKey { id, shared, own: rng.bytes() }, None)).collect();
+        Some(CastSealer { cipher: TrafficKey::new(&shared)?, counter: 0, receivers, copy: Vec::new(), id })
     }
 
     /// Returns the number of these keys.
@@ -57,9 +48,13 @@ impl CastSealer {
         self.id
     }
 
-    /// Returns the keys of the receiver whose tag has this place.
-    pub fn key(&self, place: usize) -> CastKey {
-        self.receivers[place].0.clone()
+    /// Returns the keys of the receiver whose tag has this place, and gives it tags from now on.
+    pub(crate) fn key(&mut self, place: usize, kind: TagKind) -> CastKey {
+        let (key, tag_key) = &mut self.receivers[place];
+        if tag_key.is_none() {
+            *tag_key = TagKey::new(kind, &key.own);
+        }
+        key.clone()
     }
 
     /// Seals datagrams that end with room for the cipher's tag, and adds the receivers' tags.
@@ -67,12 +62,17 @@ impl CastSealer {
         let tags = self.receivers.len() * CAST_TAG;
         let mut bytes = Vec::with_capacity(plain.bytes.len() + plain.datagrams().count() * tags);
         for datagram in plain.datagrams_mut() {
-            self.encrypt(self.counter, datagram)?;
+            let counter = self.counter;
             self.counter += 1;
+            self.encrypt(counter, datagram)?;
             bytes.extend_from_slice(datagram);
-            let hash = digest::digest(&digest::SHA256, datagram);
+            let mut tagged = Tagged::new(datagram, counter, &mut self.copy)?;
             for (_, key) in &self.receivers {
-                bytes.extend_from_slice(&tag(key, &hash));
+                let tag = match key {
+                    Some(key) => tagged.tag(key)?,
+                    None => [0; CAST_TAG],
+                };
+                bytes.extend_from_slice(&tag);
             }
         }
         Some(Transmit { to: plain.to, bytes, segment: plain.segment.map(|segment| segment + tags) })
@@ -110,11 +110,12 @@ impl CastSealer {
 
 impl CastOpener {
     /// Prepares the keys that a sender has passed.
-    pub fn new(key: &CastKey) -> Option<CastOpener> {
+    pub(crate) fn new(key: &CastKey, kind: TagKind) -> Option<CastOpener> {
         Some(CastOpener {
             id: key.id,
             cipher: TrafficKey::new(&key.shared)?,
-            own: hmac::Key::new(hmac::HMAC_SHA256, &key.own),
+            own: TagKey::new(kind, &key.own)?,
+            copy: Vec::new(),
             window: ReplayWindow::new(),
         })
     }
@@ -133,7 +134,7 @@ impl CastOpener {
         if !self.window.is_new(counter) {
             return None;
         }
-        let expected = tag(&self.own, &digest::digest(&digest::SHA256, datagram));
+        let expected = Tagged::new(datagram, counter, &mut self.copy)?.tag(&self.own)?;
         if !bool::from(tags.chunks(CAST_TAG).nth(place)?.ct_eq(&expected)) {
             return None;
         }
@@ -159,6 +160,8 @@ mod tests {
     #[test]
     fn each_receiver_opens_a_cast_once_and_cannot_forge_one() {
         let mut sealer = CastSealer::new(7, 3, &mut SecretRng::from_seed([1; 32])).unwrap();
+        let kinds = [TagKind::Gmac, TagKind::Hmac, TagKind::Gmac];
+        let keys = [0, 1, 2].map(|place| sealer.key(place, kinds[place]));
         let (genuine, other) = (cast(&mut sealer, &Frame::Buffer(1)), cast(&mut sealer, &Frame::Buffer(2)));
         let forged = sealer.forge(&genuine, sealer.reveal(&other).unwrap()).unwrap();
         assert_eq!(
@@ -166,7 +169,7 @@ mod tests {
             sealer.reveal(&other).unwrap()[Header::LEN..]
         );
         for place in 0..3 {
-            let mut opener = CastOpener::new(&sealer.key(place)).unwrap();
+            let mut opener = CastOpener::new(&keys[place], kinds[place]).unwrap();
             assert_eq!(opener.open(&mut forged.clone(), place, 3), None);
             assert_eq!(opener.open(&mut genuine.clone(), (place + 1) % 3, 3), None);
             assert!(opener.open(&mut genuine.clone(), place, 3).is_some());
@@ -178,7 +181,7 @@ mod tests {
     fn no_changed_or_shortened_cast_opens() {
         let (mut rng, mut sealer) =
             (Rng::from_seed(1), CastSealer::new(7, 1, &mut SecretRng::from_seed([1; 32])).unwrap());
-        let mut opener = CastOpener::new(&sealer.key(0)).unwrap();
+        let mut opener = CastOpener::new(&sealer.key(0, TagKind::Gmac), TagKind::Gmac).unwrap();
         let genuine = cast(&mut sealer, &Frame::CastProbe);
         for at in 0..genuine.len() {
             let mut changed = genuine.clone();

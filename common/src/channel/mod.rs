@@ -4,6 +4,7 @@
 //! to end, so a relay sees only who writes to whom. It may change nothing but the count of hops.
 
 mod cast;
+mod cast_tag;
 mod cookie;
 mod handshake;
 mod handshake_budget;
@@ -28,6 +29,7 @@ use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng, UserKey};
 use crate::machine::Transmit;
 use crate::wire::{DatagramKind, DecodeError, Header, Packer};
 pub use cast::{CastOpener, CastSealer};
+pub(crate) use cast_tag::TagKind;
 pub use sessions::OpenedSession;
 use sessions::Sessions;
 pub use shares::PeerNeed;

@@ -43,14 +43,19 @@ impl Endpoint {
         self.groups.values().filter_map(Group::cast_sealer)
     }
 
+    /// Returns the next casts. They come first, since what leaves by cast is no longer due for single members.
+    #[inline]
     pub(super) fn poll_cast(&mut self, now: Instant) -> Option<Transmit> {
-        self.groups.values_mut().find_map(|group| group.poll_cast(now, &self.mesh))
+        if !self.uses_casts {
+            return None;
+        }
+        self.groups.quietly().values_mut().find_map(|group| group.poll_cast(now, &self.mesh))
     }
 
     /// Handles a cast. Those of other groups arrive too, and are no error.
     pub(super) fn handle_cast(&mut self, now: Instant, address: SocketAddr, header: Header, cast: &mut [u8]) {
         let from = header.from;
-        let mut groups = self.groups.values_mut();
+        let mut groups = self.groups.quietly().values_mut();
         let Some((sender, group)) = groups.find_map(|group| Some((group.cast_sender(cast, from)?, group)))
         else {
             return;
@@ -60,6 +65,10 @@ impl Endpoint {
             return;
         };
         let (mut frames, mut is_frozen) = (Unpacker::of(frames), false);
+        self.schedule.handle_traffic();
+        if group.take_traffic(now, from, &mut frames) && !frames.has_more() {
+            return;
+        }
         while let Ok(Some((named, frame))) = frames.next_frame() {
             let is_allowed = matches!(
                 frame,
@@ -74,7 +83,6 @@ impl Endpoint {
                 is_frozen |= group.handle_frame(now, &self.mesh, received);
             }
         }
-        self.schedule.handle_traffic();
         self.advance(now, |group| is_frozen && group.id() == section.group);
     }
 }

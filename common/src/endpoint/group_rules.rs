@@ -27,6 +27,11 @@ impl GroupRules {
         let Some(shunned) = self.shunned.get(&group) else { return false };
         channel.certificate(node).is_some_and(|certificate| shunned.contains(&certificate.user))
     }
+
+    #[inline]
+    pub(super) fn shuns_any(&self) -> bool {
+        !self.shunned.is_empty()
+    }
 }
 
 impl Endpoint {

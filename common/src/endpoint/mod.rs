@@ -66,7 +66,6 @@ use crate::identity::Member;
 use crate::machine::{Machine, Transmit, Wakeup};
 use crate::mesh::{ClockOffset, Mesh};
 use crate::multicast::Counters;
-use crate::wire::EncodedSection;
 use app_datagrams::AppDatagrams;
 use conversations::Conversations;
 use former_groups::FormerGroups;
@@ -156,8 +155,6 @@ pub struct Endpoint {
     /// Datagrams that other nodes send each other through this one.
     relay: Relay,
     schedule: TransmitScheduler,
-    /// The section of the last frame about messages. The next datagram probably has it too.
-    last_section: Option<EncodedSection>,
     cursor: EventCursor,
     now: Instant,
     stats: Stats,
@@ -198,7 +195,6 @@ impl Endpoint {
             refusals: Watched::new(RefusalQueue::default()),
             relay: Relay::default(),
             schedule: TransmitScheduler::default(),
-            last_section: None,
             cursor: EventCursor::default(),
             now,
             stats: Stats::default(),

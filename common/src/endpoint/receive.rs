@@ -10,10 +10,10 @@ use crate::base::address::outside_node;
 use crate::base::id::{GroupId, Incarnation, MemberId};
 use crate::base::time::Instant;
 use crate::channel::{OpenError, Opened};
-use crate::group::{Group, Received};
+use crate::group::Received;
 use crate::mesh::Arrival;
 use crate::wire::membership::{JoinRefused, Refusal};
-use crate::wire::{DatagramKind, EncodedSection, Frame, Header, Section, Unpacker};
+use crate::wire::{DatagramKind, Frame, Header, Section, Unpacker};
 
 impl Endpoint {
     pub(super) fn receive(&mut self, now: Instant, from: SocketAddr, bytes: &mut [u8]) {
@@ -55,8 +55,12 @@ impl Endpoint {
     fn handle_frames(&mut self, now: Instant, address: SocketAddr, header: Header, frames: &[u8]) {
         let from = header.from;
         let is_usual = header.hops == 0 && self.mesh.quietly().handle_heard_again(now, from, address);
-        if is_usual && self.take_fragment(now, from, frames) {
-            return;
+        let mut frames = Unpacker::of(frames);
+        if is_usual {
+            self.take_traffic(now, from, &mut frames);
+            if !frames.has_more() {
+                return;
+            }
         }
         let arrival = if header.hops == 0 { Arrival::Direct(address) } else { Arrival::Relayed(address) };
         if !is_usual && !self.mesh.handle_heard(now, from, arrival) {
@@ -69,44 +73,36 @@ impl Endpoint {
         }
     }
 
-    /// Returns the group of a section, for a frame about its messages.
+    /// Takes the frames about the messages of steady views with which a datagram continues. Most datagrams have no others.
     #[inline]
-    fn listener(&mut self, section: Section, from: Incarnation) -> Option<&mut Group> {
-        let group = self.groups.quietly().get_mut(&section.group)?;
-        if self.rules.shuns(group.name(), &self.channel, from) {
-            return None;
+    pub(super) fn take_traffic(&mut self, now: Instant, from: Incarnation, frames: &mut Unpacker<'_>) {
+        for group in self.groups.quietly().values_mut() {
+            let is_shunned = self.rules.shuns_any() && self.rules.shuns(group.name(), &self.channel, from);
+            if !is_shunned && group.take_traffic(now, from, frames) {
+                self.schedule.handle_traffic();
+                if !frames.has_more() {
+                    return;
+                }
+            }
         }
-        self.schedule.handle_traffic();
-        Some(group)
-    }
-
-    /// Takes a datagram that only continues a message in the group that had the last one.
-    #[inline]
-    fn take_fragment(&mut self, now: Instant, from: Incarnation, frames: &[u8]) -> bool {
-        let Some(last) = &self.last_section else { return false };
-        let (section, Some(fragment)) = (last.section, last.further_fragment(frames)) else { return false };
-        self.listener(section, from).is_some_and(|group| group.handle_fragment(now, from, section, &fragment))
-    }
-
-    /// Takes a frame about the messages of a steady view.
-    fn take_traffic(&mut self, now: Instant, received: &Received<'_>) -> bool {
-        let section = received.section;
-        let is_taken =
-            self.listener(section, received.from).is_some_and(|group| group.handle_traffic(now, received));
-        if is_taken && self.last_section.as_ref().is_none_or(|last| last.section != section) {
-            self.last_section = Some(EncodedSection::new(section));
-        }
-        is_taken
     }
 
     /// Routes the frames of one datagram.
     ///
     /// Returns the groups that must be evaluated again, because they got more than messages.
     #[inline(never)]
-    fn route(&mut self, now: Instant, from: Incarnation, arrival: Arrival, datagram: &[u8]) -> Vec<GroupId> {
-        let mut frames = Unpacker::of(datagram);
+    fn route(
+        &mut self,
+        now: Instant,
+        from: Incarnation,
+        arrival: Arrival,
+        mut frames: Unpacker<'_>,
+    ) -> Vec<GroupId> {
         let mut membership_changed: Vec<GroupId> = Vec::new();
         loop {
+            if frames.may_have_traffic() {
+                self.take_traffic(now, from, &mut frames);
+            }
             let (section, frame) = match frames.next_frame() {
                 Ok(Some(frame)) => frame,
                 Ok(None) => break,
@@ -115,16 +111,6 @@ impl Endpoint {
                     self.foreign = arrival.address().map(|from| ForeignDatagram { from, version: None });
                     break;
                 }
-            };
-            let frame = match section {
-                Some(section) => {
-                    let received = Received { from, arrival, section, frame };
-                    if self.take_traffic(now, &received) {
-                        continue;
-                    }
-                    received.frame
-                }
-                None => frame,
             };
             // A change of the view finds all that has come before it ordered and delivered.
             self.pump_queued(now);

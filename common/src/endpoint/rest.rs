@@ -16,6 +16,11 @@ impl Endpoint {
         self.gossip.rest_when_idle();
     }
 
+    /// Whether [`Endpoint::rest_when_idle`] was called.
+    pub(crate) fn rests(&self) -> bool {
+        self.mesh.rests()
+    }
+
     /// Returns the suspicion time that is in force.
     #[doc(hidden)]
     pub fn suspect_after(&self) -> Duration {

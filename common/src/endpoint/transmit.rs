@@ -148,6 +148,10 @@ impl Endpoint {
 
     /// Returns the next frames about messages. All other layers have nothing to send.
     fn poll_traffic(&mut self, now: Instant) -> Option<Transmit> {
+        if let Some(transmit) = self.poll_cast(now) {
+            self.schedule.has_sent = true;
+            return Some(transmit);
+        }
         // A round that an earlier call has begun knows nothing of the input since.
         let mut is_fresh = false;
         loop {
@@ -176,9 +180,8 @@ impl Endpoint {
     /// Packs datagrams with the frames about messages that are due for a member.
     fn pack_traffic(&mut self, now: Instant, node: Incarnation) -> Option<Transmit> {
         let is_shunned = |group: &Group| self.rules.shuns(group.name(), &self.channel, node);
-        let is_plain = !self.mesh.is_heartbeat_due(now, node, true) && !self.groups.values().any(is_shunned);
-        let to = match self.mesh.next_hop(node) {
-            Some(to) if is_plain => to,
+        let to = match self.mesh.plain_hop(now, node) {
+            Some(to) if !(self.rules.shuns_any() && self.groups.values().any(is_shunned)) => to,
             _ => return self.pack(now, node),
         };
         let mut packer = self.channel.packer(node);
@@ -195,10 +198,7 @@ impl Endpoint {
         if self.schedule.served.is_none() {
             self.schedule.sweep = Sweep::Running;
         }
-        // What leaves by cast is no longer due for single members.
-        if self.uses_casts
-            && let Some(transmit) = self.poll_cast(now)
-        {
+        if let Some(transmit) = self.poll_cast(now) {
             return Some(transmit);
         }
         while self.schedule.served.is_none()
@@ -223,8 +223,8 @@ impl Endpoint {
         for group in self.groups.values_mut() {
             group.pump(now);
         }
-        // Idle mode and IP multicast look at all peers for each message.
-        let may_end = !self.mesh.rests() && !self.uses_casts && self.groups.values().all(Group::is_steady);
+        // Idle mode looks at all peers for each message.
+        let may_end = !self.mesh.rests() && self.groups.values().all(Group::is_steady);
         if may_end && matches!(self.schedule.sweep, Sweep::Running) {
             self.schedule.sweep = Sweep::Done(self.outside_timeout());
         }

@@ -12,6 +12,7 @@ use super::{Batch, Delivery, HeldMessage, MissingNumber, Received, VectorClock, 
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, Rank, UserName, ViewId};
 use crate::base::limits::MEMBERS_MAX;
 use crate::base::payloads::Payloads;
+use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
 use crate::identity::{Author, AuthorProof};
 use crate::machine::Wakeup;
@@ -21,11 +22,12 @@ use crate::multicast::{Arrived, Multicast, Spread};
 use crate::order::{Awaited, DeliveryOrder, Order, OrderReport, OrderStamp, Ordered, RankClock};
 use crate::wire::membership::{Holdings, PriorCut};
 use crate::wire::multicast::Head;
-use crate::wire::{Frame, Outgoing, Packer, Section};
+use crate::wire::{EncodedSection, Frame, Outgoing, Packer, Section, Traffic};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ActiveView {
     pub(crate) view: ViewId,
+    pub(super) section: EncodedSection,
     pub(crate) multicast: Multicast,
     pub(super) names: Arc<[UserName]>,
     /// Whether delivery is paused because the application's queue is full.
@@ -71,6 +73,7 @@ impl ActiveView {
         }
         let mut live = ActiveView {
             view: view.id,
+            section: EncodedSection::new(Section { group, view: Some(view.id) }),
             multicast,
             names: view.members.iter().map(|member| member.name).collect(),
             paused: false,
@@ -123,14 +126,25 @@ impl ActiveView {
     pub(crate) fn handle_frame(&mut self, now: Instant, received: &Received<'_>) {
         let Some(from) = self.rank(received.from) else { return };
         match &received.frame {
-            Frame::Data(data) => self.multicast.handle_data(now, from, data),
-            Frame::PacketNumber(number) => self.multicast.handle_packet(now, from, *number),
-            Frame::Acks(acks) => self.multicast.handle_acks(now, from, acks),
             Frame::RepairRequest(request) => self.multicast.handle_request(from, request),
-            Frame::CastKey(_) | Frame::CastProbe | Frame::CastHeard(_) => {
+            Frame::CastKey(_) | Frame::GmacCastKey(_) | Frame::CastProbe | Frame::CastHeard(_) => {
                 self.handle_cast_frame(now, from, received)
             }
-            frame => self.order.handle_frame(from, frame),
+            frame => {
+                if let Some(traffic) = frame.traffic() {
+                    self.handle_traffic(now, from, traffic);
+                }
+            }
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn handle_traffic(&mut self, now: Instant, from: Rank, frame: Traffic<'_>) {
+        match frame {
+            Traffic::Data(data) => self.multicast.handle_data(now, from, data),
+            Traffic::PacketNumber(number) => self.multicast.handle_packet(now, from, number),
+            Traffic::Acks(acks) => self.multicast.handle_acks(now, from, acks),
+            _ => self.order.handle_traffic(from, frame),
         }
     }
 
@@ -146,24 +160,28 @@ impl ActiveView {
         self.multicast.send(now, head, payloads.into_wire());
     }
 
-    /// Whether [`ActiveView::write`] may have something for this member, apart from the frames of IP multicast.
+    /// Whether [`ActiveView::write`] may have something for this member.
     #[inline]
     pub(super) fn is_due(&mut self, now: Instant, to: Rank) -> bool {
-        self.order.is_due(now, to) || self.multicast.is_due(now, to)
+        self.order.is_due(now, to)
+            || self.multicast.is_due(now, to)
+            || self.casting.as_ref().is_some_and(|casting| casting.is_due(to))
     }
 
     pub(crate) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         if self.casting.as_mut().is_some_and(|casting| casting.write(out)) {
             return true;
         }
-        let must_stay_empty = cfg!(debug_assertions)
-            && self.casting.is_none()
-            && !out.packer.has_frames()
-            && !self.is_due(out.now, out.to);
+        // The simulator goes on, and so checks that this is right.
+        let must_stay_empty = !out.packer.has_frames() && !self.is_due(out.now, out.to);
+        if must_stay_empty && !cfg!(debug_assertions) {
+            return false;
+        }
+        out.packer.expect_section(&self.section);
         // A confirmation of the order rides on the multicast's frames too.
         let is_full = self.order.write(out)
             || self.multicast.write(out)
-            || !out.packer.is_empty() && self.order.write(out);
+            || !out.packer.is_empty() && self.order.write_confirmation(out);
         debug_assert!(!must_stay_empty || !out.packer.has_frames(), "is_due has overlooked a frame");
         is_full
     }
@@ -201,19 +219,25 @@ impl ActiveView {
         max: usize,
         out: &mut Deliveries,
     ) -> bool {
-        let mut last = [0; MEMBERS_MAX];
+        let (mut last, mut senders) = ([0; MEMBERS_MAX], RankSet::default());
         self.paused = loop {
             if out.size() >= max {
                 break true;
             }
             let Some(ordered) = self.take() else { break false };
             last[ordered.sender] = ordered.index;
+            senders.insert(ordered.sender);
             out.push(now, Delivery::Batch(self.batch(group, ordered)));
+            if let Some(batch) = out.history.given_up.take() {
+                self.multicast.reuse(batch);
+            }
         };
-        let delivered = last.into_iter().enumerate().filter(|&(_, index)| index > 0);
-        delivered.clone().for_each(|(sender, index)| self.multicast.delivered(now, sender, index));
+        let has_delivered = senders != RankSet::default();
+        for sender in senders {
+            self.multicast.delivered(now, sender, last[sender]);
+        }
         self.multicast.set_behind_history(now, out.behind_history() as u64);
-        delivered.count() > 0
+        has_delivered
     }
 
     /// Returns the next deliverable message. The acknowledgements do not yet say that the application has it.
@@ -365,7 +389,7 @@ impl ActiveView {
         let stored = StoredBatch {
             id: MessageId { sender: self.members[sender], count: of_first(count) },
             from: self.names[sender],
-            clock: VectorClock::new(self.names.clone(), clock),
+            clock: VectorClock::new(&self.names, clock),
             rank: sender as u8,
             proven,
             proof,

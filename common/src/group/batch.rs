@@ -84,6 +84,35 @@ impl Batch {
         self.stored.payloads.size()
     }
 
+    /// Takes the first message, which must not be the last one.
+    ///
+    /// A [`Message`] is large. So this does all else first, and the compiler can build it in the caller's place.
+    #[inline(always)]
+    pub(crate) fn split_first(&mut self) -> Message {
+        debug_assert!(self.len() > 1);
+        let stored = &mut self.stored;
+        let (id, clock, payload) = (stored.id, stored.clock.clone(), stored.payloads.split_first());
+        let (position, sent_at) = (self.position, self.sent_at.take());
+        stored.id.count += 1;
+        stored.clock.tick(stored.rank);
+        self.position = position.map(|position| position.saturating_add(1));
+        Message {
+            group: self.group,
+            view: self.view,
+            from: stored.from,
+            id,
+            clock,
+            position,
+            uniform: self.uniform,
+            placed: self.placed,
+            caught_up: self.caught_up,
+            sent_at,
+            proven: stored.proven,
+            proof: None,
+            payload,
+        }
+    }
+
     /// Returns the names in the batch, to change them.
     pub(crate) fn names_mut(&mut self) -> (&mut UserName, &mut VectorClock) {
         (&mut self.stored.from, &mut self.stored.clock)
@@ -95,6 +124,9 @@ impl Iterator for Batch {
 
     #[inline]
     fn next(&mut self) -> Option<Message> {
+        if self.len() > 1 {
+            return Some(self.split_first());
+        }
         let StoredMessage { id, from, clock, payload, proven, proof } = self.stored.next()?;
         let Batch { group, view, position, uniform, placed, caught_up, .. } = *self;
         self.position = position.map(|position| position.saturating_add(1));
@@ -116,6 +148,7 @@ impl Iterator for Batch {
         })
     }
 
+    #[inline]
     fn size_hint(&self) -> (usize, Option<usize>) {
         (self.stored.payloads.len(), Some(self.stored.payloads.len()))
     }

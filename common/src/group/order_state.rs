@@ -62,8 +62,8 @@ impl Group {
             needs[sender] = needs[sender].saturating_sub(1);
             QueuedMessage {
                 id: MessageId { sender: live.members[sender], count },
-                clock: VectorClock::new(names.clone(), clock),
-                needs: VectorClock::new(names.clone(), needs),
+                clock: VectorClock::new(&names, clock),
+                needs: VectorClock::new(&names, needs),
                 proposed: proposed.and_then(priority),
                 agreed: agreed.and_then(priority),
                 proposals: proposals.into_iter().filter_map(priority).collect(),
@@ -71,7 +71,7 @@ impl Group {
         };
         Some(OrderState {
             queue: queue.into_iter().map(queued).collect(),
-            clock: VectorClock::new(names.clone(), clock),
+            clock: VectorClock::new(&names, clock),
         })
     }
 }

@@ -1,11 +1,10 @@
 //! The frames of messages, while the view stays as it is. They concern neither the membership nor any other layer.
 
-use super::active_view::ActiveView;
+use super::Group;
 use super::leaving::Departure;
-use super::{Group, Received};
-use crate::base::id::{Incarnation, Rank};
+use crate::base::id::Incarnation;
 use crate::base::time::Instant;
-use crate::wire::{Frame, FurtherFragment, Outgoing, Packer, Section};
+use crate::wire::{Outgoing, Packer, Section, Unpacker};
 
 impl Group {
     /// Whether there is a view, and no change of it is promised.
@@ -13,50 +12,26 @@ impl Group {
         self.stage == Departure::Member && self.live.as_ref().is_some_and(|live| !live.multicast.is_frozen())
     }
 
-    /// Returns the view and a member's rank in it, if that is a steady one which the section names.
-    #[inline]
-    fn steady_view(
+    /// Takes the frames about messages with which a datagram continues, if they are for a steady view. Returns whether they are.
+    ///
+    /// All other frames need [`Group::handle_frame`].
+    pub(crate) fn take_traffic(
         &mut self,
         now: Instant,
         from: Incarnation,
-        section: Section,
-    ) -> Option<(&mut ActiveView, Rank)> {
+        frames: &mut Unpacker<'_>,
+    ) -> bool {
         if !self.is_steady() {
-            return None;
-        }
-        let live = self.live.as_mut().filter(|live| Some(live.view) == section.view)?;
-        // A secret group admits the members of its view.
-        let rank = live.rank(from)?;
-        self.now = now;
-        Some((live, rank))
-    }
-
-    /// Handles a frame about messages. Returns false for all others, which need [`Group::handle_frame`].
-    pub(crate) fn handle_traffic(&mut self, now: Instant, received: &Received<'_>) -> bool {
-        use Frame::{Acks, Data, Decided, Decisions, PacketNumber, Proposals};
-        if !matches!(
-            received.frame,
-            Data(_) | PacketNumber(_) | Acks(_) | Proposals(_) | Decisions(_) | Decided(_)
-        ) {
             return false;
         }
-        let Some((live, _)) = self.steady_view(now, received.from, received.section) else { return false };
-        live.handle_frame(now, received);
-        true
-    }
-
-    /// Handles a packet number and a fragment in the same way.
-    #[inline]
-    pub(crate) fn handle_fragment(
-        &mut self,
-        now: Instant,
-        from: Incarnation,
-        section: Section,
-        fragment: &FurtherFragment<'_>,
-    ) -> bool {
-        let Some((live, rank)) = self.steady_view(now, from, section) else { return false };
-        live.multicast.handle_packet(now, rank, fragment.number);
-        live.multicast.handle_data(now, rank, &fragment.data());
+        let Some(live) = &mut self.live else { return false };
+        // A secret group admits the members of its view.
+        let Some(rank) = live.rank(from) else { return false };
+        if !frames.enter(&live.section) {
+            return false;
+        }
+        self.now = now;
+        frames.take_traffic(|frame| live.handle_traffic(now, rank, frame));
         true
     }
 
@@ -71,11 +46,12 @@ impl Group {
     /// Adds the members for which frames about messages may be due.
     pub(crate) fn find_due(&mut self, now: Instant, due: &mut Vec<Incarnation>) {
         let Some(live) = &mut self.live else { return };
-        for rank in live.multicast.others() {
-            if live.is_due(now, rank) {
-                due.push(live.members[rank].incarnation);
-            }
+        let mut ranks = live.order.due(now);
+        live.multicast.add_due(now, &mut ranks);
+        if let Some(casting) = &live.casting {
+            live.multicast.others().filter(|&rank| casting.is_due(rank)).for_each(|rank| ranks.insert(rank));
         }
+        due.extend(ranks.map(|rank| live.members[rank].incarnation));
     }
 
     /// Writes the frames about messages that are due for a node. Returns true if more is due than fitted.

@@ -22,6 +22,17 @@ pub struct AuthorProof {
     signature: Signature,
 }
 
+impl AuthorProof {
+    /// Puts together what the wire has.
+    pub(crate) fn from_parts(author: [u8; 32], messages: u16, [r, s]: [[u8; 32]; 2]) -> AuthorProof {
+        AuthorProof { author: UserKey(author), messages, signature: Signature(r, s) }
+    }
+
+    pub(crate) fn signature_halves(&self) -> [[u8; 32]; 2] {
+        [self.signature.0, self.signature.1]
+    }
+}
+
 /// The author of messages, as the signature names it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Author {

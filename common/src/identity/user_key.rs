@@ -20,7 +20,7 @@ pub struct UserKey(pub [u8; 32]);
 
 /// A user's signature. It has two halves, because serde has no arrays of 64 bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Signature([u8; 32], [u8; 32]);
+pub struct Signature(pub(super) [u8; 32], pub(super) [u8; 32]);
 
 impl Signature {
     fn from_dalek(signature: ed25519_dalek::Signature) -> Signature {

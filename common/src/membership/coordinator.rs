@@ -163,6 +163,7 @@ impl Membership {
                 self.check_by(at, "membership: a member may be stuck");
             }
         }
+        self.roster.applicants(cx.now, cx.mesh).next()?;
         let composition = self.compose(cx, view);
         let grows = composition.members.iter().any(|member| !view.contains(member.id));
         grows.then_some(Reason::TakeIn)

@@ -3,6 +3,7 @@
 //! Older releases get everything with each heartbeat. A peer that reads [`Brief`] ones gets news until it has echoed a
 //! heartbeat that carried them, and all else only if it asks, or now and then.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Mesh;
@@ -70,7 +71,16 @@ impl Peer {
 impl Mesh {
     /// Whether a heartbeat is due for this peer. With `may_ride`, one that is half due counts, since a datagram leaves anyway.
     pub fn is_heartbeat_due(&self, now: Instant, node: Incarnation, may_ride: bool) -> bool {
-        let Some(peer) = self.peers.get(&node) else { return false };
+        self.peers.get(&node).is_some_and(|peer| self.needs_heartbeat(now, peer, may_ride))
+    }
+
+    /// Returns where datagrams for this peer go, unless a heartbeat would ride on them.
+    pub(crate) fn plain_hop(&self, now: Instant, node: Incarnation) -> Option<SocketAddr> {
+        self.next_hop_to(self.peers.get(&node).filter(|peer| !self.needs_heartbeat(now, peer, true))?)
+    }
+
+    #[inline]
+    fn needs_heartbeat(&self, now: Instant, peer: &Peer, may_ride: bool) -> bool {
         let is_early = may_ride && peer.is_brief && !peer.may_rest();
         let early = if is_early { self.timing.usual_pace() / 2 } else { Duration::ZERO };
         peer.hello_due(self.timing.pace()).is_some_and(|due| due <= now + early)

@@ -55,7 +55,7 @@ use crate::base::logging;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
-use crate::machine::Wakeup;
+use crate::machine::{Earliest, Wakeup};
 use crate::wire::mesh::{Hello, Links, Neighbour, Ping};
 use link_state::LinkState;
 use peer::Peer;
@@ -553,26 +553,22 @@ impl Mesh {
     pub fn poll_timeout(&self) -> Option<Wakeup> {
         let (pace, suspect_after) = (self.timing.pace(), self.timing.suspect_after());
         let doubt_after = self.timing.doubt_after();
-        self.peers.values().fold(None, |earliest, peer| {
-            let hello = peer.hello_due(pace).filter(|_| self.next_hop_to(peer).is_some());
-            let hello = hello.map(|at| Wakeup { at, reason: "mesh: heartbeat" });
-            let suspect = peer.suspect_at(suspect_after);
-            let suspect = suspect.map(|at| Wakeup { at, reason: "mesh: suspicion" });
-            let probe = peer.probe_due(suspect_after).map(|at| Wakeup { at, reason: "mesh: probe" });
-            let ping = peer.ping_due().map(|at| Wakeup { at, reason: "mesh: ping" });
+        let mut next = Earliest::default();
+        for peer in self.peers.values() {
+            next.offer(peer.hello_due(pace).filter(|_| self.next_hop_to(peer).is_some()), "mesh: heartbeat");
+            next.offer(peer.suspect_at(suspect_after), "mesh: suspicion");
+            next.offer(peer.probe_due(suspect_after), "mesh: probe");
+            next.offer(peer.ping_due(), "mesh: ping");
             let state = match peer.is_in_touch() {
                 true => peer.flood.at().filter(|_| peer.takes_links()),
                 false => peer.links_due(),
             };
-            let state = state.map(|at| Wakeup { at, reason: "mesh: send the state of links" });
-            let link =
-                peer.link_expires_at(&self.timing).map(|at| Wakeup { at, reason: "mesh: link timeout" });
-            let detour = peer.detour_due().map(|at| Wakeup { at, reason: "mesh: use a relay" });
-            let doubt = peer.doubt_at(doubt_after).map(|at| Wakeup { at, reason: "mesh: relay timeout" });
-            [hello, suspect, probe, ping, state, link, detour, doubt]
-                .into_iter()
-                .fold(earliest, Wakeup::earliest)
-        })
+            next.offer(state, "mesh: send the state of links");
+            next.offer(peer.link_expires_at(&self.timing), "mesh: link timeout");
+            next.offer(peer.detour_due(), "mesh: use a relay");
+            next.offer(peer.doubt_at(doubt_after), "mesh: relay timeout");
+        }
+        next.wakeup()
     }
 
     /// Makes room for one more peer. If need be, it forgets one of those that `may_go`.

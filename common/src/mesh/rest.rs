@@ -132,7 +132,11 @@ impl Mesh {
     }
 
     /// Whether an answer is so late that the peer may have forgotten its session. `None` unless it may rest.
+    #[inline]
     pub fn is_overdue(&self, now: Instant, node: Incarnation) -> Option<bool> {
+        if !self.rests() {
+            return None;
+        }
         let peer =
             self.peers.get(&node).filter(|peer| peer.may_rest() || self.rests_with(node) && !peer.wanted)?;
         let limit = self.suspect_after() * 3 / 4;

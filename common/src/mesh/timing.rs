@@ -15,6 +15,7 @@ const FORGOTTEN_IN: Duration = Duration::from_secs(60);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timing {
     configured: Duration,
+    usual_pace: Duration,
     /// Whether silent peers may rest, and slow round trips stretch the suspicion time.
     pub(super) rests: bool,
     /// The slowest recent round trip, as of `at`.
@@ -24,7 +25,14 @@ pub(super) struct Timing {
 
 impl Timing {
     pub(super) fn new(suspect_after: Duration) -> Timing {
-        Timing { configured: suspect_after, rests: false, trip: Duration::ZERO, at: Instant::ZERO }
+        let usual_pace = (suspect_after / 16).clamp(Duration::from_millis(10), Duration::from_millis(250));
+        Timing {
+            configured: suspect_after,
+            usual_pace,
+            rests: false,
+            trip: Duration::ZERO,
+            at: Instant::ZERO,
+        }
     }
 
     /// Notes a round trip, and lets the earlier ones fade.
@@ -51,12 +59,17 @@ impl Timing {
 
     /// The time between two heartbeats to a peer that expects them unasked.
     pub(super) fn usual_pace(&self) -> Duration {
-        (self.configured / 16).clamp(Duration::from_millis(10), Duration::from_millis(250))
+        self.usual_pace
     }
 
     /// The time between two heartbeats that this node needs for itself.
+    #[inline]
     pub(super) fn pace(&self) -> Duration {
-        self.usual_pace() + (self.suspect_after() - self.configured) / 16
+        if self.rests {
+            self.usual_pace + (self.suspect_after() - self.configured) / 16
+        } else {
+            self.usual_pace
+        }
     }
 
     /// The shortest time between two datagrams with news about links.

@@ -137,8 +137,10 @@ impl AckSchedule {
         self.all_due = false;
     }
 
-    pub(super) fn deadline(&self, rank: Rank) -> Option<Instant> {
-        self.dues[rank].at
+    /// Returns the deadlines by rank.
+    #[inline]
+    pub(super) fn deadlines(&self) -> impl Iterator<Item = Option<Instant>> {
+        self.dues.iter().map(|due| due.at)
     }
 }
 
@@ -152,18 +154,18 @@ mod tests {
         let now = Instant::from_micros(1_000_000);
         schedule.received(now, 1, 1, false);
         schedule.received(now + Duration::from_micros(500), 1, 1, false);
-        assert_eq!(schedule.deadline(1), Some(now + ACK_DELAY));
-        assert_eq!(schedule.deadline(2), Some(now + QUIET_DELAY));
-        assert_eq!(schedule.deadline(0), None);
+        assert_eq!(schedule.dues[1].at, Some(now + ACK_DELAY));
+        assert_eq!(schedule.dues[2].at, Some(now + QUIET_DELAY));
+        assert_eq!(schedule.dues[0].at, None);
         assert!(schedule.may_piggyback(2) && !schedule.is_due(now, 2));
         schedule.written(1);
-        assert_eq!(schedule.deadline(1), None);
+        assert_eq!(schedule.dues[1].at, None);
         assert!(!schedule.may_piggyback(1));
         for _ in 0..AT_ONCE_AFTER {
             schedule.received(now, 1, 1, false);
         }
         assert!(schedule.is_due(now, 1));
-        assert_eq!(schedule.deadline(2), Some(now + NEWS_DELAY));
+        assert_eq!(schedule.dues[2].at, Some(now + NEWS_DELAY));
         schedule.received(now, 2, 2, true);
         assert!(schedule.is_due(now, 2));
     }

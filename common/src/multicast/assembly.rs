@@ -2,8 +2,9 @@
 
 use bytes::Bytes;
 
+use super::blocks::Memory;
 use super::ring::Ring;
-use crate::base::limits::{BATCH_BYTES, FRAGMENT_MAX, FRAGMENTS_MAX, PAYLOAD_MAX};
+use crate::base::limits::{FRAGMENT_MAX, FRAGMENTS_MAX, PAYLOAD_MAX};
 use crate::wire::multicast::{DataFrame, Head};
 
 /// The start of one message. Its fragments are in the ring already, but without their payloads.
@@ -25,11 +26,11 @@ impl Assembly {
         (self.first..self.first + self.ends.len() as u64).contains(&seq)
     }
 
-    pub(super) fn begin(&mut self, seq: u64, head: &Head) {
+    pub(super) fn begin(&mut self, seq: u64, head: &Head, memory: &mut Memory) {
         debug_assert!(!self.is_open());
         self.first = seq;
         // No frame says how long the message is, but batches are mostly full.
-        self.bytes = Vec::with_capacity(if head.earlier > 0 { BATCH_BYTES } else { 2 * FRAGMENT_MAX });
+        self.bytes = if head.earlier > 0 { memory.for_batch() } else { Vec::with_capacity(2 * FRAGMENT_MAX) };
     }
 
     /// Whether the next fragment can continue the message.

@@ -1,11 +1,11 @@
 //! Sends new fragments once, to all members that IP multicast reaches. Repairs always go to one member.
 
-use super::transmit::{frame, wire_bytes};
+use super::transmit::{push_slot, wire_bytes};
 use super::{Multicast, MulticastPhase};
 use crate::base::id::Rank;
 use crate::base::limits::WINDOW_SLOTS;
 use crate::wire::multicast::PacketNumber;
-use crate::wire::{Frame, Outgoing};
+use crate::wire::{Outgoing, Traffic};
 
 /// Number of fragments that must have become stable before a cast says so, which lets the members forget them.
 const STABLE_EVERY: u64 = WINDOW_SLOTS as u64 / 8;
@@ -32,7 +32,7 @@ impl Multicast {
         let (now, last, mut is_numbered) = (out.now, self.send.last(), false);
         while let Some(seq) = self.next_cast() {
             if self.send.stable() >= self.cast_stable + STABLE_EVERY {
-                if !out.push(&Frame::Acks(self.receive_vector(0))) {
+                if !self.push_receive_vector(out, None, 0) {
                     return true;
                 }
                 self.cast_stable = self.send.stable();
@@ -41,7 +41,7 @@ impl Multicast {
                 return true;
             }
             let Some(slot) = self.windows[self.me].get(seq) else { return false };
-            if !out.push(&frame(self.me, seq, slot)) {
+            if !push_slot(out, self.me, seq, slot) {
                 let takers = self.others().filter(|&rank| self.takes_casts(rank));
                 out.packer
                     .expect(takers.map(|rank| self.peers[rank].flight.sendable(last)).min().unwrap_or(0));
@@ -80,6 +80,6 @@ impl Multicast {
         for rank in self.others() {
             self.peers[rank].flight.note_packet(out.now, number);
         }
-        out.push(&Frame::PacketNumber(PacketNumber(number)))
+        out.push_traffic(Traffic::PacketNumber(PacketNumber(number)))
     }
 }

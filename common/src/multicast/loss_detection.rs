@@ -17,7 +17,7 @@ use super::ranges::Ranges;
 use super::timing::Timing;
 use crate::base::limits::ACK_RANGES_MAX;
 use crate::base::time::Instant;
-use crate::machine::Wakeup;
+use crate::machine::Earliest;
 use crate::mesh::Rtt;
 use crate::wire::multicast::{Newest, PacketNumber};
 
@@ -287,6 +287,10 @@ impl Flight {
             self.timing.sample(trip);
             self.congestion.measure(now, trip);
         }
+        if self.runs.is_empty() && self.probe.is_none() && contiguous < self.unsent && beyond.is_empty() {
+            self.covered = u64::MAX;
+            return;
+        }
         let mut acked = 0;
         let mut sample: Option<FragmentRun> = None;
         for (first, last) in std::iter::once((0, contiguous)).chain(beyond.iter()) {
@@ -383,11 +387,13 @@ impl Flight {
         Some(self.moved_at + timeout)
     }
 
-    pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
-        let gap = self.overtaken().map(|run| run.at).min().map(|at| at + self.timing.patience());
-        let gap = gap.map(|at| Wakeup { at, reason: "multicast: resend a lost fragment" });
-        let silent = self.time_out_at().map(|at| Wakeup { at, reason: "multicast: retransmission timeout" });
-        Wakeup::earliest(gap, silent)
+    #[inline]
+    pub(super) fn offer_timeouts(&self, next: &mut Earliest) {
+        if !self.runs.is_empty() {
+            let gap = self.overtaken().map(|run| run.at).min().map(|at| at + self.timing.patience());
+            next.offer(gap, "multicast: resend a lost fragment");
+            next.offer(self.time_out_at(), "multicast: retransmission timeout");
+        }
     }
 }
 
@@ -476,6 +482,12 @@ mod tests {
         flight
     }
 
+    fn timeout(flight: &Flight) -> Option<crate::machine::Wakeup> {
+        let mut next = Earliest::default();
+        flight.offer_timeouts(&mut next);
+        next.wakeup()
+    }
+
     #[test]
     fn fragments_acknowledged_in_time_are_not_repeated_and_no_timer_runs() {
         let mut flight = measured();
@@ -483,7 +495,7 @@ mod tests {
         flight.handle_timeout(at(2005));
         acknowledge(&mut flight, at(2010), 60, &[], 0);
         assert_eq!(send(&mut flight, at(2010), 60), []);
-        assert_eq!(flight.poll_timeout(), None);
+        assert_eq!(timeout(&flight), None);
         assert_eq!((flight.under_way, flight.lost), (0, 0));
     }
 
@@ -493,14 +505,14 @@ mod tests {
         send(&mut flight, at(2000), 60);
         acknowledge(&mut flight, at(2010), 52, &[(55, 60)], 0);
         assert_eq!(send(&mut flight, at(2010), 60), []);
-        let due = flight.poll_timeout().unwrap();
+        let due = timeout(&flight).unwrap();
         assert!(due.at > at(2011) && due.at < at(2014), "{due:?}");
         flight.handle_timeout(due.at);
         assert_eq!(send(&mut flight, due.at, 60), [53, 54]);
         acknowledge(&mut flight, due.at, 52, &[(55, 60)], 0);
         assert_eq!(send(&mut flight, due.at, 60), [], "an old acknowledgement repeats nothing");
         acknowledge(&mut flight, at(2024), 60, &[], 0);
-        assert_eq!(flight.poll_timeout(), None);
+        assert_eq!(timeout(&flight), None);
     }
 
     #[test]
@@ -510,7 +522,7 @@ mod tests {
         assert_eq!(send(&mut flight, now, 60).len(), 10);
         let mut gaps = Vec::new();
         for _ in 0..10 {
-            let due = flight.poll_timeout().unwrap();
+            let due = timeout(&flight).unwrap();
             gaps.push((due.at - now).as_millis());
             now = due.at;
             flight.handle_timeout(now);
@@ -525,7 +537,7 @@ mod tests {
     fn the_answer_to_a_probe_shows_which_fragments_are_lost() {
         let mut flight = measured();
         send(&mut flight, at(2000), 60);
-        let now = flight.poll_timeout().unwrap().at;
+        let now = timeout(&flight).unwrap().at;
         flight.handle_timeout(now);
         assert_eq!(send(&mut flight, now, 60), [51]);
         acknowledge(&mut flight, now + Duration::from_millis(10), 53, &[(58, 58)], 0);
@@ -536,12 +548,12 @@ mod tests {
     fn a_peer_that_was_only_slow_to_answer_gets_one_fragment_twice() {
         let mut flight = measured();
         send(&mut flight, at(2000), 60);
-        let now = flight.poll_timeout().unwrap().at;
+        let now = timeout(&flight).unwrap().at;
         flight.handle_timeout(now);
         assert_eq!(send(&mut flight, now, 60), [51]);
         acknowledge(&mut flight, now + Duration::from_millis(1), 60, &[], 0);
         assert_eq!(send(&mut flight, now + Duration::from_millis(1), 60), []);
-        assert_eq!(flight.poll_timeout(), None);
+        assert_eq!(timeout(&flight), None);
     }
 
     #[test]

@@ -44,7 +44,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use acks::AckSchedule;
-use blocks::Blocks;
+use blocks::Memory;
 use loss_detection::Flight;
 use receive_window::{Accepted, ReceiveWindow};
 use repair_queue::RepairQueue;
@@ -54,10 +54,12 @@ use stability::StabilityMatrix;
 
 use crate::base::id::Rank;
 use crate::base::limits::RECEIVE_BUFFER;
+use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
-use crate::machine::Wakeup;
+use crate::machine::{Earliest, Wakeup};
 use crate::mesh::Rtt;
-use crate::wire::multicast::{Acks, DataFrame, Head, PacketNumber, RepairRequest};
+use crate::wire::AckList;
+use crate::wire::multicast::{DataFrame, Head, PacketNumber, RepairRequest};
 
 /// How long the highest packet number counts. A forged one may be too high for any later packet to exceed it.
 const PACKET_HOLDS: Duration = Duration::from_secs(1);
@@ -150,11 +152,12 @@ pub struct Multicast {
     peers: Vec<Receiver>,
     /// The receive windows by sender, this member included.
     windows: Vec<ReceiveWindow>,
+    /// The senders whose windows may have a message to hand out.
+    unread: RankSet,
     /// The watches by sender. This member's own entry is unused.
     watches: Vec<GapWatch>,
     send: SendWindow,
-    /// Memory for the parts of longer messages, and for whole ones.
-    blocks: [Blocks; 2],
+    memory: Memory,
     stability: StabilityMatrix,
     /// Fragments of former views that wait for the application.
     backlog: u64,
@@ -185,9 +188,10 @@ impl Multicast {
             phase: MulticastPhase::Live,
             peers: vec![peer; members],
             windows: (0..members).map(ReceiveWindow::new).collect(),
+            unread: RankSet::default(),
             watches: vec![GapWatch::default(); members],
             send: SendWindow::default(),
-            blocks: Default::default(),
+            memory: Memory::default(),
             stability: StabilityMatrix::new(me, members),
             backlog: 0,
             withheld: 0,
@@ -312,8 +316,9 @@ impl Multicast {
         if self.is_released() || (is_repair && !self.may_repair(sender)) {
             return;
         }
-        match self.windows[sender].receive(data, is_repair, &mut self.blocks) {
+        match self.windows[sender].receive(data, is_repair, &mut self.memory) {
             accepted @ (Accepted::New | Accepted::Gap) => {
+                self.unread.insert(sender);
                 self.acks.received(now, from, sender, accepted == Accepted::Gap);
                 self.watch(now, sender);
             }
@@ -342,13 +347,19 @@ impl Multicast {
     }
 
     /// Handles a receive vector.
-    pub fn handle_acks(&mut self, now: Instant, from: Rank, acks: &Acks) {
+    pub fn handle_acks<'a>(&mut self, now: Instant, from: Rank, acks: impl Into<AckList<'a>>) {
+        let acks = acks.into();
         if !self.is_other(from) || acks.of.len() != self.windows.len() {
             self.counters.refused += 1;
             return;
         }
         self.stability.report_stable(from, acks.stable);
-        for (sender, ack) in acks.of.iter().enumerate() {
+        let mut senders = self.stability.news_in(from, acks.of);
+        // The entries of these two come with further news: the newest packet, and what is stable.
+        senders.insert(self.me);
+        senders.insert(from);
+        for sender in senders {
+            let ack = &acks.of[sender];
             if sender == self.me && ack.contiguous > self.send.last() {
                 self.counters.refused += 1;
                 continue;
@@ -402,7 +413,13 @@ impl Multicast {
     /// frozen. After [`Multicast::release`], messages come only up to the cut.
     pub fn poll_message(&mut self) -> Option<Arrived> {
         match &self.phase {
-            MulticastPhase::Live => self.windows.iter_mut().find_map(|window| window.poll(u64::MAX)),
+            MulticastPhase::Live => self.unread.clone().find_map(|sender| {
+                let arrived = self.windows[sender].poll(u64::MAX);
+                if arrived.is_none() {
+                    self.unread.remove(sender);
+                }
+                arrived
+            }),
             MulticastPhase::Frozen => None,
             MulticastPhase::Released(cut) => {
                 let mut windows = self.windows.iter_mut().zip(cut);
@@ -420,6 +437,11 @@ impl Multicast {
             let stable = self.stable(sender);
             self.windows[sender].free(stable);
         }
+    }
+
+    /// Takes a batch that history has given up, in order to receive another one in its memory.
+    pub(crate) fn reuse(&mut self, batch: Bytes) {
+        self.memory.reuse(batch);
     }
 
     /// Sends the receive vector to a member that waits for it, without waiting for other data.
@@ -508,21 +530,21 @@ impl Multicast {
         if self.is_released() {
             return None;
         }
-        let wake = |at: Option<Instant>, reason| at.map(|at| Wakeup { at, reason });
-        let fetch = self.fetch.as_ref().and_then(Fetch::deadline);
-        let mut next = wake(fetch, "multicast: fetch messages of the cut");
-        for rank in self.others() {
-            next = Wakeup::earliest(next, self.peers[rank].flight.poll_timeout());
-            if self.phase == MulticastPhase::Live {
-                let ack = self.acks.deadline(rank).filter(|_| !self.is_suspected(rank));
-                next = Wakeup::earliest(next, wake(ack, "multicast: send an acknowledgement"));
-                next = Wakeup::earliest(
-                    next,
-                    wake(self.watches[rank].deadline(), "multicast: a stream is stuck"),
-                );
+        let mut next = Earliest::default();
+        next.offer(self.fetch.as_ref().and_then(Fetch::deadline), "multicast: fetch messages of the cut");
+        // This member's own entries have no deadlines.
+        if !self.send.is_all_stable() {
+            self.peers.iter().for_each(|peer| peer.flight.offer_timeouts(&mut next));
+        }
+        if self.phase == MulticastPhase::Live {
+            for ((peer, watch), ack_at) in self.peers.iter().zip(&self.watches).zip(self.acks.deadlines()) {
+                if !peer.flight.is_suspected() {
+                    next.offer(ack_at, "multicast: send an acknowledgement");
+                }
+                next.offer(watch.deadline(), "multicast: a stream is stuck");
             }
         }
-        next
+        next.wakeup()
     }
 
     pub(crate) fn others(&self) -> impl Iterator<Item = Rank> + use<> {

@@ -40,7 +40,13 @@ impl Ranges {
     }
 
     /// Encodes the lowest `N` ranges as spans. All numbers in the set must be above `floor + 1`.
+    #[inline]
     pub(super) fn to_spans<const N: usize>(&self, floor: u64) -> List<Span, N> {
+        if self.is_empty() { List::new() } else { self.encode(floor) }
+    }
+
+    #[cold]
+    fn encode<const N: usize>(&self, floor: u64) -> List<Span, N> {
         let mut end = floor;
         let spans = self.0.iter().take(N).map(|&(first, last)| {
             let gap = u32::try_from(first - end - 1).unwrap_or(u32::MAX);

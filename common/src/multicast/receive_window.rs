@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use super::Arrived;
 use super::assembly::Assembly;
-use super::blocks::Blocks;
+use super::blocks::Memory;
 use super::fragments;
 use super::ranges::Ranges;
 use super::ring::{Ring, Slot};
@@ -83,7 +83,7 @@ pub(super) struct ReceiveWindow {
     /// Number of fragment sequences that did not form a message.
     malformed: u64,
     assembly: Assembly,
-    /// The messages of several fragments that are in one piece already, with their fragments, in order. None is a repair.
+    /// The messages of several fragments that are in one piece already, with their fragments, in order. All are sound, and none is a repair.
     joined: VecDeque<(RangeInclusive<u64>, Bytes)>,
 }
 
@@ -160,13 +160,8 @@ impl ReceiveWindow {
         }
     }
 
-    /// Adds a fragment from the network. `blocks` are for the parts of longer messages, and for whole ones.
-    pub(super) fn receive(
-        &mut self,
-        data: &DataFrame<'_>,
-        is_repair: bool,
-        blocks: &mut [Blocks; 2],
-    ) -> Accepted {
+    /// Adds a fragment from the network.
+    pub(super) fn receive(&mut self, data: &DataFrame<'_>, is_repair: bool, memory: &mut Memory) -> Accepted {
         let (seq, len) = (data.seq, data.payload.len());
         let slot =
             |payload| Slot { head: data.head.clone().map(Box::new), last: data.last, is_repair, payload };
@@ -174,7 +169,7 @@ impl ReceiveWindow {
         if is_next && !is_repair && len <= FRAGMENT_MAX {
             let is_first = !data.last && self.whole == self.contiguous;
             if is_first && let Some(head) = &data.head {
-                self.assembly.begin(seq, head);
+                self.assembly.begin(seq, head, memory);
             }
             if (is_first && data.head.is_some()) || self.assembly.takes(data) {
                 self.assembly.push(data.payload);
@@ -182,16 +177,19 @@ impl ReceiveWindow {
                 self.contiguous = seq;
                 if data.last {
                     let (first, payload) = self.assembly.close(&mut self.ring);
-                    self.note_joined(first, payload);
+                    // The check reads the whole batch, which is still in the cache now.
+                    let head = self.ring.get(first).and_then(|slot| slot.head.as_deref());
+                    if head.is_some_and(|head| is_sound(head, &payload)) {
+                        self.note_joined(first, payload);
+                    }
                     self.note_whole(seq);
                 }
                 return Accepted::New;
             }
         }
         self.end_assembly();
-        // The fragments of a longer message are freed early, and must not keep blocks alive that history holds.
-        let is_whole = data.head.is_some() && data.last;
-        self.accept(seq, len, || slot(blocks[usize::from(is_whole)].copy(data.payload)))
+        let blocks = if data.head.is_some() && data.last { &mut memory.messages } else { &mut memory.parts };
+        self.accept(seq, len, || slot(blocks.copy(data.payload)))
     }
 
     /// Returns the parts of `first` to `last` that have not arrived and would be accepted.
@@ -272,9 +270,9 @@ impl ReceiveWindow {
                 let head = self.ring.get(first).and_then(|slot| slot.head.as_deref().cloned());
                 head.zip(self.joined.pop_front().map(|(_, payload)| payload))
             } else {
-                fragments::join(slots)
+                fragments::join(slots).filter(|(head, payload)| is_sound(head, payload))
             };
-            if let Some((head, payload)) = message.filter(|(head, payload)| is_sound(head, payload)) {
+            if let Some((head, payload)) = message {
                 self.index += head.messages();
                 self.waiting.push_back((self.index, last));
                 self.note_end(head.counts(), last);
@@ -319,6 +317,7 @@ impl ReceiveWindow {
     }
 
     /// Forgets the delivered fragments up to `stable`, which every member holds.
+    #[inline]
     pub(super) fn free(&mut self, stable: u64) {
         let upto = stable.min(self.delivered);
         if upto > self.ring.floor() {
@@ -340,10 +339,12 @@ impl ReceiveWindow {
         self.contiguous - self.delivered
     }
 
-    pub(super) fn ack(&self) -> Ack {
+    /// Returns the report on this stream, with this many more fragments counted as unread.
+    #[inline(always)]
+    pub(super) fn ack(&self, more: u64) -> Ack {
         Ack {
             contiguous: self.contiguous,
-            undelivered: self.undelivered(),
+            undelivered: self.undelivered().saturating_add(more),
             beyond: self.beyond.to_spans(self.contiguous),
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Multicast;
 use super::loss_detection::Flight;
-use super::transmit::{frame, number, wire_bytes};
+use super::transmit::{number, push_slot, wire_bytes};
 use crate::wire::Outgoing;
 
 impl Multicast {
@@ -20,7 +20,7 @@ impl Multicast {
                 if sender == self.me && !number(&mut self.peers[to].flight, out) {
                     return true;
                 }
-                if !out.push(&frame(sender, seq, slot)) {
+                if !push_slot(out, sender, seq, slot) {
                     return true;
                 }
                 out.packer.note_repetition(seq, slot.payload.len());

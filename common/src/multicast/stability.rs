@@ -3,6 +3,7 @@
 use super::ranges::Ranges;
 use crate::base::id::Rank;
 use crate::base::limits::UNDELIVERED_MAX;
+use crate::base::rank_set::RankSet;
 use crate::wire::multicast::Ack;
 
 /// One member's report on one sender.
@@ -53,7 +54,22 @@ impl StabilityMatrix {
     /// Sets how many fragments of former views wait for a member's application, which leaves the senders less room.
     pub(super) fn carry(&mut self, member: Rank, backlog: u64) {
         let of = member * self.members;
-        self.entries[of..of + self.members].iter_mut().for_each(|entry| entry.credit = credit(0, backlog));
+        for entry in &mut self.entries[of..of + self.members] {
+            (entry.undelivered, entry.credit) = (backlog, credit(0, backlog));
+        }
+    }
+
+    /// Returns the senders about whom a member's report says anything new. In a quiet group, these are few.
+    #[inline]
+    pub(super) fn news_in(&self, member: Rank, report: &[Ack]) -> RankSet {
+        let mut senders = RankSet::default();
+        for (sender, (entry, ack)) in self.entries[member * self.members..].iter().zip(report).enumerate() {
+            let is_same = (ack.contiguous, ack.undelivered) == (entry.contiguous, entry.undelivered);
+            if !(is_same && ack.beyond.is_empty() && entry.beyond.is_empty()) {
+                senders.insert(sender);
+            }
+        }
+        senders
     }
 
     /// Updates a member's report on one sender. Older reports change nothing.

@@ -6,15 +6,34 @@ use super::fragments;
 use super::loss_detection::Flight;
 use super::ring::Slot;
 use super::stability::credit;
-use super::{Multicast, MulticastPhase};
+use super::{Multicast, MulticastPhase, Receiver};
 use crate::base::id::Rank;
 use crate::base::limits::PAYLOAD_MAX;
+use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
-use crate::wire::multicast::{Ack, Acks, DataFrame, Head, Newest};
-use crate::wire::{Frame, FurtherFragment, Outgoing};
+use crate::wire::multicast::{DataFrame, Head, Newest};
+use crate::wire::{Frame, Outgoing, Traffic};
 
 /// Approximate size of a fragment on the wire, without its payload.
 const FRAME_BYTES: usize = 16;
+
+impl Receiver {
+    /// Whether it must get a repair, or the request for one.
+    #[inline(always)]
+    fn needs_repairs(&self) -> bool {
+        self.request.is_some() || !self.repairs.is_empty()
+    }
+
+    /// Whether it must get a fragment of this member, whose last one is `last`.
+    #[inline(always)]
+    fn needs_fragment(&mut self, last: u64) -> bool {
+        let is_due = self.flight.next(last).is_some();
+        if !is_due {
+            self.flight.held_back(last);
+        }
+        is_due
+    }
+}
 
 impl Multicast {
     /// Whether a message of `len` bytes fits the window now.
@@ -45,12 +64,14 @@ impl Multicast {
             self.windows[self.me].accept(seq, len, || slot);
         }
         self.windows[self.me].note_joined(first, payload);
+        self.unread.insert(self.me);
         self.send.end_batch(messages);
         self.update_stability(now, self.me);
     }
 
     /// Adds the receive vector to the heartbeat that is about to leave for this member.
     pub fn heartbeat(&mut self, rank: Rank) {
+        self.memory.shrink();
         if self.is_other(rank) {
             self.acks.piggyback(rank);
         }
@@ -59,16 +80,23 @@ impl Multicast {
     /// Whether [`Multicast::write`] may have something for this member. If not, this call takes its place.
     #[inline]
     pub fn is_due(&mut self, now: Instant, to: Rank) -> bool {
-        let (peer, last) = (&mut self.peers[to], self.send.last());
-        if self.acks.is_due(now, to)
-            || peer.request.is_some()
-            || !peer.repairs.is_empty()
-            || peer.flight.next(last).is_some()
-        {
-            return true;
+        let peer = &mut self.peers[to];
+        self.acks.is_due(now, to) || peer.needs_repairs() || peer.needs_fragment(self.send.last())
+    }
+
+    /// Does the same for all members, and adds those for which something may be due.
+    #[inline]
+    pub(crate) fn add_due(&mut self, now: Instant, due: &mut RankSet) {
+        let (last, is_sending) = (self.send.last(), !self.send.is_all_stable());
+        for (rank, (peer, ack_at)) in self.peers.iter_mut().zip(self.acks.deadlines()).enumerate() {
+            if ack_at.is_some_and(|at| at <= now)
+                || peer.needs_repairs()
+                || (is_sending && peer.needs_fragment(last))
+            {
+                due.insert(rank);
+            }
         }
-        peer.flight.held_back(last);
-        false
+        due.remove(self.me);
     }
 
     /// Writes the frames that are due for one member.
@@ -117,8 +145,7 @@ impl Multicast {
             number,
             held_us: u32::try_from(now.since(at).as_micros()).unwrap_or(u32::MAX),
         });
-        let acks = Acks { newest, ..self.receive_vector(u64::from(shows_reading)) };
-        let written = out.push(&Frame::Acks(acks));
+        let written = self.push_receive_vector(out, newest, u64::from(shows_reading));
         if written {
             self.acks.written(to);
             let peer = &mut self.peers[to];
@@ -127,14 +154,15 @@ impl Multicast {
         due && !written
     }
 
-    /// Returns the receive vector, with this many more fragments counted as unread.
-    pub(super) fn receive_vector(&self, unread: u64) -> Acks {
-        let withheld = self.withheld.saturating_add(self.behind_history + unread);
-        let of = self.windows.iter().map(|window| {
-            let ack = window.ack();
-            Ack { undelivered: ack.undelivered.saturating_add(self.backlog).saturating_add(withheld), ..ack }
-        });
-        Acks { stable: self.stable(self.me), newest: None, of: of.collect() }
+    /// Adds the receive vector, with this many more fragments counted as unread. Returns false if it does not fit.
+    pub(super) fn push_receive_vector(
+        &self,
+        out: &mut Outgoing<'_>,
+        newest: Option<Newest>,
+        unread: u64,
+    ) -> bool {
+        let more = self.withheld.saturating_add(self.behind_history + unread).saturating_add(self.backlog);
+        out.push_acks(self.stable(self.me), newest, self.windows.iter().map(|window| window.ack(more)))
     }
 
     fn write_request(&mut self, out: &mut Outgoing<'_>) -> bool {
@@ -176,8 +204,7 @@ impl Multicast {
             && let Some(slot @ Slot { head: None, .. }) = self.windows[self.me].get(seq)
             && let Some(number) = flight.number_packet(out.now)
         {
-            let fragment = FurtherFragment::new(number, self.me as u8, seq, slot.last, &slot.payload);
-            let fits = out.packer.push_fragment(out.section, &fragment);
+            let fits = out.push_traffic(Traffic::PacketNumber(number)) && push_slot(out, self.me, seq, slot);
             debug_assert!(fits);
             let repeated = flight.sent(out.now, seq, wire_bytes(slot));
             self.count(repeated);
@@ -196,7 +223,7 @@ impl Multicast {
             let Some(slot) = self.windows[self.me].get(seq) else { return false };
             if slot.payload.len() > out.packer.room()
                 || !number(&mut self.peers[to].flight, out)
-                || !out.push(&frame(self.me, seq, slot))
+                || !push_slot(out, self.me, seq, slot)
             {
                 return true;
             }
@@ -218,14 +245,15 @@ impl Multicast {
 
 /// Writes the datagram's number unless it has one. Returns false if the number does not fit.
 pub(super) fn number(flight: &mut Flight, out: &mut Outgoing<'_>) -> bool {
-    flight.number_packet(out.now).is_none_or(|number| out.push(&Frame::PacketNumber(number)))
+    flight.number_packet(out.now).is_none_or(|number| out.push_traffic(Traffic::PacketNumber(number)))
 }
 
 pub(super) fn wire_bytes(slot: &Slot) -> u64 {
     (slot.payload.len() + FRAME_BYTES) as u64
 }
 
-pub(super) fn frame(sender: Rank, seq: u64, slot: &Slot) -> Frame<'_> {
+/// Adds a fragment. Returns false if it does not fit.
+pub(super) fn push_slot(out: &mut Outgoing<'_>, sender: Rank, seq: u64, slot: &Slot) -> bool {
     let (head, last, payload) = (slot.head.as_deref().cloned(), slot.last, &slot.payload[..]);
-    Frame::Data(DataFrame { sender: sender as u8, seq, head, last, payload })
+    out.push_traffic(Traffic::Data(&DataFrame { sender: sender as u8, seq, head, last, payload }))
 }

@@ -102,7 +102,8 @@ impl NodeBuilder {
     /// Makes silence free: heartbeats go only to members that owe an answer, besides a keepalive every 20 s.
     ///
     /// A crash in a silent group then shows within a minute, and after the usual time once a member sends. On slow links,
-    /// that time grows to ten round trips, up to 30 s.
+    /// that time grows to ten round trips, up to 30 s. A [`Replica`](crate::Replica) rests too, while no one uses it or asks for
+    /// its status.
     #[must_use]
     pub fn rest_when_idle(mut self) -> NodeBuilder {
         self.rests = true;

@@ -2,6 +2,7 @@
 //!
 //! `docs/decisions/0045-calls-are-futures-that-can-block.md` says why there is one set of calls.
 
+use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -31,15 +32,15 @@ pub struct TimedOut(pub Duration);
 
 impl<T, E: From<TimedOut>, F: Future<Output = Result<T, E>>> Call<F> {
     /// Blocks this thread until the call has finished.
-    #[inline]
+    #[inline(always)]
     pub fn wait(self) -> Result<T, E> {
         self.within(Duration::MAX)
     }
 
     /// Blocks this thread until the call has finished, but no longer than this. With zero, it tries once.
-    #[inline]
+    #[inline(always)]
     pub fn within(self, time: Duration) -> Result<T, E> {
-        block_on(self.0, time).unwrap_or_else(|| Err(TimedOut(time).into()))
+        block_on(self.0, time, || Err(TimedOut(time).into()))
     }
 }
 
@@ -77,13 +78,59 @@ pub(super) fn unparker() -> Waker {
 
 thread_local! {
     /// A thread always uses the same waker, by which the queues recognise it.
-    static WAKER: Waker = unparker();
+    static WAKER: Cell<Option<Waker>> = const { Cell::new(None) };
+    static IS_BLOCKING: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Whether a future is polled by [`block_on`], and not by a task that shares its thread with others.
 #[inline]
-pub(super) fn is_blocking(cx: &Context<'_>) -> bool {
-    WAKER.try_with(|waker| waker.will_wake(cx.waker())).unwrap_or(true)
+pub(super) fn is_blocking() -> bool {
+    IS_BLOCKING.get()
+}
+
+/// A thread that blocks on a future. It borrows the thread's waker meanwhile.
+struct Blocked {
+    waker: Option<Waker>,
+    since: Option<Instant>,
+}
+
+impl Blocked {
+    #[inline]
+    fn begin() -> Blocked {
+        IS_BLOCKING.set(true);
+        // The thread's own waker is gone while the thread ends.
+        Blocked { waker: WAKER.try_with(Cell::take).ok().flatten(), since: None }
+    }
+
+    #[inline]
+    fn waker(&mut self) -> &Waker {
+        self.waker.get_or_insert_with(unparker)
+    }
+
+    /// Sleeps until the thread is woken. Returns false if the time has passed. Only this reads the clock.
+    #[cold]
+    fn sleep(&mut self, time: Duration) -> bool {
+        match time {
+            Duration::MAX => thread::park(),
+            Duration::ZERO => return false,
+            _ => {
+                let Some(left) = time.checked_sub(self.since.get_or_insert_with(Instant::now).elapsed())
+                else {
+                    return false;
+                };
+                thread::park_timeout(left);
+            }
+        }
+        true
+    }
+}
+
+impl Drop for Blocked {
+    #[inline]
+    fn drop(&mut self) {
+        IS_BLOCKING.set(false);
+        _ = WAKER.try_with(|own| own.set(self.waker.take()));
+    }
 }
 
 /// Wakes all. If a waker panics, the others are still woken, or their calls would wait for ever.
@@ -94,22 +141,20 @@ pub(super) fn wake_all(wakers: impl IntoIterator<Item = Waker>) {
     }
 }
 
-/// Runs a future on this thread. Returns `None` if the time passes first. It reads the clock only if it must wait.
-#[inline]
-pub(super) fn block_on<F: Future>(future: F, time: Duration) -> Option<F::Output> {
-    let (mut future, mut since) = (pin!(future), None);
-    let mut run = |waker: &Waker| loop {
-        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(waker)) {
-            return Some(output);
+/// Runs a future on this thread, or returns `late` if the time passes first.
+///
+/// The output may be a large event, so it is wrapped in nothing on its way.
+#[inline(always)]
+pub(super) fn block_on<F: Future>(future: F, time: Duration, late: impl FnOnce() -> F::Output) -> F::Output {
+    let (mut future, mut blocked) = (pin!(future), Blocked::begin());
+    loop {
+        if let Poll::Ready(output) = future.as_mut().poll(&mut Context::from_waker(blocked.waker())) {
+            return output;
         }
-        match time {
-            Duration::MAX => thread::park(),
-            Duration::ZERO => return None,
-            _ => thread::park_timeout(time.checked_sub(since.get_or_insert_with(Instant::now).elapsed())?),
+        if !blocked.sleep(time) {
+            return late();
         }
-    };
-    // The thread's own waker is gone while the thread ends.
-    WAKER.try_with(&mut run).unwrap_or_else(|_| run(&unparker()))
+    }
 }
 
 #[cfg(test)]

@@ -161,7 +161,7 @@ impl Group {
     /// After the last event, the reason why the stay is over, such as [`GroupError::Left`] or [`GroupError::Refused`].
     #[inline]
     pub fn next(&self) -> Call<impl Future<Output = Result<GroupEvent, GroupError>> + Unpin> {
-        call(|cx| self.0.node.0.shared.poll_event(&self.0.inbox, cx))
+        self.0.node.0.shared.next_event(&self.0.inbox)
     }
 
     /// Waits for the next event like [`Group::next`], but returns messages as [`GroupEvent::Batch`], many at once.

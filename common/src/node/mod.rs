@@ -205,7 +205,7 @@ impl Node {
         audience.tenant = tenant;
         let leaving = self.0.shared.lock().queues.leaving(group);
         if let Some(outbox) = leaving
-            && block_on(poll_fn(|cx| outbox.lock().poll_end(cx)), REOPEN_WITHIN).is_none()
+            && block_on(poll_fn(|cx| outbox.lock().poll_end(cx).map(Some)), REOPEN_WITHIN, || None).is_none()
         {
             let advice =
                 format!("the node is still leaving #{group}; wait for `shutdown` before you open it again");
@@ -308,13 +308,13 @@ impl Node {
     /// Read events steadily: if too many are unread, the senders in the group have to wait.
     #[inline]
     pub fn next_event(&self) -> Result<Event, Error> {
-        Ok(call(|cx| self.0.shared.poll_event(&self.0.inbox, cx)).wait()?)
+        Ok(self.0.shared.next_event(&self.0.inbox).wait()?)
     }
 
     /// Waits for the next event, but no longer than this. Returns `None` if there is none.
     pub fn next_event_within(&self, time: Duration) -> Result<Option<Event>, Error> {
-        let next = poll_fn(|cx| self.0.shared.poll_event(&self.0.inbox, cx));
-        Ok(block_on(next, time).transpose()?)
+        let next = poll_fn(|cx| self.0.shared.poll_event(&self.0.inbox, cx).map_ok(Some));
+        Ok(block_on(next, time, || Ok(None))?)
     }
 
     /// Sends all further events to a channel that holds this many, and 1,048,576 at most.

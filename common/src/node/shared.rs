@@ -1,12 +1,14 @@
 //! The state that a node's thread shares with its handles, and how they wake each other.
 
 use std::cell::RefCell;
+use std::marker::PhantomData;
+use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
 use super::budget::{Budget, QueueId};
-use super::call::{is_blocking, wake_all};
+use super::call::{Call, is_blocking, wake_all};
 use super::peers::NamedPeers;
 use super::queues::{Attempt, Inbox, Outbox, Queues, Readable, Shared, Waiters};
 use super::{Error, GivenUp, GroupError};
@@ -93,43 +95,76 @@ impl SharedNode {
         self.is_coming.store(is_coming, Ordering::SeqCst);
     }
 
-    /// Polls an inbox.
-    #[inline]
+    #[inline(always)]
+    pub(super) fn next_event<'a, T>(&'a self, inbox: &'a Shared<Inbox>) -> Call<NextEvent<'a, T>> {
+        Call(NextEvent { node: self, inbox, event: PhantomData })
+    }
+
+    /// Polls an inbox. Most messages take the short way, on which the event is built in the caller's place.
+    #[inline(always)]
     pub(super) fn poll_event<T: Readable>(
         &self,
         inbox: &Shared<Inbox>,
         cx: &Context<'_>,
     ) -> Poll<Result<T, GroupError>> {
-        self.poll_fairly(inbox.id(), cx, || {
-            let mut inbox = inbox.lock();
-            let event = inbox.poll(cx);
-            let needs_turn = inbox.take_needs_turn();
-            drop(inbox);
-            self.wake_if(needs_turn);
-            event
-        })
+        let (queue, is_task) = (inbox.id(), !is_blocking());
+        if is_task && self.must_yield(queue, cx) {
+            return Poll::Pending;
+        }
+        let mut inbox = inbox.lock();
+        if T::SPLITS
+            && let Some(batch) = inbox.long_batch(cx)
+        {
+            if is_task {
+                note_poll(queue, true);
+            }
+            return Poll::Ready(Ok(T::live(batch.split_first())));
+        }
+        match self.poll_any_event(inbox, is_task.then_some(queue), cx) {
+            Poll::Ready(event) => Poll::Ready(*event),
+            Poll::Pending => Poll::Pending,
+        }
+    }
+
+    /// The event is boxed, since the compiler would otherwise keep that of the short way in memory too, and copy it.
+    #[inline(never)]
+    fn poll_any_event<T: Readable>(
+        &self,
+        mut inbox: MutexGuard<'_, Inbox>,
+        budgeted: Option<QueueId>,
+        cx: &Context<'_>,
+    ) -> Poll<Box<Result<T, GroupError>>> {
+        let event = inbox.poll(cx).map(Box::new);
+        let needs_turn = inbox.take_needs_turn();
+        drop(inbox);
+        self.wake_if(needs_turn);
+        if let Some(queue) = budgeted {
+            note_poll(queue, event.is_ready());
+        }
+        event
     }
 
     /// Polls a queue that other members fill. They could keep a task busy for ever, so it yields now and then.
-    #[inline]
     pub(super) fn poll_fairly<T>(
         &self,
         queue: QueueId,
         cx: &Context<'_>,
         poll: impl FnOnce() -> Poll<T>,
     ) -> Poll<T> {
-        if is_blocking(cx) {
+        if is_blocking() {
             return poll();
         }
-        if with_budget(|budget| budget.must_yield(queue)) && self.wake_later(cx) {
+        if self.must_yield(queue, cx) {
             return Poll::Pending;
         }
         let result = poll();
-        match result {
-            Poll::Ready(_) => with_budget(|budget| budget.note_event(queue)),
-            Poll::Pending => with_budget(|budget| budget.note_wait(queue)),
-        }
+        note_poll(queue, result.is_ready());
         result
+    }
+
+    /// Whether a task has spent its budget, and will be woken.
+    fn must_yield(&self, queue: QueueId, cx: &Context<'_>) -> bool {
+        with_budget(|budget| budget.must_yield(queue)) && self.wake_later(cx)
     }
 
     /// Has the node's thread wake a task. Returns false if that thread has ended.
@@ -193,6 +228,27 @@ impl SharedNode {
             _ => Ok(state.queues.given_up()),
         }
     }
+}
+
+/// The wait for an inbox's next event. Unlike a closure, its `poll` can be inlined for certain.
+pub(super) struct NextEvent<'a, T> {
+    node: &'a SharedNode,
+    inbox: &'a Shared<Inbox>,
+    event: PhantomData<fn() -> T>,
+}
+
+impl<T: Readable> Future for NextEvent<'_, T> {
+    type Output = Result<T, GroupError>;
+
+    #[inline(always)]
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        self.node.poll_event(self.inbox, cx)
+    }
+}
+
+/// Charges a task's poll to its thread's budget.
+fn note_poll(queue: QueueId, is_ready: bool) {
+    with_budget(|budget| if is_ready { budget.note_event(queue) } else { budget.note_wait(queue) });
 }
 
 /// Works on this thread's budget. A thread that is ending has none, and yields no more.

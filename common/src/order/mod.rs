@@ -31,11 +31,12 @@ use total::Total;
 
 use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
+use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
 use crate::multicast::Arrived;
 use crate::wire::multicast::Deps;
-use crate::wire::{Frame, Outgoing};
+use crate::wire::{Frame, Outgoing, Traffic};
 
 /// A message or a batch that is delivered now. The numbers are those of its last message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -198,11 +199,18 @@ impl DeliveryOrder {
 
     /// Handles a frame about the order from the member `from`; ignores all others.
     pub fn handle_frame(&mut self, from: Rank, frame: &Frame<'_>) {
+        if let Some(traffic) = frame.traffic() {
+            self.handle_traffic(from, traffic);
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn handle_traffic(&mut self, from: Rank, frame: Traffic<'_>) {
         let OrderRule::Total(total) = &mut self.rule else { return };
         match frame {
-            Frame::Proposals(proposals) => total.handle_proposals(from, proposals),
-            Frame::Decisions(decisions) => total.handle_decisions(from, decisions),
-            Frame::Decided(decided) => total.handle_decided(from, decided),
+            Traffic::Proposals(ranges) => total.handle_proposals(from, ranges),
+            Traffic::Decisions(ranges) => total.handle_decisions(from, ranges),
+            Traffic::Decided { upto, ask } => total.handle_decided(from, upto, ask),
             _ => {}
         }
     }
@@ -279,12 +287,29 @@ impl DeliveryOrder {
         }
     }
 
+    /// Writes what only rides on other frames, after [`DeliveryOrder::write`] has written all else.
+    pub(crate) fn write_confirmation(&mut self, out: &mut Outgoing<'_>) -> bool {
+        match &mut self.rule {
+            OrderRule::Fifo(_) | OrderRule::Causal(_) => false,
+            OrderRule::Total(total) => total.write_confirmation(out),
+        }
+    }
+
     /// Whether a call of `write` with an empty datagram may have any effect.
     #[inline]
     pub fn is_due(&self, now: Instant, to: Rank) -> bool {
         match &self.rule {
             OrderRule::Fifo(_) | OrderRule::Causal(_) => false,
             OrderRule::Total(total) => total.is_due(now, to),
+        }
+    }
+
+    /// Returns the ranks of which that is true.
+    #[inline]
+    pub(crate) fn due(&self, now: Instant) -> RankSet {
+        match &self.rule {
+            OrderRule::Fifo(_) | OrderRule::Causal(_) => RankSet::default(),
+            OrderRule::Total(total) => total.due(now),
         }
     }
 

@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::engine::Engine;
+use super::engine::{Abilities, Engine};
 use crate::base::address::Addresses;
 use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Correspondent, Delivery, Endpoint, Event};
-use crate::wire::{REPLICA_CHECKS, REPLICA_LEADER};
+use crate::wire::{REPLICA_CHECKS, REPLICA_LEADER, REPLICA_REST};
 
 #[derive(Clone, Debug)]
 struct Link {
@@ -109,12 +109,16 @@ impl Links {
                 None => engine.handle_gone(name),
                 Some(is_up) => {
                     let node = link.node.incarnation;
-                    let has_checks = endpoint.understands(node, REPLICA_CHECKS);
-                    engine.handle_reach(now, name, is_up && is_current(endpoint, node), has_checks);
+                    let abilities = Abilities {
+                        checks: endpoint.understands(node, REPLICA_CHECKS),
+                        rests: endpoint.understands(node, REPLICA_REST),
+                    };
+                    engine.handle_reach(now, name, is_up && is_current(endpoint, node), abilities);
                 }
             }
             reach.is_some()
         });
+        engine.may_rest = endpoint.rests();
         engine.advance(now);
 
         let mut has_sent = engine.take_wish_for_view();

@@ -43,6 +43,8 @@ pub(super) enum Message {
     Appendix(Part),
     /// The answer to the comparison with this proposal's number. It has no hash if the state cannot be saved.
     Hash(u64, Option<StateHash>),
+    /// A report whose sender needs no further statuses. It needs the capability `REPLICA_REST`.
+    RestingReport(Box<(Status, Checks)>, Ping),
 }
 
 /// What a member tells one other member with its status.
@@ -197,7 +199,9 @@ impl Message {
     fn is_valid(&self) -> bool {
         match self {
             Message::Status(status, _) => status.term < NUMBER_MAX,
-            Message::Report(report, _) => report.0.term.max(report.1.time_of_day) < NUMBER_MAX,
+            Message::Report(report, _) | Message::RestingReport(report, _) => {
+                report.0.term.max(report.1.time_of_day) < NUMBER_MAX
+            }
             Message::Propose(Propose { content: Proposed::Requests(batch), .. }) => batch.is_valid(),
             Message::Append(append) => {
                 append.first < NUMBER_MAX && append.entries.iter().all(Entry::is_valid)
@@ -223,7 +227,7 @@ mod tests {
     use crate::replica::voters::Voters;
 
     /// Returns messages with these numbers, and commands or parts of this size.
-    fn envelopes(n: u64, size: usize) -> [Envelope; 8] {
+    fn envelopes(n: u64, size: usize) -> [Envelope; 9] {
         let mut packed = Vec::new();
         Packed::Once(CommandId::new("ann", u64::MAX), &vec![7; size]).append_to(&mut packed);
         let batch = Batch { packed: packed.into(), version: u32::MAX, has_ids: true };
@@ -256,6 +260,7 @@ mod tests {
         };
         let messages = [
             Message::Report(Box::new((status, checks)), Ping { sent_at: Instant::ZERO, echo: None }),
+            Message::RestingReport(Box::new((status, checks)), Ping { sent_at: Instant::ZERO, echo: None }),
             Message::Appendix(Part {
                 id: n,
                 index: n,

@@ -9,29 +9,34 @@
 
 pub mod application;
 pub mod cast;
-mod fragment;
 pub mod gossip;
 pub mod membership;
 pub mod mesh;
 pub mod multicast;
+mod numbers;
 pub mod order;
 pub mod order_report;
 mod outgoing;
 mod packer;
 mod packet;
 mod section;
+mod traffic;
 
 use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
 
 use crate::base::version::Capabilities;
 use crate::identity::KeyProof;
-pub(crate) use fragment::{EncodedSection, FurtherFragment};
 pub use outgoing::Outgoing;
 pub use packer::Packer;
-pub use packet::{DatagramKind, Header, Unpacker, check_short_way};
+pub use packet::{DatagramKind, Header, Unpacker};
+pub(crate) use section::EncodedSection;
 pub use section::{Beacon, Section};
+pub(crate) use traffic::Traffic;
+pub use traffic::{AckList, check_by_hand};
 
+/// Fills a datagram behind its last frame. No frame begins with this byte.
+const PADDING: u8 = u8::MAX;
 /// The version of this wire format. Datagrams of other versions are refused.
 pub const VERSION: u8 = 3;
 /// The additions to this format that a node understands.
@@ -47,7 +52,9 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(IP_MULTICAST)
     .with(REPLICA_LEADER)
     .with(IDENTITIES)
-    .with(REPLICA_CHECKS);
+    .with(REPLICA_CHECKS)
+    .with(REPLICA_REST)
+    .with(CAST_GMAC);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -74,6 +81,10 @@ pub const REPLICA_CHECKS: Capabilities = Capabilities::numbered(10);
 /// It is not among the [`CAPABILITIES`]: the library promises that the members of a view have different names.
 #[doc(hidden)]
 pub const PEOPLE: Capabilities = Capabilities::numbered(11);
+/// The capability of a node's replicas to send statuses only to members that ask for them.
+pub(crate) const REPLICA_REST: Capabilities = Capabilities::numbered(12);
+/// The capability to read [`Frame::GmacCastKey`].
+pub(crate) const CAST_GMAC: Capabilities = Capabilities::numbered(13);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -162,6 +173,8 @@ pub enum Frame<'a> {
     CastProbe,
     /// IP multicast: a probe with the keys of this number has arrived.
     CastHeard(u32),
+    /// IP multicast: like [`Frame::CastKey`], for a receiver whose tag is a GMAC.
+    GmacCastKey(Box<cast::CastKey>),
 }
 
 /// Encodes bytes in one piece. Serde itself encodes a slice item by item, with the same result.

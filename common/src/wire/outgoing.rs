@@ -1,6 +1,7 @@
 //! A datagram to one member of a view, while it is being filled.
 
-use super::{Frame, Packer, Section};
+use super::multicast::{Ack, Newest};
+use super::{Frame, Packer, Section, Traffic};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
 
@@ -22,5 +23,27 @@ impl Outgoing<'_> {
     #[must_use]
     pub fn push(&mut self, frame: &Frame<'_>) -> bool {
         self.packer.push_in(self.section, frame)
+    }
+
+    /// Does the same for a frame about messages.
+    #[must_use]
+    #[inline(always)]
+    pub(crate) fn push_traffic(&mut self, frame: Traffic<'_>) -> bool {
+        if matches!(frame, Traffic::Data(data) if data.payload.len() > self.packer.room()) {
+            return false;
+        }
+        self.packer.push_with(self.section, |writer| writer.traffic(frame))
+    }
+
+    /// Does the same for a [`Frame::Acks`], whose entries need not be gathered first.
+    #[must_use]
+    #[inline(always)]
+    pub(crate) fn push_acks(
+        &mut self,
+        stable: u64,
+        newest: Option<Newest>,
+        of: impl ExactSizeIterator<Item = Ack>,
+    ) -> bool {
+        self.packer.push_with(self.section, |writer| writer.acks(stable, newest, of))
     }
 }

@@ -5,15 +5,16 @@ use std::net::SocketAddr;
 use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 
-use super::fragment::{EncodedSection, FurtherFragment, PADDING};
-use super::multicast::DataFrame;
+use super::numbers::Writer;
 use super::packet::{DatagramKind, Header};
-use super::{Frame, Section};
+use super::{EncodedSection, Frame, PADDING, Section};
 use crate::base::limits::{CHANNEL_OVERHEAD, DATAGRAM_MAX};
 use crate::machine::Transmit;
 
 /// Size of a datagram without its seal.
 const SIZE: usize = DATAGRAM_MAX - CHANNEL_OVERHEAD;
+/// The memory with which a datagram begins. Most are short, and allocators keep small blocks at hand.
+const FIRST_BYTES: usize = 768;
 /// Largest number of datagrams that leave together. One system call takes little more.
 const TOGETHER_MAX: usize = 48;
 /// Largest part of a datagram that may be padded, so that further datagrams can leave with it.
@@ -57,12 +58,14 @@ impl Appender<'_> {
     }
 
     fn frame(&mut self, frame: &Frame<'_>) -> postcard::Result<()> {
-        if let Frame::Data(DataFrame { head: Some(head), .. }) = frame
-            && head.earlier > 0
-        {
-            self.value(&Frame::Batch(head.earlier))?;
-        }
-        self.value(frame)
+        let Some(traffic) = frame.traffic() else { return self.value(frame) };
+        Writer(self.bytes).traffic(traffic);
+        self.check_room(0)
+    }
+
+    #[inline]
+    fn check_room(&self, more: usize) -> postcard::Result<()> {
+        if self.bytes.len() + more > self.end { Err(postcard::Error::SerializeBufferFull) } else { Ok(()) }
     }
 }
 
@@ -76,10 +79,8 @@ impl Flavor for Appender<'_> {
 
     #[inline]
     fn try_extend(&mut self, more: &[u8]) -> postcard::Result<()> {
+        self.check_room(more.len())?;
         match *more {
-            _ if self.bytes.len() + more.len() > self.end => {
-                return Err(postcard::Error::SerializeBufferFull);
-            }
             // Most numbers are short, and a call to copy them would take longer.
             [first] => self.bytes.push(first),
             [first, second] => self.bytes.extend_from_slice(&[first, second]),
@@ -206,56 +207,75 @@ impl Packer {
 
     /// Adds a frame that belongs to no group. If it does not fit, adds nothing and returns false.
     pub fn push(&mut self, frame: &Frame<'_>) -> bool {
-        self.append(|appender| appender.frame(frame))
-    }
-
-    /// Adds to the current datagram all that `write` does, or nothing.
-    #[inline]
-    fn append(&mut self, write: impl FnOnce(&mut Appender<'_>) -> postcard::Result<()>) -> bool {
-        let (start, before) = (self.start(), self.bytes.len());
-        if before == start {
-            self.bytes.reserve(DATAGRAM_MAX);
-            self.bytes.extend_from_slice(&self.header.encode(DatagramKind::Plain));
-        }
-        let fits = write(&mut Appender { bytes: &mut self.bytes, end: start + SIZE }).is_ok();
+        let (before, end) = (self.bytes.len(), self.start() + SIZE);
+        self.begin();
+        let fits = Appender { bytes: &mut self.bytes, end }.frame(frame).is_ok();
         if !fits {
             self.bytes.truncate(before);
         }
         fits
     }
 
+    /// Writes the header of the current datagram, unless it has one.
+    #[inline]
+    fn begin(&mut self) {
+        if self.bytes.len() == self.start() {
+            self.bytes.reserve(FIRST_BYTES);
+            self.bytes.extend_from_slice(&self.header.encode(DatagramKind::Plain));
+        }
+    }
+
     /// Adds a group's frame, preceded by its section if necessary.
     ///
     /// If they do not fit, adds nothing and returns false.
     pub fn push_in(&mut self, section: Section, frame: &Frame<'_>) -> bool {
-        self.within(section, |appender| appender.frame(frame))
+        let before = self.enter(section);
+        let end = self.start() + SIZE;
+        let is_written = Appender { bytes: &mut self.bytes, end }.frame(frame).is_ok();
+        self.keep_if(is_written, before)
     }
 
-    /// Adds a packet number and a fragment in the same way. They always fit an empty datagram.
-    pub(crate) fn push_fragment(&mut self, section: Section, fragment: &FurtherFragment<'_>) -> bool {
-        self.within(section, |appender| appender.value(fragment))
+    /// Adds frames about messages in the same way.
+    #[inline(always)]
+    pub(super) fn push_with(&mut self, section: Section, write: impl FnOnce(&mut Writer<'_>)) -> bool {
+        let before = self.enter(section);
+        write(&mut Writer(&mut self.bytes));
+        self.keep_if(self.bytes.len() <= self.start() + SIZE, before)
     }
 
+    /// Spares the first frame in this section from encoding it.
     #[inline]
-    fn within(
-        &mut self,
-        section: Section,
-        write: impl FnOnce(&mut Appender<'_>) -> postcard::Result<()>,
-    ) -> bool {
-        let is_same = self.section.as_ref().is_some_and(|last| last.section == section);
-        if is_same && self.is_in_section {
-            return self.append(write);
+    pub(crate) fn expect_section(&mut self, encoded: &EncodedSection) {
+        self.section.get_or_insert_with(|| encoded.clone());
+    }
+
+    /// Makes this section the current one. Returns the length before that, and whether a section was open.
+    #[inline(always)]
+    fn enter(&mut self, section: Section) -> (usize, bool) {
+        let is_open = self.is_in_section && self.section.as_ref().is_some_and(|last| last.section == section);
+        let before = (self.bytes.len(), is_open);
+        if !is_open {
+            self.begin_section(section);
         }
-        let encoded = match self.section.take() {
-            Some(encoded) if is_same => encoded,
-            _ => EncodedSection::new(section),
-        };
-        self.is_in_section = self.append(|appender| {
-            appender.try_extend(&encoded.bytes)?;
-            write(appender)
-        });
-        self.section = Some(encoded);
-        self.is_in_section
+        before
+    }
+
+    /// Takes back all since [`Packer::enter`], unless it fits.
+    #[inline(always)]
+    fn keep_if(&mut self, fits: bool, (len, was_open): (usize, bool)) -> bool {
+        if !fits {
+            self.bytes.truncate(len);
+        }
+        self.is_in_section = fits || was_open;
+        fits
+    }
+
+    /// Appends a section's frame, even if it does not fit.
+    fn begin_section(&mut self, section: Section) {
+        self.begin();
+        self.section.take_if(|last| last.section != section);
+        let encoded = self.section.get_or_insert_with(|| EncodedSection::new(section));
+        self.bytes.extend_from_slice(&encoded.bytes);
     }
 
     /// Returns the finished datagram, or several of them behind each other.

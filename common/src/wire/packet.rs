@@ -1,12 +1,14 @@
 //! A datagram: a header followed by frames.
 
-use super::fragment::{EncodedSection, PADDING};
 use super::multicast::DataFrame;
-use super::{DecodeError, Frame, Section, VERSION};
+use super::numbers::Reader;
+use super::{DecodeError, EncodedSection, Frame, PADDING, Section, Traffic, VERSION};
 use crate::base::id::Incarnation;
 use crate::base::limits::{BATCH_MESSAGES, HOPS_MAX};
 use crate::base::version::OtherVersion;
 
+/// The first byte of a [`Frame::Section`].
+const SECTION: u8 = 3;
 /// Length of the shortest header of any version. Each begins with the version and the hop count.
 const HEADER_MIN: usize = 18;
 
@@ -149,10 +151,45 @@ impl<'a> Unpacker<'a> {
         Unpacker { rest: frames, section: None }
     }
 
+    /// Whether any frame is left.
+    #[inline]
+    pub(crate) fn has_more(&self) -> bool {
+        self.rest.first().is_some_and(|&first| first != PADDING)
+    }
+
+    /// Whether the next frame is in a section, or begins one.
+    #[inline]
+    pub(crate) fn may_have_traffic(&self) -> bool {
+        self.has_more() && (self.section.is_some() || self.rest[0] == SECTION)
+    }
+
+    pub(super) fn rest(&self) -> &'a [u8] {
+        self.rest
+    }
+
+    /// Returns whether the next frames are in this section, and skips its frame.
+    #[inline]
+    pub(crate) fn enter(&mut self, encoded: &EncodedSection) -> bool {
+        if let Some(rest) = self.rest.strip_prefix(&encoded.bytes[..]) {
+            (self.rest, self.section) = (rest, Some(encoded.section));
+            return true;
+        }
+        self.section == Some(encoded.section)
+    }
+
+    /// Passes on the frames about messages, up to the first other one. This is much quicker than [`Unpacker::next_frame`].
+    #[inline]
+    pub(crate) fn take_traffic(&mut self, mut handle: impl FnMut(Traffic<'_>)) {
+        let mut reader = Reader(self.rest);
+        while reader.traffic(&mut handle).is_some() {
+            self.rest = reader.0;
+        }
+    }
+
     /// Returns the next frame. A section applies to the frames after it and is not returned.
     pub fn next_frame(&mut self) -> Result<Option<(Option<Section>, Frame<'a>)>, DecodeError> {
         let mut earlier = 0;
-        while self.rest.first().is_some_and(|&first| first != PADDING) {
+        while self.has_more() {
             let (frame, rest) = postcard::take_from_bytes(self.rest).map_err(|_| DecodeError::Frame)?;
             self.rest = rest;
             match frame {
@@ -168,15 +205,5 @@ impl<'a> Unpacker<'a> {
             }
         }
         Ok(None)
-    }
-}
-
-/// Panics if the short way takes these frames, and reads anything else than the general one.
-pub fn check_short_way(frames: &[u8]) {
-    let Ok((Frame::Section(section), _)) = postcard::take_from_bytes(frames) else { return };
-    let Some(fragment) = EncodedSection::new(section).further_fragment(frames) else { return };
-    let mut general = Unpacker::of(frames);
-    for frame in [Some(Frame::PacketNumber(fragment.number)), Some(Frame::Data(fragment.data())), None] {
-        assert_eq!(general.next_frame(), Ok(frame.map(|frame| (Some(section), frame))));
     }
 }

@@ -2,9 +2,14 @@
 //!
 //! Sections tie frames to a group. By beacons a group's nodes find each other.
 
+use arrayvec::ArrayVec;
 use serde::{Deserialize, Serialize};
 
+use super::Frame;
 use crate::base::id::{GroupId, ViewId};
+
+/// The size of the longest section frame.
+const SECTION_MAX: usize = 40;
 
 /// The group, and the view of it, that the following frames belong to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,6 +18,23 @@ pub struct Section {
     pub group: GroupId,
     /// The sender's view of the group; `None` for a joiner.
     pub view: Option<ViewId>,
+}
+
+/// A section, together with its frame's bytes. Most datagrams of a view begin with them, so they are copied and compared as a whole.
+#[derive(Clone, Debug)]
+pub(crate) struct EncodedSection {
+    pub(crate) section: Section,
+    pub(super) bytes: ArrayVec<u8, SECTION_MAX>,
+}
+
+impl EncodedSection {
+    pub(crate) fn new(section: Section) -> EncodedSection {
+        let mut bytes = ArrayVec::from([0; SECTION_MAX]);
+        let len = postcard::to_slice(&Frame::Section(section), &mut bytes).map_or(0, |written| written.len());
+        debug_assert!(len > 0, "every section fits");
+        bytes.truncate(len);
+        EncodedSection { section, bytes }
+    }
 }
 
 /// A node's state in a group, sent with heartbeats.

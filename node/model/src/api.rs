@@ -28,7 +28,6 @@ use super::upkeep::Upkeep;
 /// An event that a session reports. `re` is the number of the input line that it answers.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
-#[expect(clippy::large_enum_variant, reason = "most events are messages, which a box would slow down")]
 pub enum SessionEvent {
     /// The session accepts input from now on.
     Ready {

@@ -33,7 +33,7 @@ use decury_tracker::protocol::stream;
 
 /// Decodes the frames of a datagram, and the message that several frames may have carried.
 pub(super) fn frames(bytes: &[u8]) {
-    decury::wire::check_short_way(bytes);
+    decury::wire::check_by_hand(bytes);
     let mut frames = Unpacker::of(bytes);
     while let Ok(Some(_)) = frames.next_frame() {}
     if let Some((&len @ 2.., batch)) = bytes.split_first() {

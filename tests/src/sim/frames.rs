@@ -100,6 +100,7 @@ impl FrameKind {
             | Frame::KeyProof(_)
             | Frame::App(_)
             | Frame::CastKey(_)
+            | Frame::GmacCastKey(_)
             | Frame::CastProbe
             | Frame::CastHeard(_) => FrameKind::Other,
         }
@@ -195,7 +196,12 @@ pub fn is_too_new(bytes: &[u8], first_release: &BTreeMap<Incarnation, bool>) -> 
     let Some(&is_sealed) = header.to.and_then(|to| first_release.get(&to)) else { return false };
     std::iter::from_fn(|| frames.next_frame().ok()?).any(|(_, frame)| match frame {
         Frame::Data(data) => data.head.is_some_and(|head| head.earlier > 0),
-        Frame::Buffer(_) | Frame::Card(_) | Frame::Brief(_) | Frame::Rests | Frame::CastKey(_) => is_sealed,
+        Frame::Buffer(_)
+        | Frame::Card(_)
+        | Frame::Brief(_)
+        | Frame::Rests
+        | Frame::CastKey(_)
+        | Frame::GmacCastKey(_) => is_sealed,
         _ => false,
     })
 }

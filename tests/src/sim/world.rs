@@ -6,7 +6,7 @@ use std::time::Duration;
 use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury::endpoint::{LastAudit, MemberStatus, Stats};
+use decury::endpoint::{Endpoint, LastAudit, MemberStatus, Stats, Traffic};
 use decury::order::Order;
 use serde::{Deserialize, Serialize};
 
@@ -150,6 +150,12 @@ impl World {
     /// Returns the protocol's counters of the program that runs on a host now.
     pub fn stats(&self, host: HostId) -> Stats {
         self.hosts[host.0].program.as_ref().map(|program| program.stats()).unwrap_or_default()
+    }
+
+    /// Returns the bytes that the endpoint on a host has sent and received.
+    pub fn traffic(&self, host: HostId) -> Traffic {
+        let endpoint = self.hosts[host.0].program.as_ref().and_then(|program| program.endpoint());
+        endpoint.map(Endpoint::traffic).unwrap_or_default()
     }
 
     /// Returns how a host reaches each member of a group.

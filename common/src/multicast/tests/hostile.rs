@@ -84,7 +84,7 @@ fn invalid_fragments_are_skipped_and_delay_no_message() {
     assert_eq!((message.index, message.head.count), (1, 4));
     assert_eq!(multicast.counters().refused, 2);
     multicast.delivered(NOW, 1, 1);
-    assert_eq!(multicast.windows[1].ack().undelivered, 0);
+    assert_eq!(multicast.windows[1].ack(0).undelivered, 0);
 
     for seq in 0..FRAGMENTS_MAX as u64 {
         give(&mut multicast, 5 + seq, seq == 0, false);
@@ -118,7 +118,7 @@ fn memory_is_bounded_whatever_comes() {
         give(&mut multicast, seq, true, true);
     }
     assert_eq!(multicast.windows[1].capacity(), RING_SLOTS);
-    assert_eq!(multicast.windows[1].ack().beyond.len(), 16);
+    assert_eq!(multicast.windows[1].ack(0).beyond.len(), 16);
     multicast.fetch(NOW, &[u64::MAX, u64::MAX], &[]);
     for seq in (1..9 * RING_SLOTS as u64).rev() {
         give(&mut multicast, seq, true, true);

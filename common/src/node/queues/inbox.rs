@@ -23,6 +23,11 @@ pub(in crate::node) enum Content {
 
 /// The part of an inbox that a reader takes at once.
 pub(in crate::node) trait Readable: Sized {
+    /// Whether the reader takes live messages one by one.
+    const SPLITS: bool = true;
+
+    /// Converts a live message.
+    fn live(message: Message) -> Self;
     /// Takes a part of a batch, or returns `None` to take all of it.
     fn split(batch: &mut Batch) -> Option<Self>;
     /// Converts an item, unless it is for the other kind of reader.
@@ -30,6 +35,11 @@ pub(in crate::node) trait Readable: Sized {
 }
 
 impl Readable for Event {
+    #[inline(always)]
+    fn live(message: Message) -> Event {
+        Event::Message(message)
+    }
+
     #[inline]
     fn split(batch: &mut Batch) -> Option<Event> {
         batch.next().map(Event::Message)
@@ -42,6 +52,11 @@ impl Readable for Event {
 }
 
 impl Readable for GroupEvent {
+    #[inline(always)]
+    fn live(message: Message) -> GroupEvent {
+        GroupEvent::Message(message)
+    }
+
     #[inline]
     fn split(batch: &mut Batch) -> Option<GroupEvent> {
         let event = |message: Message| match message.caught_up {
@@ -61,6 +76,12 @@ impl Readable for GroupEvent {
 pub(in crate::node) struct Whole(pub(in crate::node) GroupEvent);
 
 impl Readable for Whole {
+    const SPLITS: bool = false;
+
+    fn live(message: Message) -> Whole {
+        Whole(GroupEvent::Message(message))
+    }
+
     fn split(batch: &mut Batch) -> Option<Whole> {
         batch.is_history().then(|| GroupEvent::split(batch).map(Whole))?
     }
@@ -179,8 +200,18 @@ impl Inbox {
         }
     }
 
+    /// Notes a read, and returns the first batch if it has more than one live message. Taking one changes nothing else.
+    #[inline(always)]
+    pub(in crate::node) fn long_batch(&mut self, cx: &Context<'_>) -> Option<&mut Batch> {
+        self.readers.note(cx.waker());
+        self.is_yielding = false;
+        match &mut self.items.front_mut()?.content {
+            Content::Batch(batch) if batch.len() > 1 && !batch.is_history() => Some(batch),
+            _ => None,
+        }
+    }
+
     /// Returns the next event.
-    #[inline]
     pub(in crate::node) fn poll<T: Readable>(&mut self, cx: &Context<'_>) -> Poll<Result<T, GroupError>> {
         self.readers.note(cx.waker());
         self.is_yielding = false;

@@ -12,15 +12,17 @@
 
 use std::time::Duration;
 
+use arrayvec::ArrayVec;
+
 use super::Total;
 use super::stream::Stream;
 use crate::base::id::Rank;
-use crate::base::limits::AGREED_MAX;
-use crate::base::list::List;
+use crate::base::limits::{AGREED_MAX, MEMBERS_MAX};
+use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
-use crate::machine::Wakeup;
-use crate::wire::order::{Agreed, Decided, Decisions, Proposals};
-use crate::wire::{Frame, Outgoing};
+use crate::machine::{Earliest, Wakeup};
+use crate::wire::order::Agreed;
+use crate::wire::{Outgoing, Traffic};
 
 /// Longest time that a `Decided` frame waits for a datagram to ride on, if it confirms the receiver's own decisions.
 const DECIDED_DELAY: Duration = Duration::from_millis(4);
@@ -222,14 +224,29 @@ impl Announcer {
     }
 
     fn poll_timeout(&self) -> Option<Wakeup> {
-        let repeats = self.peers.iter().flat_map(|peer| [peer.decisions.repeat_at, peer.proposals.repeat_at]);
-        let decided = self.peers.iter().flat_map(|peer| [peer.decided_at, peer.overdue.at()]);
-        let at = repeats.chain(decided).flatten().min();
-        at.map(|at| Wakeup { at, reason: "total: send proposals or decisions" })
+        let mut next = Earliest::default();
+        for peer in &self.peers {
+            for at in [peer.decisions.repeat_at, peer.proposals.repeat_at, peer.decided_at, peer.overdue.at()]
+            {
+                next.offer(at, "total: send proposals or decisions");
+            }
+        }
+        next.wakeup()
     }
 }
 
 impl AnnouncedTo {
+    /// `decided` is this member's last message with a decision.
+    #[inline(always)]
+    fn is_due(&self, now: Instant, decided: u64, theirs: &Stream) -> bool {
+        let needs_deadline = || self.delay.is_none() || (self.is_waiting && self.decided_at.is_none());
+        self.decisions.is_due(now, decided)
+            || self.proposals.is_due(now, theirs.mine.upto())
+            || self.proposals.confirmed < theirs.finals.upto()
+            || (self.decided && needs_deadline())
+            || self.decided_at.is_some_and(|at| at <= now)
+    }
+
     fn note_decisions(&mut self, now: Instant, upto: u64) {
         let late = self.delay.map_or(Duration::ZERO, |_| CONFIRMED_WITHIN);
         self.decisions.written(now, upto, self.timeout + late);
@@ -242,8 +259,12 @@ impl AnnouncedTo {
         let first = self.decisions.next(now);
         if first <= mine.finals.upto() {
             let ranges = mine.finals.from(first).map(|run| run.to_wire());
-            let decisions = |ranges| Frame::Decisions(Decisions { ranges });
-            if !write_ranges(ranges, decisions, out, |upto| self.note_decisions(now, upto)) {
+            if !write_ranges(
+                ranges,
+                |some| Traffic::Decisions(some),
+                out,
+                |upto| self.note_decisions(now, upto),
+            ) {
                 return true;
             }
         }
@@ -252,8 +273,12 @@ impl AnnouncedTo {
             return false;
         }
         let ranges = theirs.mine.from(first).map(|run| run.to_wire());
-        let proposals = |ranges| Frame::Proposals(Proposals { ranges });
-        !write_ranges(ranges, proposals, out, |upto| self.proposals.written(now, upto, timeout))
+        !write_ranges(
+            ranges,
+            |some| Traffic::Proposals(some),
+            out,
+            |upto| self.proposals.written(now, upto, timeout),
+        )
     }
 }
 
@@ -262,14 +287,17 @@ impl AnnouncedTo {
 /// Calls `written` with the last message of each frame written. Returns false if a frame did not fit.
 fn write_ranges(
     mut ranges: impl Iterator<Item = Agreed>,
-    frame: impl Fn(List<Agreed, AGREED_MAX>) -> Frame<'static>,
+    frame: impl Fn(&[Agreed]) -> Traffic<'_>,
     out: &mut Outgoing<'_>,
     mut written: impl FnMut(u64),
 ) -> bool {
     loop {
-        let some: List<Agreed, AGREED_MAX> = ranges.by_ref().collect();
+        let mut some = ArrayVec::<_, AGREED_MAX>::new();
+        for range in ranges.by_ref().take(AGREED_MAX) {
+            some.push(range);
+        }
         let Some(last) = some.last().map(|range| range.first + u64::from(range.len) - 1) else { return true };
-        if !out.push(&frame(some)) {
+        if !out.push_traffic(frame(&some)) {
             return false;
         }
         written(last);
@@ -280,14 +308,20 @@ impl Total {
     /// Whether [`Total::write`] may write something into an empty datagram, or move a deadline.
     #[inline]
     pub(in crate::order) fn is_due(&self, now: Instant, to: Rank) -> bool {
-        let (peer, theirs) = (&self.announcer.peers[to], &self.streams[to]);
-        let needs_deadline = peer.delay.is_none() || (peer.is_waiting && peer.decided_at.is_none());
         self.uniform
-            || peer.decisions.is_due(now, self.streams[self.me].finals.upto())
-            || peer.proposals.is_due(now, theirs.mine.upto())
-            || peer.proposals.confirmed < theirs.finals.upto()
-            || (peer.decided && needs_deadline)
-            || peer.decided_at.is_some_and(|at| at <= now)
+            || self.announcer.peers[to].is_due(now, self.streams[self.me].finals.upto(), &self.streams[to])
+    }
+
+    /// Returns the ranks of which that is true.
+    #[inline]
+    pub(in crate::order) fn due(&self, now: Instant) -> RankSet {
+        let (mut due, decided) = (RankSet::default(), self.streams[self.me].finals.upto());
+        for (rank, (peer, theirs)) in self.announcer.peers.iter().zip(&self.streams).enumerate() {
+            if self.uniform || peer.is_due(now, decided, theirs) {
+                due.insert(rank);
+            }
+        }
+        due
     }
 
     /// Writes the frames that are due for a member; returns true if some did not fit.
@@ -306,6 +340,11 @@ impl Total {
         self.write_decided(out)
     }
 
+    /// Writes only the confirmation, which may ride on frames that have followed [`Total::write`].
+    pub(in crate::order) fn write_confirmation(&mut self, out: &mut Outgoing<'_>) -> bool {
+        !self.frozen && out.to != self.me && self.write_decided(out)
+    }
+
     /// Writes new decisions for all members of which `takes_casts` holds; returns true if some did not fit.
     pub(in crate::order) fn write_cast(
         &mut self,
@@ -322,14 +361,18 @@ impl Total {
             return false;
         };
         let ranges = self.streams[self.me].finals.from(sent + 1).map(|run| run.to_wire());
-        let decisions = |ranges| Frame::Decisions(Decisions { ranges });
-        !write_ranges(ranges, decisions, out, |upto| {
-            for (rank, peer) in peers.iter_mut().enumerate() {
-                if takes(rank, peer) && peer.decisions.sent < upto {
-                    peer.note_decisions(now, upto);
+        !write_ranges(
+            ranges,
+            |some| Traffic::Decisions(some),
+            out,
+            |upto| {
+                for (rank, peer) in peers.iter_mut().enumerate() {
+                    if takes(rank, peer) && peer.decisions.sent < upto {
+                        peer.note_decisions(now, upto);
+                    }
                 }
-            }
-        })
+            },
+        )
     }
 
     /// Writes a `Decided` frame if the member needs one; returns true if it did not fit.
@@ -351,8 +394,11 @@ impl Total {
         if out.packer.is_empty() && peer.decided_at.is_none_or(|at| now < at) && !ask {
             return false;
         }
-        let upto = self.streams.iter().map(|stream| stream.decided_by(self.me)).collect();
-        if !out.push(&Frame::Decided(Decided { upto, ask })) {
+        let mut upto = [0; MEMBERS_MAX];
+        for (upto, stream) in upto.iter_mut().zip(&self.streams) {
+            *upto = stream.decided_by(self.me);
+        }
+        if !out.push_traffic(Traffic::Decided { upto: &upto[..self.streams.len()], ask }) {
             return true;
         }
         if ask {

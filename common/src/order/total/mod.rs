@@ -33,9 +33,10 @@ use super::rank_clock::{self, RankClock};
 use super::{OrderStamp, Ordered, Placed};
 use crate::base::id::Rank;
 use crate::base::limits::{MEMBERS_MAX, WINDOW_SLOTS};
+use crate::base::rank_set::RankSet;
 use crate::multicast::Arrived;
 use crate::wire::multicast::Head;
-use crate::wire::order::{Agreed, Decided, Decisions, Proposals};
+use crate::wire::order::Agreed;
 use announce::Announcer;
 use priorities::{PriorityBase, PriorityRun, PriorityRuns};
 use stream::{Stream, UndecidedMessage};
@@ -61,6 +62,8 @@ pub(super) struct Total {
     /// `None` if the counter has been seen elsewhere since. Otherwise the sender's next messages may share it.
     fresh: Option<Rank>,
     streams: Vec<Stream>,
+    /// The senders that have messages in the queue.
+    waiting: RankSet,
     /// Each member's proposals for this member's messages, by rank.
     proposed: Vec<PriorityRuns>,
     announcer: Announcer,
@@ -99,6 +102,7 @@ impl Total {
             clock: 0,
             fresh: None,
             streams: (0..members).map(|_| Stream::new(members)).collect(),
+            waiting: RankSet::default(),
             proposed: vec![PriorityRuns::default(); members],
             announcer: Announcer::new(me, members),
             delivered: zero.clone(),
@@ -170,6 +174,7 @@ impl Total {
         let clock = stream.clock.clone();
         let Head { count, earlier, sent_at, .. } = head;
         stream.accept(UndecidedMessage { earlier, index, count, payload, sent_at, clock, proposal });
+        self.waiting.insert(sender);
         if sender == self.me {
             self.decide_mine();
         } else if self.frozen {
@@ -180,12 +185,12 @@ impl Total {
         }
     }
 
-    pub(super) fn handle_proposals(&mut self, from: Rank, proposals: &Proposals) {
+    pub(super) fn handle_proposals(&mut self, from: Rank, ranges: &[Agreed]) {
         let sent = self.sent;
         if self.frozen || from == self.me {
             return;
         }
-        for range in &proposals.ranges {
+        for range in ranges {
             if range.counter > COUNTER_MAX {
                 self.refused += 1;
                 continue;
@@ -231,11 +236,11 @@ impl Total {
         self.announcer.hold_decisions(self.me);
     }
 
-    pub(super) fn handle_decisions(&mut self, from: Rank, decisions: &Decisions) {
+    pub(super) fn handle_decisions(&mut self, from: Rank, ranges: &[Agreed]) {
         let members = self.streams.len();
         let Some(stream) = self.streams.get_mut(from).filter(|_| from != self.me) else { return };
         let mut seen = 0;
-        for range in &decisions.ranges {
+        for range in ranges {
             if range.counter > COUNTER_MAX || usize::from(range.rank) >= members {
                 self.refused += 1;
                 continue;
@@ -250,16 +255,16 @@ impl Total {
         self.announcer.hold_decisions(from);
     }
 
-    pub(super) fn handle_decided(&mut self, from: Rank, decided: &Decided) {
+    pub(super) fn handle_decided(&mut self, from: Rank, uptos: &[u64], asks: bool) {
         if from == self.me {
             return;
         }
-        for (rank, &upto) in decided.upto.iter().enumerate().take(self.streams.len()) {
+        for (rank, &upto) in uptos.iter().enumerate().take(self.streams.len()) {
             self.streams[rank].note_decided(from, upto);
         }
-        let mine = decided.upto.get(self.me).copied().unwrap_or(0);
+        let mine = uptos.get(self.me).copied().unwrap_or(0);
         self.announcer.confirmed(from, mine.min(self.sent));
-        self.announcer.heard(from, decided.ask);
+        self.announcer.heard(from, asks);
     }
 
     pub(super) fn poll_deliver(&mut self) -> Option<Ordered> {
@@ -270,6 +275,9 @@ impl Total {
         let placed = self.streams[rank].front().map(|pending| self.placed(rank, pending.index));
         let UndecidedMessage { earlier, index, count, payload, sent_at, clock, .. } =
             self.streams[rank].deliver()?;
+        if self.streams[rank].front().is_none() {
+            self.waiting.remove(rank);
+        }
         let uniform = self.uniform.then(|| self.is_everywhere(rank, index));
         self.delivered[rank] = index;
         self.position = self.position.saturating_add(u64::from(earlier) + 1);
@@ -329,14 +337,21 @@ impl Total {
     /// A message of this member is in the queue as soon as it is stamped. The multicast returns it only when there is
     /// room for deliveries, and messages decided in the meantime may be above it.
     fn head(&self) -> Option<(Priority, bool)> {
-        let first = |(rank, stream): (Rank, &Stream)| {
+        let mut head = None;
+        let mut senders = self.waiting.clone();
+        senders.insert(self.me);
+        for rank in senders {
+            let stream = &self.streams[rank];
             let waits = stream.front().map(|pending| pending.index);
             let sent = (rank == self.me && stream.accepted() < self.sent).then_some(stream.accepted() + 1);
-            let index = waits.or(sent)?;
-            let (stamp, is_final) = self.place(rank, index)?;
-            Some(((stamp, rank, index), is_final && waits.is_some()))
-        };
-        self.streams.iter().enumerate().filter_map(first).min()
+            if let Some(index) = waits.or(sent)
+                && let Some((stamp, is_final)) = self.place(rank, index)
+                && head.is_none_or(|(lowest, _)| (stamp, rank, index) < lowest)
+            {
+                head = Some(((stamp, rank, index), is_final && waits.is_some()));
+            }
+        }
+        head
     }
 
     /// Returns the last message of `sender` that may be delivered once final.

@@ -27,6 +27,8 @@ pub(super) struct PriorityRun {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct PriorityRuns {
     floor: u64,
+    /// The last message of the last run, or the floor if there is no run.
+    upto: u64,
     runs: VecDeque<PriorityRun>,
     /// Ranges from the wire that lie beyond a gap, because an earlier datagram is late.
     early: Vec<PriorityRun>,
@@ -35,7 +37,7 @@ pub(super) struct PriorityRuns {
 impl PriorityRuns {
     /// Creates an empty list whose first run will begin after `floor`.
     pub(super) fn after(floor: u64) -> PriorityRuns {
-        PriorityRuns { floor, ..PriorityRuns::default() }
+        PriorityRuns { floor, upto: floor, ..PriorityRuns::default() }
     }
 
     /// The message before the first run.
@@ -43,9 +45,9 @@ impl PriorityRuns {
         self.floor
     }
 
-    /// The last message of the last run, or the floor if there is no run.
+    #[inline]
     pub(super) fn upto(&self) -> u64 {
-        self.runs.back().map_or(self.floor, |run| run.last)
+        self.upto
     }
 
     /// Extends the list to `last`. If `stamp` equals the last run's, that run grows.
@@ -54,6 +56,7 @@ impl PriorityRuns {
         if last < first {
             return;
         }
+        self.upto = last;
         match self.runs.back_mut() {
             Some(run) if run.stamp == stamp => run.last = last,
             _ => self.runs.push_back(PriorityRun { first, last, stamp }),
@@ -82,10 +85,11 @@ impl PriorityRuns {
 
     /// Returns the run that contains `number`.
     pub(super) fn run(&self, number: u64) -> Option<&PriorityRun> {
-        // The head of the queue asks for each sender's oldest messages, and for those beyond the last run.
+        // The head of the queue asks for each sender's oldest messages, or in a quiet group for the newest.
         let at = match self.runs.front() {
             _ if number > self.upto() => return None,
             Some(first) if number <= first.last => 0,
+            _ if self.runs.back().is_some_and(|last| last.first <= number) => self.runs.len() - 1,
             _ => self.runs.partition_point(|run| run.last < number),
         };
         self.runs.get(at).filter(|run| run.first <= number)
@@ -97,7 +101,10 @@ impl PriorityRuns {
 
     /// Removes everything up to `floor`.
     pub(super) fn forget(&mut self, floor: u64) {
-        self.floor = self.floor.max(floor.min(self.upto()));
+        if floor <= self.floor {
+            return;
+        }
+        self.floor = floor.min(self.upto());
         while self.runs.front().is_some_and(|run| run.last <= self.floor) {
             self.runs.pop_front();
         }
@@ -114,11 +121,13 @@ impl PriorityRuns {
         if let Some(run) = self.runs.back_mut() {
             run.last = run.last.min(last);
         }
+        self.upto = self.runs.back().map_or(self.floor, |run| run.last);
     }
 
     /// Returns the runs from message `first` on, with the first run cut there.
     pub(super) fn from(&self, first: u64) -> impl Iterator<Item = PriorityRun> + '_ {
-        let at = self.runs.partition_point(|run| run.last < first);
+        let is_all = self.runs.front().is_none_or(|run| first <= run.last);
+        let at = if is_all { 0 } else { self.runs.partition_point(|run| run.last < first) };
         self.runs.range(at..).map(move |run| PriorityRun { first: run.first.max(first), ..*run })
     }
 }

@@ -82,10 +82,13 @@ impl Stream {
     }
 
     /// Records that `member` holds all final priorities up to `upto`.
+    #[inline]
     pub(super) fn note_decided(&mut self, member: Rank, upto: u64) {
         if let Some(known) = self.decided.get_mut(member).filter(|known| **known < upto) {
-            *known = upto;
-            self.forget();
+            // Only one of the slowest members can have kept priorities from being dropped.
+            if std::mem::replace(known, upto) <= self.finals.floor() {
+                self.forget();
+            }
         }
     }
 

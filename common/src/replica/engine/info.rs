@@ -121,7 +121,7 @@ impl Engine {
     }
 
     /// Returns the status in the form that a member understands.
-    pub(super) fn status_for(&self, to: UserName, ping: Ping) -> Message {
+    pub(super) fn status_for(&self, to: UserName, ping: Ping, asks: bool) -> Message {
         let status = self.own_status();
         if !self.peers.has_checks(to) {
             return Message::Status(Box::new(status), ping);
@@ -134,7 +134,8 @@ impl Engine {
             is_watched: self.is_watched(),
             is_join_only: self.local.is_join_only,
         };
-        Message::Report(Box::new((status, checks)), ping)
+        let report = Box::new((status, checks));
+        if asks { Message::Report(report, ping) } else { Message::RestingReport(report, ping) }
     }
 
     fn holding(&self, log: &Log) -> Holding {

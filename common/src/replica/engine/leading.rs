@@ -64,9 +64,9 @@ impl Leader {
         self.followers.values().filter_map(|progress| progress.tell_at).min()
     }
 
-    /// Lets each follower get a message, from which it sees whether one was lost.
-    pub(super) fn tick(&mut self) {
-        for progress in self.followers.values_mut() {
+    /// Lets a follower get a message, from which it sees whether one was lost.
+    pub(super) fn tick(&mut self, follower: UserName) {
+        if let Some(progress) = self.followers.get_mut(&follower) {
             progress.told = None;
         }
     }

@@ -3,7 +3,8 @@
 //! The voters elect a leader for a term (`election`), if enough of them remember (`quorum`). It appends the members'
 //! proposals (`leading`), the others copy its log (`following`), and an entry is committed once a majority has stored it.
 //! A member that is too far behind gets a snapshot (`fetching`, `serving`), unless it has committed other entries
-//! (`divergence`). Beside a member of release 0.2.0, all change to the classic protocol (`handover`).
+//! (`divergence`). Beside a member of release 0.2.0, all change to the classic protocol (`handover`). An idle
+//! replica may fall silent (`resting`).
 
 mod divergence;
 mod election;
@@ -16,6 +17,7 @@ mod leading;
 mod peers;
 mod proposing;
 mod quorum;
+mod resting;
 mod serving;
 mod settling;
 
@@ -46,6 +48,7 @@ use handover::View;
 use health::Health;
 pub use info::ReplicaInfo;
 use leading::Leader;
+pub(super) use peers::Abilities;
 use peers::{Pace, Peers};
 use serving::Uploads;
 use settling::Hashes;
@@ -108,6 +111,9 @@ pub struct Engine {
     /// This member's status when it last took stock, and whether anything but the log has changed since.
     announced: Option<Status>,
     has_news: bool,
+    /// Whether its node rests, and when it last had a reason not to.
+    pub(super) may_rest: bool,
+    busy_at: Instant,
     now: Instant,
     tick_at: Instant,
 }
@@ -142,6 +148,8 @@ impl Engine {
             clock_origin: 0,
             announced: None,
             has_news: false,
+            may_rest: false,
+            busy_at: now,
             now,
             tick_at: now,
         }
@@ -263,11 +271,11 @@ impl Engine {
         now: Instant,
         name: UserName,
         is_reachable: bool,
-        has_checks: bool,
+        abilities: Abilities,
     ) {
         self.has_news |= self.peers.set_reachable(now, name, is_reachable);
         if let Some(peer) = self.peers.0.get_mut(&name) {
-            peer.has_checks = has_checks;
+            peer.abilities = abilities;
         }
     }
 
@@ -296,6 +304,10 @@ impl Engine {
             Message::Report(report, ping) => {
                 self.handle_status(from, run, report.0, Some(report.1), own(ping))
             }
+            Message::RestingReport(report, ping) => {
+                self.handle_status(from, run, report.0, Some(report.1), own(ping));
+                self.peers.0.entry(from).and_modify(|peer| peer.is_asking = false);
+            }
             _ if !is_for_me || self.peers.run(from) != Some(run) => {}
             Message::Propose(propose) => self.handle_propose(from, run, propose),
             Message::Append(append) => self.handle_append(from, append),
@@ -318,6 +330,10 @@ impl Engine {
     ) {
         if self.peers.run(from).is_some_and(|known| known != run) {
             self.handle_gone(from);
+        }
+        // A change may need several statuses in each direction, as comparing two logs does.
+        if self.peers.status(from) != Some(&status) {
+            self.busy_at = self.now;
         }
         let was_stranger = self.is_stranger(from);
         self.peers.set_reachable(self.now, from, true);
@@ -369,13 +385,14 @@ impl Engine {
         // The jitter keeps pings from always missing the pauses of a member that stutters.
         self.tick_at = self.now + self.rng.between(HEARTBEAT * 3 / 4, HEARTBEAT);
         self.has_news = true;
-        for peer in self.peers.0.values_mut() {
-            peer.tick(self.now, self.local.commit());
-        }
-        match &mut self.role {
-            Role::Leader(leader) => leader.tick(),
-            Role::Follower(follower) => follower.tick(),
-            Role::Seeker | Role::Candidate(_) => {}
+        let is_resting = self.check_rest();
+        for (&name, peer) in &mut self.peers.0 {
+            peer.tick(self.now, self.local.commit(), is_resting);
+            match &mut self.role {
+                Role::Leader(leader) if peer.is_status_due => leader.tick(name),
+                Role::Follower(follower) if peer.is_status_due && follower.leader == name => follower.tick(),
+                _ => {}
+            }
         }
         let forced = self.forced();
         if let Some(view) = &mut self.view {
@@ -422,8 +439,8 @@ impl Engine {
         let peer = self.peers.0.get_mut(&to).filter(|peer| peer.is_reachable)?;
         let run = peer.run();
         let message = if std::mem::take(&mut peer.is_status_due) {
-            let ping = peer.ping(now);
-            self.status_for(to, ping)
+            let (ping, asks) = (peer.ping(now), peer.is_asked());
+            self.status_for(to, ping, asks)
         } else if let Some(hash) = peer.hashes.pop_front() {
             hash
         } else {

@@ -9,8 +9,19 @@ use crate::replica::entry::Run;
 use crate::replica::limits::{HEARTBEAT, LATE};
 use crate::replica::message::{Checks, Message, Ping, Status};
 
-/// Time without a message after which a member's node is no longer taken to run a replica.
+/// Time without an answer after which a member's node is no longer taken to run a replica.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// The age of a status at which even a resting member asks for a new one. Any message may have been lost.
+const REFRESH_AFTER: Duration = Duration::from_secs(120);
+
+/// The capabilities of a member's node.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::replica) struct Abilities {
+    /// `REPLICA_CHECKS`.
+    pub(in crate::replica) checks: bool,
+    /// `REPLICA_REST`.
+    pub(in crate::replica) rests: bool,
+}
 
 /// Notices that one number takes too long to catch up with another, such as the applied index with the committed one.
 #[derive(Clone, Copy, Debug, Default)]
@@ -38,6 +49,9 @@ pub(super) struct Peer {
     /// Since when it is in reach.
     pub(super) since: Instant,
     pub(super) is_status_due: bool,
+    /// Whether it asks for a status at each heartbeat, and since when this member does.
+    pub(super) is_asking: bool,
+    asked_since: Option<Instant>,
     /// Its last ping, and when that arrived.
     ping: Option<(Instant, Instant)>,
     /// The last ping of this member that it has echoed, and that round trip.
@@ -46,8 +60,8 @@ pub(super) struct Peer {
     /// The smoothed time that it takes to answer. It grows while an answer is missing.
     pub(super) delay: Duration,
     pub(super) pace: Pace,
-    /// Whether it has the capability `REPLICA_CHECKS`, and what has come with its last status.
-    pub(super) has_checks: bool,
+    pub(super) abilities: Abilities,
+    /// What has come with its last status.
     checks: Option<Checks>,
     /// The answers to its comparisons.
     pub(super) hashes: VecDeque<Message>,
@@ -61,12 +75,14 @@ impl Peer {
             is_present: false,
             since: now,
             is_status_due: true,
+            is_asking: true,
+            asked_since: Some(now),
             ping: None,
             echoed: now,
             round_trip: Duration::ZERO,
             delay: Duration::ZERO,
             pace: Pace::default(),
-            has_checks: false,
+            abilities: Abilities::default(),
             checks: None,
             hashes: VecDeque::new(),
         }
@@ -78,6 +94,10 @@ impl Peer {
 
     pub(super) fn status(&self) -> Option<&Status> {
         self.last.as_ref().filter(|_| self.is_present).map(|(_, status)| status)
+    }
+
+    pub(super) fn is_asked(&self) -> bool {
+        self.asked_since.is_some()
     }
 
     pub(super) fn ping(&self, now: Instant) -> Ping {
@@ -101,22 +121,34 @@ impl Peer {
         self.checks = checks;
         self.is_status_due |= !self.is_present;
         self.is_present = true;
+        self.is_asking = true;
         self.last = Some((run, status));
         self.ping = Some((ping.sent_at, now));
         if let Some((sent_at, held)) = ping.echo {
             self.echoed = self.echoed.max(sent_at);
-            self.round_trip = now.since(sent_at.max(self.since)).saturating_sub(held);
+            // After a rest, the drift of the two clocks could exceed the round trip.
+            if held < LATE {
+                self.round_trip = now.since(sent_at.max(self.since)).saturating_sub(held);
+            }
         }
     }
 
-    pub(super) fn tick(&mut self, now: Instant, commit: u64) {
+    /// Handles a heartbeat. `is_resting` says that this member needs no news.
+    pub(super) fn tick(&mut self, now: Instant, commit: u64, is_resting: bool) {
+        let heard_at = self.ping.map_or(self.since, |(_, arrived)| arrived);
+        let is_up_to_date = self.is_present && now.since(heard_at) < REFRESH_AFTER;
+        let asks = !(is_resting && is_up_to_date && self.abilities.rests);
+        // The first status after the last question says that there are no more.
+        self.is_status_due |= asks || self.is_asked() || self.is_asking;
+        self.asked_since = asks.then(|| self.asked_since.unwrap_or(now));
+
+        let asked_since = self.asked_since.unwrap_or(now);
         // Ping and echo each wait for a heartbeat.
-        let overdue = now.since(self.echoed).saturating_sub(2 * HEARTBEAT);
+        let overdue = now.since(self.echoed.max(asked_since)).saturating_sub(2 * HEARTBEAT);
         self.delay = (self.delay * 7 + self.round_trip.max(overdue)) / 8;
-        self.is_present &= self.ping.is_some_and(|(_, arrived)| now.since(arrived) < SILENCE_MAX);
+        self.is_present &= now.since(heard_at.max(asked_since)) < SILENCE_MAX;
         let applied = self.status().and_then(|status| status.copy).map_or(0, |copy| copy.applied);
         self.pace.check(now, applied, commit);
-        self.is_status_due = true;
     }
 }
 
@@ -150,7 +182,7 @@ impl Peers {
     }
 
     pub(super) fn has_checks(&self, name: UserName) -> bool {
-        self.0.get(&name).is_some_and(|peer| peer.has_checks)
+        self.0.get(&name).is_some_and(|peer| peer.abilities.checks)
     }
 
     pub(super) fn present(&self) -> impl Iterator<Item = (UserName, &Status)> {

@@ -64,6 +64,9 @@ impl Client {
         if let Some((_, change)) = journal.ordered_change.take_if(|(host, _)| *host == context.host) {
             self.ordered_change = Some(engine.submit(now, Request::Change(Box::new(change))));
         }
+        if journal.is_lull {
+            return;
+        }
         engine.watch_health(now);
         if journal.phase == Phase::Quiet || self.open.len() >= setup.open_max {
             return;

@@ -60,6 +60,9 @@ impl ReplicaHost {
         config.suspect_after = setup.suspect_after;
         let mut endpoint = Endpoint::new(config, boot.now);
         endpoint.limit_capabilities(boot.capabilities);
+        if boot.host.0 < setup.resting {
+            endpoint.rest_when_idle();
+        }
         for peer in (0..setup.hosts).map(HostId).filter(|&peer| peer != boot.host) {
             endpoint.add_peer(boot.now, peer.address());
         }

@@ -51,6 +51,8 @@ pub(super) struct Arrival {
 #[derive(Debug, Default)]
 pub(super) struct Journal {
     pub(super) phase: Phase,
+    /// Whether the clients neither send requests nor ask for the status.
+    pub(super) is_lull: bool,
     /// A change of the voters that a host's client is to make, and whether the last one was acknowledged.
     pub(super) ordered_change: Option<(HostId, Change)>,
     pub(super) is_change_done: bool,

@@ -15,6 +15,8 @@ mod histories;
 mod host;
 mod journal;
 mod operator;
+#[cfg(test)]
+mod resting;
 mod setup;
 #[cfg(test)]
 mod sickness;
@@ -96,8 +98,15 @@ impl ReplicaRun<'_> {
         for _ in 0..5 + self.rng.below(20) {
             let longest = self.setup.suspect_after * if self.rng.chance(1, 2) { 1 } else { 4 };
             self.world.run_for(self.rng.between(Duration::ZERO, longest));
+            if self.setup.resting > 0 && self.rng.chance(1, 2) {
+                self.begin_lull();
+            }
             self.disturb();
+            if self.setup.resting > 0 && self.rng.chance(2, 3) {
+                self.journal.borrow_mut().is_lull = false;
+            }
         }
+        self.journal.borrow_mut().is_lull = false;
         self.world.heal();
         for host in self.world.hosts() {
             self.computer(host, Computer::heal);
@@ -108,6 +117,13 @@ impl ReplicaRun<'_> {
             let what = format!("{what}; {:?}\n{}", self.setup, self.world.statuses());
             self.world.history.violate(Violation { at: self.world.now(), promise, what });
         }
+    }
+
+    /// Silences the clients for so long that the replicas can rest.
+    fn begin_lull(&mut self) {
+        self.journal.borrow_mut().is_lull = true;
+        self.journal.borrow_mut().reach("lulls");
+        self.world.run_for(Duration::from_secs(5));
     }
 
     fn wait(&mut self, what: &str, is_done: impl Fn(&Journal) -> bool) -> Result<(), Broken> {

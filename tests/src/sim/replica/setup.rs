@@ -43,6 +43,8 @@ pub(super) struct Setup {
     pub(super) is_careless: bool,
     /// Whether members start with `join_only` once there is a state.
     pub(super) is_join_only: bool,
+    /// The number of hosts whose nodes rest. If there are any, the clients fall silent now and then.
+    pub(super) resting: usize,
 }
 
 pub(super) fn names(hosts: usize) -> Vec<UserName> {
@@ -84,6 +86,7 @@ impl Setup {
             losses: if matches!(kind, Memory | Durable) { 10 } else { 2 },
             is_careless: kind == Durable && rng.chance(1, 3),
             is_join_only: kind == Durable && rng.chance(1, 2),
+            resting: choose(rng, &[0, 0, 0, hosts - 1, hosts, hosts]),
         }
     }
 }

@@ -29,6 +29,7 @@ pub(super) fn setup(rng: &mut Rng) -> Setup {
         padding: 0,
         losses: 0,
         is_careless: false,
+        resting: 0,
         ..Setup::draw(rng)
     }
 }

@@ -49,7 +49,7 @@ impl Iterator for StoredBatch {
         let proof = self.proof.take_if(|_| self.payloads.is_empty());
         if !self.payloads.is_empty() {
             self.id.count += 1;
-            self.clock.tick(self.rank.into());
+            self.clock.tick(self.rank);
         }
         Some(StoredMessage { id, from, clock, payload, proven, proof })
     }

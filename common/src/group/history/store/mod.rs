@@ -23,7 +23,7 @@ use bytes::Bytes;
 use super::settings::{HistoryBounds, HistorySettings};
 use super::stored::StoredMessage;
 use crate::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, UserName, ViewId};
-use crate::base::limits::{MEMBERS_MAX, STORE_BYTES};
+use crate::base::limits::{BATCH_BYTES, MEMBERS_MAX, STORE_BYTES};
 use crate::base::time::Instant;
 use crate::group::{Message, VectorClock};
 use crate::membership::{Known, KnownSenders, View};
@@ -102,6 +102,8 @@ pub(in crate::group) struct History {
     members: BTreeSet<MemberId>,
     marks: Vec<Mark>,
     pub(in crate::group) labels: Labels,
+    /// The last full batch that was dropped. Its memory can take another one.
+    pub(in crate::group) given_up: Option<Bytes>,
 }
 
 /// An install that other members may ask about.
@@ -142,6 +144,7 @@ impl History {
             members: BTreeSet::new(),
             marks: Vec::new(),
             labels,
+            given_up: None,
         };
         history.set_bounds(settings.bounds);
         history
@@ -200,6 +203,9 @@ impl History {
             self.messages -= first.payloads.len();
             self.bytes -= first.payloads.size();
             self.gone += first.payloads.len() as u64;
+            if first.payloads.size() > BATCH_BYTES / 2 {
+                self.given_up = Some(first.payloads.into_wire());
+            }
         }
     }
 

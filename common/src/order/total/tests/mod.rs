@@ -42,9 +42,9 @@ fn tell_at(all: &mut [Total], now: Instant, from: Rank, to: Rank) {
     let (_, mut frames) = Unpacker::new(&bytes).unwrap();
     while let Some((_, frame)) = frames.next_frame().unwrap() {
         match frame {
-            Frame::Proposals(proposals) => all[to].handle_proposals(from, &proposals),
-            Frame::Decisions(decisions) => all[to].handle_decisions(from, &decisions),
-            Frame::Decided(decided) => all[to].handle_decided(from, &decided),
+            Frame::Proposals(proposals) => all[to].handle_proposals(from, &proposals.ranges),
+            Frame::Decisions(decisions) => all[to].handle_decisions(from, &decisions.ranges),
+            Frame::Decided(decided) => all[to].handle_decided(from, &decided.upto, decided.ask),
             frame => panic!("{frame:?}"),
         }
     }
@@ -234,10 +234,9 @@ fn hostile_counters_and_ranks_are_ignored() {
     let first = message(&mut all[0]);
     all.iter_mut().for_each(|total| total.accept(first.clone()));
     let range = |counter, rank| Agreed { first: 1, len: u32::MAX, counter, rank };
-    let ranges = |agreed: Agreed| [agreed].into_iter().collect();
-    all[0].handle_proposals(1, &Proposals { ranges: ranges(range(u64::MAX, 0)) });
-    all[1].handle_decisions(0, &Decisions { ranges: ranges(range(1, 200)) });
-    all[1].handle_decided(0, &Decided { upto: [u64::MAX, u64::MAX, 7].into_iter().collect(), ask: false });
+    all[0].handle_proposals(1, &[range(u64::MAX, 0)]);
+    all[1].handle_decisions(0, &[range(1, 200)]);
+    all[1].handle_decided(0, &[u64::MAX, u64::MAX, 7], false);
     assert_eq!((all[0].refused, all[1].refused), (1, 1));
     tell_all(&mut all);
     tell_all(&mut all);

@@ -38,7 +38,10 @@ fn a_repetition_waits_for_a_path() {
 fn a_repetition_waits_for_room() {
     let fill = |total: &mut Total, now, to| {
         let (mut packer, section) = (empty_datagram(), Section { group: GroupId(2), view: None });
-        while packer.push_in(section, &Frame::Decided(Decided { upto: Default::default(), ask: false })) {}
+        while packer.push_in(
+            section,
+            &Frame::Decided(crate::wire::order::Decided { upto: Default::default(), ask: false }),
+        ) {}
         assert!(lose(total, now, to, packer));
     };
     assert_eq!(deliver_despite(fill), [(0, 1)]);
