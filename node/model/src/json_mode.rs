@@ -8,7 +8,6 @@ use std::io::{self, Write};
 
 use decury::endpoint::{Cause, Reached, VectorClock};
 use decury_tracker::protocol::figures::Readable;
-use serde::{Serialize, Serializer};
 use serde_json::Value::Null;
 
 use self::object::Object;
@@ -249,15 +248,9 @@ fn content(object: &mut Object<impl Write>, text: &Text) {
 }
 
 fn clock(object: &mut Object<impl Write>, clock: &VectorClock) {
-    struct AsMap<'a>(&'a VectorClock);
-
-    impl Serialize for AsMap<'_> {
-        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            serializer.collect_map(self.0.iter())
-        }
+    if !clock.is_empty() {
+        object.counts("clock", clock.iter());
     }
-
-    object.optional("clock", (!clock.is_empty()).then_some(AsMap(clock)));
 }
 
 fn past(object: &mut Object<impl Write>, entry: &HistoryEntry) {

@@ -156,8 +156,11 @@ impl Text {
     ///
     /// It may have several lines. The result is borrowed if nothing had to be replaced.
     pub fn safe(&self) -> Cow<'_, str> {
-        if self.bytes.iter().all(|byte| matches!(byte, b' '..=b'~' | b'\t' | b'\n')) {
-            return String::from_utf8_lossy(&self.bytes);
+        // Without an early exit, the compiler checks many bytes at once.
+        let is_plain =
+            self.bytes.iter().fold(true, |all, byte| all & matches!(byte, b' '..=b'~' | b'\t' | b'\n'));
+        if is_plain && let Ok(text) = str::from_utf8(&self.bytes) {
+            return Cow::Borrowed(text);
         }
         let safe = |c: char| if is_unsafe(c) && c != '\n' { char::REPLACEMENT_CHARACTER } else { c };
         match String::from_utf8_lossy(&self.bytes) {

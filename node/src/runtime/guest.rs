@@ -94,7 +94,7 @@ pub(super) fn run(
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
     let session = Session::new(config, restored, driver.now());
     let files = UserFiles::start(wake(&driver), uploads)?;
-    let mut node = MainLoop { driver, network, session, store, files };
+    let mut node = MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files };
     node.run(&mut visitor)?;
     node.close(visitor.shown);
     Ok(())

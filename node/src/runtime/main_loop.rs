@@ -82,6 +82,8 @@ pub(super) struct MainLoop {
     pub(super) store: Store,
     /// The files that users offer each other.
     pub(super) files: UserFiles,
+    /// The time of day at which the driver's clock was zero. Each turn reads it anew, since the system may have been set.
+    pub(super) epoch: u64,
 }
 
 impl MainLoop {
@@ -95,7 +97,8 @@ impl MainLoop {
             if self.store.has_failed() {
                 return Err(RunError::StoreEnded);
             }
-            self.session.set_epoch(now, super::config::epoch(&self.driver));
+            self.epoch = super::config::epoch(&self.driver);
+            self.session.set_epoch(now, self.epoch);
             self.session.set_notifying(user.has_desktop() || user.pages().is_some_and(Connector::notifies));
             self.driver.receive(&mut self.session);
             self.network.receive(&mut self.driver, &mut self.session);
@@ -150,7 +153,7 @@ impl MainLoop {
 
     /// Passes tasks to the store. Returns whether it accepted all of them.
     pub(super) fn pass_tasks(&mut self, now: Instant) -> bool {
-        let at = self.driver.clock().unix_micros(now);
+        let at = self.epoch + now.as_micros();
         while self.store.has_room() {
             let Some(task) = self.session.poll_task() else { return true };
             self.store.put(at, task);
@@ -235,7 +238,7 @@ impl MainLoop {
     ///
     /// Repeats both, because a shown event may free room or cause new datagrams.
     fn send_and_show(&mut self, user: &mut impl User, now: Instant) -> bool {
-        let at = self.driver.clock().unix_micros(now);
+        let at = self.epoch + now.as_micros();
         let mut left = EVENTS_PER_TURN;
         loop {
             self.driver.transmit(&mut self.session);

@@ -175,7 +175,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     if !args.is_transient() {
         host.open_cache(&mut session, driver.now());
     }
-    host.run(MainLoop { driver, network, session, store, files })
+    host.run(MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files })
 }
 
 /// Starts to serve the page if the user or a visitor wants it. Prints the address of the user's own.

@@ -19,6 +19,8 @@ use decury_model::{FrontEnd, input};
 
 /// The memory for lines that are read ahead, in bytes.
 const READ_AHEAD: usize = 16 * 1024 * 1024;
+/// The memory that they take when reading continues.
+const READ_AGAIN: usize = READ_AHEAD - 256 * 1024;
 /// The number of events that wait to be shown. At this limit, deliveries stop, and after a while so do their senders.
 const EVENTS: usize = 512;
 /// The memory for their texts, in bytes, with room for one more event.
@@ -140,8 +142,13 @@ impl ReadAhead {
     }
 
     fn remove(&self, queued: &Queued) {
-        *self.bytes.lock().unwrap_or_else(PoisonError::into_inner) -= size(queued);
-        self.taken.notify_one();
+        let mut bytes = self.bytes.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = *bytes;
+        *bytes -= size(queued);
+        // The reader gets room for many lines at once, since waking it takes longer than a line does.
+        if before > READ_AGAIN && *bytes <= READ_AGAIN {
+            self.taken.notify_one();
+        }
     }
 }
 

@@ -12,6 +12,7 @@ use decury_files::database::{DatabaseError, FilePlace, explain};
 use decury_model::journal_record::{ExportFormat, ExportRequest};
 use decury_model::payload::sync::Listed;
 use decury_model::{Chat, JournalRecord, Restored, StoreReply, StoreTask};
+use rusqlite::config::DbConfig;
 use rusqlite::{Connection, Error, MAIN_DB, params};
 
 use super::batch::{Batch, StoredChats};
@@ -75,6 +76,8 @@ impl Database {
         connection.pragma_update(None, "secure_delete", true)?;
         // Only a commit needs room on the disk, so a preview works without any.
         connection.execute_batch("PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY")?;
+        // Otherwise SQLite compiles some statements anew for each value of their parameters.
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
         Ok(Database { connection, place: None, me, history, cache: StoredChats::default(), records: 0 })
     }

@@ -1,5 +1,7 @@
 //! Deletes the messages of a full conversation that are read first. So a withdrawal outlasts its message.
 
+use std::collections::BTreeMap;
+
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::place::{PLACE, Place};
@@ -17,30 +19,31 @@ impl Talk<'_> {
         );
         let mut oldest = self.db.prepare_cached(&sql)?;
         let mut rows = oldest.query([self.number])?;
-        let mut last = Place::START;
+        let (mut last, mut senders) = (Place::START, BTreeMap::new());
         while bytes > limit {
             let Some(row) = rows.next()? else {
                 bytes = 0;
                 break;
             };
             last = Place::of_message(row, 0)?;
+            let (incarnation, joined, count): (i64, i64, i64) = (row.get(1)?, row.get(2)?, row.get(3)?);
+            let highest = senders.entry((incarnation, joined)).or_insert(count);
+            *highest = count.max(*highest);
             bytes = bytes.saturating_sub(MESSAGE_COST + number(row, 4)?);
         }
         drop(rows);
+        for ((incarnation, joined), count) in senders {
+            let sql = "DELETE FROM receipts WHERE talk = ? AND incarnation = ? AND joined = ? AND last <= ?";
+            self.execute(sql, [self.number, incarnation, joined, count])?;
+        }
         self.delete_up_to(last)?;
         Ok(bytes)
     }
 
     fn delete_up_to(self, last: Place) -> Result<(), Error> {
         let read = self.read_mark()?;
-        let trimmed = format!("FROM messages WHERE number >> 40 = ?1 AND ({PLACE}) <= (?2, ?3, ?4, ?5)");
-        let receipts = format!(
-            "DELETE FROM receipts WHERE talk = ?1 AND (incarnation, joined, last) IN
-             (SELECT incarnation, joined, count {trimmed})"
-        );
-        for sql in [receipts, format!("DELETE {trimmed}")] {
-            self.execute(&sql, last.parameters(self.number))?;
-        }
+        let sql = format!("DELETE FROM messages WHERE number >> 40 = ? AND ({PLACE}) <= (?, ?, ?, ?)");
+        self.execute(&sql, last.parameters(self.number))?;
         let sql = "DELETE FROM lines WHERE message >> 40 = ? AND sort_time < ?";
         self.execute(sql, [self.number, last.sort_time()])?;
         self.raise_horizon(last.sort_time().saturating_add(1))?;

@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::io::{self, Write};
 
+use decury::base::id::UserName;
 use serde::Serialize;
 
 /// An object that is being written. After an error nothing more is written.
@@ -24,9 +25,7 @@ impl<W: Write> Object<W> {
 
     pub(super) fn field(&mut self, name: &'static str, value: impl Serialize) -> &mut Self {
         self.name(name);
-        if self.result.is_ok() {
-            self.result = serde_json::to_writer(&mut self.out, &value).map_err(io::Error::from);
-        }
+        self.value(value);
         self
     }
 
@@ -62,6 +61,19 @@ impl<W: Write> Object<W> {
         self.raw("]");
     }
 
+    /// Adds an object with a number for each user. Their names need no escapes.
+    pub(super) fn counts(&mut self, name: &'static str, counts: impl Iterator<Item = (UserName, u64)>) {
+        self.name(name);
+        self.raw("{");
+        self.is_empty = true;
+        for (user, count) in counts {
+            self.name(user.as_str());
+            self.value(count);
+        }
+        self.is_empty = false;
+        self.raw("}");
+    }
+
     /// Adds the fields of a struct. Both must have at least one.
     pub(super) fn flatten(&mut self, fields: impl Serialize) -> &mut Self {
         match serde_json::to_string(&fields) {
@@ -71,17 +83,30 @@ impl<W: Write> Object<W> {
         self
     }
 
-    /// Names are literals that need no escapes.
-    fn name(&mut self, name: &'static str) {
-        self.raw(if self.is_empty { "\"" } else { ",\"" });
+    fn value(&mut self, value: impl Serialize) {
+        if self.result.is_ok() {
+            self.result = serde_json::to_writer(&mut self.out, &value).map_err(io::Error::from);
+        }
+    }
+
+    /// The name must need no escapes.
+    #[inline(always)]
+    fn name(&mut self, name: &str) {
+        if !self.is_empty {
+            self.raw(",");
+        }
+        self.raw("\"");
         self.raw(name);
         self.raw("\":");
         self.is_empty = false;
     }
 
+    #[inline(always)]
     fn raw(&mut self, text: &str) {
-        if self.result.is_ok() {
-            self.result = self.out.write_all(text.as_bytes());
+        if self.result.is_ok()
+            && let Err(error) = self.out.write_all(text.as_bytes())
+        {
+            self.result = Err(error);
         }
     }
 }
