@@ -1,6 +1,7 @@
 //! Ten real endpoints, with real encryption, in one thread and in virtual time. Every run does exactly the same.
 
 use std::collections::VecDeque;
+use std::error::Error;
 use std::hint::black_box;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -8,9 +9,10 @@ use std::time::Duration;
 use decury::base::payloads::{PayloadQueue, Payloads};
 use decury::endpoint::Delivery;
 use decury::{Config, Endpoint, GroupName, Instant, Machine as _, Order, Transmit, Wakeup};
-use serde::{Deserialize, Serialize};
 
-const MEMBERS: usize = 10;
+use super::{Work, counted};
+
+pub(super) const MEMBERS: usize = 10;
 /// What the library's thread does in one turn: buffers read, rounds of sending and delivering, and transmits in each.
 const READS: usize = 32;
 const ROUNDS: usize = 4;
@@ -18,25 +20,6 @@ const TRANSMITS: usize = 64;
 /// The time that a turn takes without any data.
 const TURN: Duration = Duration::from_micros(20);
 const LONE_EVERY: Duration = Duration::from_millis(5);
-
-/// What the members send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Load {
-    /// All send messages of this size as fast as they can. The unit is one delivery at one member.
-    Burst(usize),
-    /// One sends a message of 64 bytes now and then. The unit is all that all members do for one message.
-    Lone,
-}
-
-/// What has happened in a number of units.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Work {
-    pub(crate) units: u64,
-    /// Each would be one system call.
-    pub(crate) transmits: u64,
-    pub(crate) datagrams: u64,
-    pub(crate) bytes: u64,
-}
 
 struct Member {
     endpoint: Endpoint,
@@ -54,22 +37,44 @@ struct VirtualGroup {
     members: Vec<Member>,
     now: Instant,
     work: Work,
+    /// The bytes that members have been given. A cast counts for each.
+    carried: u64,
 }
 
-fn address(member: usize) -> SocketAddr {
+pub(super) fn address(member: usize) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, member as u8 + 1], 7401))
 }
 
-/// Warms a group up, and then runs a load within [`counted`].
-pub(crate) fn run(load: Load) -> Result<Work, Box<dyn std::error::Error>> {
-    let mut group = VirtualGroup::form()?;
-    let (warm, units) = match load {
-        Load::Burst(size) if size > 500 => (150_000, 100_000),
-        Load::Burst(_) => (200_000, 200_000),
-        Load::Lone => (50, 100),
+/// All members send messages of this size as fast as they can. The unit is one delivery at one member.
+pub(super) fn burst(size: usize, uses_multicast: bool) -> Result<Work, Box<dyn Error>> {
+    let units = if size > 500 { (150_000, 100_000) } else { (200_000, 200_000) };
+    run(VirtualGroup::form(uses_multicast)?, units, |group| group.flood(size))
+}
+
+/// One member sends 64 bytes now and then. The unit is all that all members do for one message.
+pub(super) fn lone() -> Result<Work, Box<dyn Error>> {
+    run(VirtualGroup::form(false)?, (50, 100), |group| {
+        group.members[0].outbox.push(&[7; 64]);
+        group.settle(LONE_EVERY);
+        group.work.units += 1;
+    })
+}
+
+/// Repeats a step for so many units to warm the group up, and then for those that count.
+fn run(
+    mut group: VirtualGroup,
+    (warm, units): (u64, u64),
+    step: impl Fn(&mut VirtualGroup),
+) -> Result<Work, Box<dyn Error>> {
+    let mut repeat = |units| {
+        group.work = Work::default();
+        while group.work.units < units {
+            step(&mut group);
+        }
+        group.work
     };
-    group.run(load, warm);
-    let work = counted(&mut group, load, units);
+    repeat(warm);
+    let work = counted(&mut || Ok(repeat(units)))?;
     group.settle(Duration::from_secs(2));
     if group.members.iter().any(|member| member.delivered != group.members[0].delivered) {
         return Err("the members have delivered different messages".into());
@@ -77,22 +82,19 @@ pub(crate) fn run(load: Load) -> Result<Work, Box<dyn std::error::Error>> {
     Ok(work)
 }
 
-/// Callgrind finds this function by its name, and reports what happens within it.
-#[inline(never)]
-fn counted(group: &mut VirtualGroup, load: Load, units: u64) -> Work {
-    black_box(group.run(load, units))
-}
-
 impl VirtualGroup {
-    fn form() -> Result<VirtualGroup, Box<dyn std::error::Error>> {
+    fn form(uses_multicast: bool) -> Result<VirtualGroup, Box<dyn Error>> {
         let (name, now) = ("race".parse()?, Instant::ZERO);
-        let mut group = VirtualGroup { name, members: Vec::new(), now, work: Work::default() };
+        let mut group = VirtualGroup { name, members: Vec::new(), now, work: Work::default(), carried: 0 };
         for number in 0..MEMBERS {
             let mut config = Config::new(format!("m{number}").parse()?, [number as u8; 32]);
             config.addresses.push(address(number));
             config.deliveries = 512;
             let mut endpoint = Endpoint::new(config, now);
             endpoint.set_receive_buffer(4 << 20);
+            if uses_multicast {
+                endpoint.use_multicast();
+            }
             if number > 0 {
                 endpoint.add_peer(now, address(0));
             }
@@ -113,22 +115,11 @@ impl VirtualGroup {
             group.settle(Duration::from_millis(1_001));
         }
         group.settle(Duration::from_millis(1_001));
-        Ok(group)
-    }
-
-    fn run(&mut self, load: Load, units: u64) -> Work {
-        self.work = Work::default();
-        while self.work.units < units {
-            match load {
-                Load::Burst(size) => self.flood(size),
-                Load::Lone => {
-                    self.members[0].outbox.push(&[7; 64]);
-                    self.settle(LONE_EVERY);
-                    self.work.units += 1;
-                }
-            }
+        let is_reached = |member: &Member| member.endpoint.reached_by_multicast(name).len() == MEMBERS - 1;
+        if uses_multicast && !group.members.iter().all(is_reached) {
+            return Err("IP multicast does not reach all members".into());
         }
-        self.work
+        Ok(group)
     }
 
     /// Gives each member a turn with a full outbox. Time passes about as on a real machine.
@@ -139,9 +130,9 @@ impl VirtualGroup {
             while outbox.len() < 256 || outbox.size() < 128 << 10 {
                 outbox.push(&payload);
             }
-            let before = self.work.bytes;
+            let before = self.carried;
             self.work.units += self.turn(number);
-            self.now += TURN + Duration::from_nanos((self.work.bytes - before) * nanos_each / size as u64);
+            self.now += TURN + Duration::from_nanos((self.carried - before) * nanos_each / size as u64);
         }
     }
 
@@ -195,13 +186,20 @@ impl VirtualGroup {
         }
         for _ in 0..TRANSMITS {
             let Some(transmit) = self.members[number].endpoint.poll_transmit(self.now) else { break };
-            self.work.transmits += 1;
-            self.work.datagrams += transmit.datagrams().count() as u64;
-            self.work.bytes += transmit.bytes.len() as u64;
-            if let SocketAddr::V4(to) = transmit.to {
-                self.members[usize::from(to.ip().octets()[3]) - 1].inbox.push_back((number, transmit));
+            self.work.add(&transmit);
+            if transmit.to.port() == 0 {
+                for other in (0..MEMBERS).filter(|&other| other != number) {
+                    self.carry(number, other, transmit.clone());
+                }
+            } else if let SocketAddr::V4(to) = transmit.to {
+                self.carry(number, usize::from(to.ip().octets()[3]) - 1, transmit);
             }
         }
+    }
+
+    fn carry(&mut self, from: usize, to: usize, transmit: Transmit) {
+        self.carried += transmit.bytes.len() as u64;
+        self.members[to].inbox.push_back((from, transmit));
     }
 }
 

@@ -1,21 +1,57 @@
 //! Counts instructions, allocations and calls with callgrind. Unlike times, counts have no noise.
 
 mod group;
+mod handle;
 mod profile;
+mod session;
 
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
+use std::hint::black_box;
 use std::path::Path;
 use std::process::Command;
 
-use group::{Load, Work};
 use profile::Profile;
+use serde::{Deserialize, Serialize};
 
-const LOADS: [(&str, Load); 3] =
-    [("1 KiB", Load::Burst(1024)), ("64 B", Load::Burst(64)), ("lone message", Load::Lone)];
+/// A load warms up, and then does its work within [`counted`].
+type Load = fn() -> Result<Work, Box<dyn Error>>;
+
+const LOADS: [(&str, Load); 6] = [
+    ("1 KiB", || group::burst(1024, false)),
+    ("1 KiB by IP multicast", || group::burst(1024, true)),
+    ("64 B", || group::burst(64, false)),
+    ("64 B through send and next", handle::one_by_one),
+    ("64 B through a session", session::in_json_mode),
+    ("lone message", group::lone),
+];
 /// How much a count may exceed the recorded one.
 const TOLERANCE: f64 = 1.05;
+
+/// What has happened in a number of units.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+struct Work {
+    units: u64,
+    /// Each would be one system call.
+    transmits: u64,
+    datagrams: u64,
+    bytes: u64,
+}
+
+impl Work {
+    fn add(&mut self, transmit: &decury::Transmit) {
+        self.transmits += 1;
+        self.datagrams += transmit.datagrams().count() as u64;
+        self.bytes += transmit.bytes.len() as u64;
+    }
+}
+
+/// Callgrind finds this function by its name, and reports what happens within it.
+#[inline(never)]
+fn counted(work: &mut dyn FnMut() -> Result<Work, Box<dyn Error>>) -> Result<Work, Box<dyn Error>> {
+    black_box(work())
+}
 
 /// The counts for one unit of each load, by their names.
 type Counts = BTreeMap<String, BTreeMap<String, f64>>;
@@ -50,7 +86,7 @@ pub(crate) fn measure(recorded: Option<&Path>) -> Result<u64, Box<dyn Error>> {
 /// Runs one load in this process, which callgrind watches.
 pub(crate) fn run_load(number: usize) -> Result<(), Box<dyn Error>> {
     let (_, load) = LOADS.get(number).ok_or("there is no such load")?;
-    println!("{}", serde_json::to_string(&group::run(*load)?)?);
+    println!("{}", serde_json::to_string(&load()?)?);
     Ok(())
 }
 
@@ -61,8 +97,8 @@ fn count(load: usize) -> Result<BTreeMap<String, f64>, Box<dyn Error>> {
         "--quiet",
         "--tool=callgrind",
         "--compress-strings=no",
-        "--zero-before=*group::counted",
-        "--dump-after=*group::counted",
+        "--zero-before=*count::counted",
+        "--dump-after=*count::counted",
     ]);
     valgrind.arg(format!("--callgrind-out-file={}", directory.path().join("out").display()));
     valgrind.arg(std::env::current_exe()?).args(["counted", &load.to_string()]);

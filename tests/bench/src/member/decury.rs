@@ -1,6 +1,7 @@
 //! A member that uses the library's public calls: one for each message, or those for batches.
 
-use decury::{Event, GroupEvent, Node, VectorClock};
+use decury::base::id::MemberId;
+use decury::{Event, GroupEvent, Message, Node, VectorClock};
 
 use super::{Outcome, Source, begin, end};
 use crate::event::Counts;
@@ -28,6 +29,18 @@ fn read_clock(clock: &VectorClock, counts: &mut Counts) {
     clock.iter().for_each(|(name, count)| counts[usize::from(name.as_str().as_bytes()[1] - b'0')] = count);
 }
 
+/// Checks a message. Its clock and position are checked as often as those of batches, so that all calls get the same work.
+#[inline]
+fn take(sink: &mut super::Sink, message: &Message, last: &mut Option<MemberId>) -> Outcome<()> {
+    let (payload, seq) = (&message.payload, Some(message.id.count));
+    if last.replace(message.id.sender) == Some(message.id.sender) && message.sent_at.is_none() {
+        return sink.take(payload, seq, None);
+    }
+    let mut counts = Counts::default();
+    read_clock(&message.clock, &mut counts);
+    sink.take(payload, seq, Some((&counts, message.position)))
+}
+
 /// Uses [`Node::send`] and [`Node::next_event`].
 pub(super) fn one_by_one(me: usize, run: &BenchRun) -> Outcome<()> {
     let node = start_node(me, run.multicast)?;
@@ -35,12 +48,9 @@ pub(super) fn one_by_one(me: usize, run: &BenchRun) -> Outcome<()> {
     while !matches!(node.next_event()?, Event::Joined { view, .. } | Event::View { view, .. } if view.members.len() == run.members)
     {
     }
-    let ((mut source, mut sink), mut counts) = (begin(me, run)?, Counts::default());
+    let ((mut source, mut sink), mut last) = (begin(me, run)?, None);
     let mut read = |sink: &mut super::Sink| match node.next_event()? {
-        Event::Message(message) => {
-            read_clock(&message.clock, &mut counts);
-            sink.take(&message.payload, Some(message.id.count), Some((&counts, message.position)))
-        }
+        Event::Message(message) => take(sink, &message, &mut last),
         event @ (Event::View { .. } | Event::Suspected { .. }) => Err(format!("{event:?}").into()),
         _ => Ok(()),
     };
@@ -77,7 +87,7 @@ pub(super) fn in_a_group(me: usize, run: &BenchRun) -> Outcome<()> {
     let node = start_node(me, run.multicast)?;
     let group = node.open("bench", run.order.kind())?;
     while !matches!(group.next().wait()?, GroupEvent::View(view) if view.members.len() == run.members) {}
-    let ((source, mut sink), sender, mut counts) = (begin(me, run)?, group.clone(), Counts::default());
+    let ((source, mut sink), sender, mut last) = (begin(me, run)?, group.clone(), None);
     let send = move |source: &mut Source| {
         while let Some(message) = source.next() {
             sender.send(message).wait()?;
@@ -87,10 +97,7 @@ pub(super) fn in_a_group(me: usize, run: &BenchRun) -> Outcome<()> {
     let sent = source.beside(send, || {
         while sink.open > 0 {
             match group.next().wait()? {
-                GroupEvent::Message(message) => {
-                    read_clock(&message.clock, &mut counts);
-                    sink.take(&message.payload, Some(message.id.count), Some((&counts, message.position)))?;
-                }
+                GroupEvent::Message(message) => take(&mut sink, &message, &mut last)?,
                 event @ (GroupEvent::View(_) | GroupEvent::Suspected(_)) => Err(format!("{event:?}"))?,
                 _ => {}
             }
