@@ -5,6 +5,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::builds::Build;
 use crate::harness::{RunningNode, TestWorld};
 use crate::process::{Process, program};
 
@@ -121,8 +122,12 @@ impl TestLab {
 
     /// Starts a node at its host, in json mode.
     pub(crate) fn node(&self, name: &str, arguments: &[&str]) -> RunningNode {
+        self.node_built_as(Build::Current, name, arguments)
+    }
+
+    pub(crate) fn node_built_as(&self, build: Build, name: &str, arguments: &[&str]) -> RunningNode {
         let all = [&["--ui", "json"], arguments].concat();
-        self.world.start_as(self.at(name, program("node")), name, name, &all)
+        self.world.start_as(self.at(name, build.program("node")), name, name, &all)
     }
 
     /// Starts `decury` at a host, in json mode, with a home of the host's own.

@@ -3,8 +3,9 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::builds::Build;
 use crate::harness::RunningNode;
-use crate::hosts::TestLab;
+use crate::hosts::{TRACKER, TestLab};
 use crate::interfaces::{add_interfaces, connect_last, delete_interfaces};
 use crate::networks::Tests;
 use crate::partition::all_talk;
@@ -21,6 +22,8 @@ pub(crate) const ALL: &[(&str, Tests)] = &[
     ),
     ("ipv6", &[("ipv6_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("ipv6"))]),
 ];
+
+pub(crate) const WITH_RELEASES: Tests = &[("multicast_reaches_the_releases_that_have_it", with_releases)];
 
 /// Lets a node write until its `!lm` says that multicast reaches exactly these members.
 fn writes_until_it_reaches(node: &mut RunningNode, expected: &[&str]) {
@@ -75,4 +78,21 @@ fn vanished_interfaces() {
     let [mut ann, _cid] = ["ann", "cid"].map(|name| lab.decury(name, &arguments(name)));
     ann.sees("lobby", &["ann", "bob", "cid"]);
     writes_until_it_reaches(&mut ann, &["bob", "cid"]);
+}
+
+/// One datagram has a tag of either kind: 0.3 and 0.4 check an HMAC, and today's nodes a GMAC.
+fn with_releases() {
+    let (lab, names) = (TestLab::new(4), ["ann", "bob", "cid", "dan"]);
+    let _tracker = lab.tracker();
+    let arguments = ["--tracker", TRACKER, "--bind", "0.0.0.0:0", "--join", "lobby:total", "--multicast"];
+    let builds = [Build::Current, Build::V0_3, Build::V0_4, Build::Current];
+    let mut nodes = [0, 1, 2, 3].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
+    for node in &nodes {
+        node.sees("lobby", &names);
+    }
+    for node in &mut nodes {
+        let others: Vec<&str> = names.into_iter().filter(|&name| name != node.name).collect();
+        writes_until_it_reaches(node, &others);
+    }
+    all_talk(&mut nodes.each_mut(), "at once");
 }

@@ -12,6 +12,9 @@ mod harness;
 mod process;
 
 mod address_change;
+#[path = "../release/builds.rs"]
+#[allow(dead_code, reason = "these tests need less of it than those on one host")]
+mod builds;
 mod capture;
 #[path = "../cluster/mod.rs"]
 mod cluster;
@@ -53,6 +56,7 @@ fn main() {
     for (network, tests) in ip_multicast::ALL {
         trials.extend(needs.trials("ip_multicast", &[Need::Lab(network), ip, nft], tests));
     }
+    trials.extend(needs.trials("ip_multicast", &[lan, Need::Releases], ip_multicast::WITH_RELEASES));
     trials.extend(needs.trials("capture", &[lan], capture::ALL));
     trials.extend(needs.trials("sockets", &[lan, ip], sockets::AT_A_HOST));
     trials.extend(needs.trials("sockets", &[Need::Ipv6], sockets::WITH_IPV6));

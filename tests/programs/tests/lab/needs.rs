@@ -6,7 +6,7 @@ use std::net::UdpSocket;
 
 use libtest_mimic::Trial;
 
-use crate::hosts;
+use crate::{builds, hosts};
 
 /// A test with its name.
 pub(crate) type Test = (&'static str, fn());
@@ -17,6 +17,8 @@ pub(crate) enum Need {
     Lab(&'static str),
     Program(&'static str),
     Ipv6,
+    /// The programs of the releases, which `scripts/release-check` builds.
+    Releases,
 }
 
 impl Need {
@@ -29,6 +31,9 @@ impl Need {
                 (!is_there).then(|| format!("{name} is not in PATH"))
             }
             Need::Ipv6 => UdpSocket::bind("[::1]:0").err().map(|error| format!("no IPv6: {error}")),
+            Need::Releases => env::var_os(builds::PROGRAMS)
+                .is_none()
+                .then(|| "scripts/release-check runs those with the releases".to_owned()),
         }
     }
 }

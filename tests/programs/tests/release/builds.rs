@@ -7,7 +7,7 @@ use crate::harness::{RunningNode, RunningTracker, SUSPECT_AFTER, TestWorld};
 use crate::process::program;
 
 /// The variable that names a directory with the programs of each release, by commit.
-const PROGRAMS: &str = "RELEASED_PROGRAMS";
+pub(super) const PROGRAMS: &str = "RELEASED_PROGRAMS";
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Build {
