@@ -66,6 +66,7 @@ use crate::identity::Member;
 use crate::machine::{Machine, Transmit, Wakeup};
 use crate::mesh::{ClockOffset, Mesh};
 use crate::multicast::Counters;
+use crate::order::ProposalRule;
 use app_datagrams::AppDatagrams;
 use conversations::Conversations;
 use former_groups::FormerGroups;
@@ -149,6 +150,8 @@ pub struct Endpoint {
     buffer: u32,
     /// Whether new groups use IP multicast.
     uses_casts: bool,
+    /// How new groups propose priorities.
+    proposal_rule: ProposalRule,
     rng: Rng,
     joins: u32,
     refusals: Watched<RefusalQueue>,
@@ -190,6 +193,7 @@ impl Endpoint {
             cancelled: Vec::new(),
             buffer: RECEIVE_BUFFER as u32,
             uses_casts: false,
+            proposal_rule: ProposalRule::default(),
             rng,
             joins: 0,
             refusals: Watched::new(RefusalQueue::default()),
@@ -244,6 +248,7 @@ impl Endpoint {
         let settings = GroupSettings { suspect_after, history, deliveries, seed: self.rng.bits() };
         let former = Remembered::of(self.former.take(join.name), join.id);
         let mut group = Group::new(now, join.name, join.id, me, join.order, former, settings);
+        group.set_proposal_rule(self.proposal_rule);
         if let Protection::Sealed(keys) = &self.config.protection {
             group.sign(now, keys.user().clone());
         }

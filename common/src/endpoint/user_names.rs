@@ -163,6 +163,12 @@ impl Endpoint {
         self.names.of(name, self.channel.certificate(node).map(|known| known.user))
     }
 
+    /// Lets the groups that are joined from now on propose priorities as textbooks describe it, with a counter for each message.
+    #[doc(hidden)]
+    pub fn propose_by_the_textbook(&mut self) {
+        self.proposal_rule = crate::order::ProposalRule::Textbook;
+    }
+
     /// Returns this node's vector clock and hold-back queue in a group, or `None` without a view.
     pub fn order_state(&self, group: GroupName) -> Option<OrderState> {
         self.group(group)?.order_state(self.view(group)?.names().collect())

@@ -40,6 +40,9 @@ impl Group {
         let (order, me) = (self.membership.order(), self.membership.me().id);
         self.joined = true;
         self.live = ActiveView::new(now, mesh, self.id, &installed.view, me, order, installed.position);
+        if let Some(live) = &mut self.live {
+            live.order.set_proposal_rule(self.proposal_rule);
+        }
         if let (Some(live), Some(rng), Some(rank)) =
             (&mut self.live, &mut self.cast_rng, installed.view.rank(me))
         {

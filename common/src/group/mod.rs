@@ -44,7 +44,7 @@ use crate::membership::{Context, EndingView, Membership, MembershipOutcome};
 use crate::mesh::{Mesh, MeshEvent, Rtt};
 use crate::multicast::Counters;
 pub use crate::multicast::Spread;
-use crate::order::Order;
+use crate::order::{Order, ProposalRule};
 use crate::wire::membership::Refusal;
 use crate::wire::{Frame, Packer, Section};
 pub(crate) use active_view::ActiveView;
@@ -100,6 +100,7 @@ pub struct Group {
     joined: bool,
     /// Whether the application gets [`Delivery::Transitional`] and [`Delivery::Sides`].
     shows_partitions: bool,
+    proposal_rule: ProposalRule,
     outbox: Outbox,
     /// Signs this member's messages. `None` if datagrams are not protected.
     signer: Option<Signer>,
@@ -141,6 +142,7 @@ impl Group {
             stage: Departure::Member,
             joined: false,
             shows_partitions: false,
+            proposal_rule: ProposalRule::default(),
             outbox: Outbox::default(),
             signer: None,
             cast_rng: None,

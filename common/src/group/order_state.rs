@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{Group, VectorClock};
 use crate::base::id::{MessageId, UserName};
-use crate::order::{InQueue, RankPriority};
+use crate::order::{InQueue, ProposalRule, RankPriority};
 
 /// A member's vector clock and hold-back queue. Both begin anew with each view, and are empty in `fifo`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +15,9 @@ pub struct OrderState {
     pub clock: VectorClock,
     /// The messages that have arrived in their senders' order, and wait. In `total` and `safe`, the lowest priority comes first.
     pub queue: Vec<QueuedMessage>,
+    /// `total` and `safe`: the largest counters that this member has proposed, and seen agreed.
+    #[doc(hidden)]
+    pub counters: Option<(u64, u64)>,
 }
 
 /// A message in a hold-back queue.
@@ -52,6 +55,11 @@ impl fmt::Display for Priority {
 }
 
 impl Group {
+    /// Chooses how this member proposes priorities, from its next view on.
+    pub(crate) fn set_proposal_rule(&mut self, rule: ProposalRule) {
+        self.proposal_rule = rule;
+    }
+
     /// Returns the state of the order in the current view, whose members have these names, by rank.
     pub(crate) fn order_state(&self, names: Arc<[UserName]>) -> Option<OrderState> {
         let live = self.live.as_ref()?;
@@ -72,6 +80,7 @@ impl Group {
         Some(OrderState {
             queue: queue.into_iter().map(queued).collect(),
             clock: VectorClock::new(&names, clock),
+            counters: live.order.counters(),
         })
     }
 }

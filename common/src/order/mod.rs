@@ -20,6 +20,7 @@ pub use crate::base::order::{BadOrder, Order};
 pub use crate::wire::order_report::{OrderReport, OrderTable};
 pub use rank_clock::RankClock;
 pub(crate) use state::{InQueue, RankPriority};
+pub(crate) use total::ProposalRule;
 
 use std::time::Duration;
 
@@ -157,6 +158,19 @@ impl DeliveryOrder {
             Order::Safe => total(true),
         };
         DeliveryOrder { rule }
+    }
+
+    /// Chooses how `total` and `safe` propose priorities.
+    pub(crate) fn set_proposal_rule(&mut self, rule: ProposalRule) {
+        if let OrderRule::Total(total) = &mut self.rule {
+            total.set_rule(rule);
+        }
+    }
+
+    /// Returns the largest counters that `total` or `safe` has proposed, and seen agreed.
+    pub(crate) fn counters(&self) -> Option<(u64, u64)> {
+        let OrderRule::Total(total) = &self.rule else { return None };
+        Some(total.counters())
     }
 
     /// Which of the four orders this is.

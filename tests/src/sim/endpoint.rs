@@ -121,6 +121,9 @@ impl EndpointHost {
         if boot.multicast {
             endpoint.use_multicast();
         }
+        if boot.textbook {
+            endpoint.propose_by_the_textbook();
+        }
         endpoint.limit_capabilities(boot.capabilities);
         endpoint.set_history_bounds(HistoryBounds { store, ..boot.bounds });
         EndpointHost {

@@ -35,6 +35,8 @@ pub struct Habits {
     pub rests: bool,
     /// Whether they use IP multicast.
     pub multicast: bool,
+    /// Whether bare endpoints propose priorities by the textbook's rule.
+    pub textbook: bool,
 }
 
 impl Habits {

@@ -202,6 +202,8 @@ pub struct Boot {
     pub rests: bool,
     /// Whether it uses IP multicast.
     pub multicast: bool,
+    /// Whether it proposes priorities by the textbook's rule.
+    pub textbook: bool,
     /// Seed for the random back-offs.
     pub seed: u64,
     /// The time by the host's clock.

@@ -203,7 +203,7 @@ impl World {
         let incarnation = protection.incarnation();
         let (local, capabilities) = (host.habits.clock.local(now), host.habits.capabilities());
         let bounds = host.habits.bounds();
-        let Habits { rests, multicast, .. } = host.habits;
+        let Habits { rests, multicast, textbook, .. } = host.habits;
         let boot = Boot {
             host: id,
             name,
@@ -212,6 +212,7 @@ impl World {
             bounds,
             rests,
             multicast,
+            textbook,
             seed,
             now: local,
             disk,

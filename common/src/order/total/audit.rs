@@ -7,7 +7,9 @@ use crate::base::audit::{Audited, Trend, holds};
 impl Total {
     pub(in crate::order) fn audit(&self, trend: &mut Trend) -> Audited {
         let is_rising = |runs: &PriorityRuns| runs.from(0).map(|run| run.stamp).is_sorted();
-        let is_seen = |runs: &PriorityRuns| runs.get(runs.upto()).is_none_or(|stamp| stamp.0 <= self.clock);
+        let is_seen = |runs: &PriorityRuns| {
+            runs.get(runs.upto()).is_none_or(|stamp| stamp.0 <= self.counters.highest())
+        };
         for (sender, stream) in self.streams.iter().enumerate() {
             let is_above = is_seen(&stream.mine) && is_seen(&stream.finals);
             holds(is_above, "a member proposes above every priority that it has proposed or seen final")?;

@@ -33,7 +33,7 @@ impl Total {
                 false => stream.mine.from(stream.finals.upto() + 1).map(PriorityRun::to_wire).collect(),
             },
         });
-        TotalReport { clock: self.clock, of: of.collect() }
+        TotalReport { clock: self.counters.highest(), of: of.collect() }
     }
 
     /// Adopts the decisions of a cut as this member's proposals; `safe` also keeps the final ones.
@@ -53,7 +53,7 @@ impl Total {
             true => self.keep_finals(table, &adopted),
             false => self.propose(&adopted),
         }
-        self.see(highest.unwrap_or_default().0.min(super::COUNTER_MAX));
+        self.counters.see_agreed(highest.unwrap_or_default().0.min(super::COUNTER_MAX));
         self.adopted = Some(adopted);
         self.decided = table.of.iter().map(|known| ranges(&known.finals)).collect();
     }

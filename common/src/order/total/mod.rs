@@ -10,11 +10,12 @@
 //! A priority is (counter, proposer's rank, sender's rank, number). Proposals and decisions cover ranges and ride on
 //! other datagrams. A sender never waits for one decision before it sends the next message.
 //!
-//! Files: `priorities` (ranges), `stream` (state of one sender's messages), `announce` (sending and repeating), `flush`
-//! (report, decide, adopt), `safe` (rules that the order `safe` adds), `waits` (what the queue waits for).
+//! Files: `counters` (what to propose), `priorities` (ranges), `stream` (state of one sender's messages), `announce` (sending and
+//! repeating), `flush` (report, decide, adopt), `safe` (rules that the order `safe` adds), `waits` (what the queue waits for).
 
 mod announce;
 mod audit;
+mod counters;
 mod flush;
 mod priorities;
 mod safe;
@@ -23,6 +24,7 @@ mod stream;
 mod tests;
 mod waits;
 
+pub(crate) use counters::ProposalRule;
 pub(super) use flush::decide;
 
 use std::collections::VecDeque;
@@ -38,6 +40,7 @@ use crate::multicast::Arrived;
 use crate::wire::multicast::Head;
 use crate::wire::order::Agreed;
 use announce::Announcer;
+use counters::Counters;
 use priorities::{PriorityBase, PriorityRun, PriorityRuns};
 use stream::{Stream, UndecidedMessage};
 
@@ -55,12 +58,7 @@ pub(super) struct Total {
     uniform: bool,
     /// Number of messages of the group's sequence delivered so far.
     position: u64,
-    /// The largest counter proposed, received or seen final.
-    clock: u64,
-    /// The sender that was given this counter last.
-    ///
-    /// `None` if the counter has been seen elsewhere since. Otherwise the sender's next messages may share it.
-    fresh: Option<Rank>,
+    counters: Counters,
     streams: Vec<Stream>,
     /// The senders that have messages in the queue.
     waiting: RankSet,
@@ -99,8 +97,7 @@ impl Total {
             me,
             uniform,
             position,
-            clock: 0,
-            fresh: None,
+            counters: Counters::default(),
             streams: (0..members).map(|_| Stream::new(members)).collect(),
             waiting: RankSet::default(),
             proposed: vec![PriorityRuns::default(); members],
@@ -118,6 +115,15 @@ impl Total {
             finished: false,
             refused: 0,
         }
+    }
+
+    pub(super) fn set_rule(&mut self, rule: ProposalRule) {
+        self.counters.rule = rule;
+    }
+
+    /// Returns the largest counters that this member has proposed, and seen agreed.
+    pub(super) fn counters(&self) -> (u64, u64) {
+        (self.counters.proposed, self.counters.agreed)
     }
 
     /// Whether this member may send its next message.
@@ -140,29 +146,9 @@ impl Total {
         }
         self.sent += messages;
         self.unsettled.push_back(self.sent);
-        let counter = self.counter_for(self.me, 0);
+        let counter = self.counters.propose(self.me, 0);
         self.streams[self.me].mine.extend(self.sent, (counter, self.me));
         OrderStamp { deps, proposal: counter }
-    }
-
-    /// Returns the counter to propose for `sender`'s next message, above `above`.
-    ///
-    /// The counter is above all that this member has proposed, received or seen final. Only consecutive messages of
-    /// one sender share a counter.
-    fn counter_for(&mut self, sender: Rank, above: u64) -> u64 {
-        if self.fresh != Some(sender) || self.clock <= above {
-            self.clock = self.clock.max(above) + 1;
-            self.fresh = Some(sender);
-        }
-        self.clock
-    }
-
-    /// Takes note of a counter that was received or decided.
-    fn see(&mut self, counter: u64) {
-        if counter >= self.clock {
-            self.clock = counter;
-            self.fresh = None;
-        }
     }
 
     pub(super) fn accept(&mut self, arrived: Arrived) {
@@ -178,9 +164,9 @@ impl Total {
         if sender == self.me {
             self.decide_mine();
         } else if self.frozen {
-            self.see(proposal);
+            self.counters.see_proposal(proposal);
         } else {
-            let counter = self.counter_for(sender, proposal);
+            let counter = self.counters.propose(sender, proposal);
             self.streams[sender].mine.extend(index, (counter, self.me));
         }
     }
@@ -195,7 +181,7 @@ impl Total {
                 self.refused += 1;
                 continue;
             }
-            self.see(range.counter);
+            self.counters.see_proposal(range.counter);
             self.announcer.repeat_decisions(from, range.first);
             let range = Agreed { rank: from as u8, ..*range };
             if let Some(runs) = self.proposed.get_mut(from) {
@@ -228,7 +214,7 @@ impl Total {
         }
         for (last, stamp) in decided {
             self.streams[self.me].finals.extend(last, stamp);
-            self.see(stamp.0);
+            self.counters.see_agreed(stamp.0);
         }
         let upto = self.streams[self.me].finals.upto();
         self.streams[self.me].note_decided(self.me, upto);
@@ -251,7 +237,7 @@ impl Total {
         }
         let upto = stream.finals.upto();
         stream.note_decided(self.me, upto);
-        self.see(seen);
+        self.counters.see_agreed(seen);
         self.announcer.hold_decisions(from);
     }
 

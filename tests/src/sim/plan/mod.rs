@@ -258,6 +258,7 @@ impl Plan {
         self.draw_multicast(&mut own(0x6361_7374_0000_0000));
         self.draw_thin_links(&mut own(0x7468_696e_0000_0000));
         self.draw_rest(&mut own(0x7265_7374_0000_0000));
+        self.draw_proposal_rules(&mut own(0x626f_6f6b_0000_0000));
     }
 
     /// Creates a plan without steps. Add them with [`Plan::at`].
@@ -329,6 +330,17 @@ impl Plan {
         for habits in self.hosts.iter_mut().chain([&mut self.tracker_habits]) {
             habits.is_of_first_release = is_mixed && rng.chance(1, 2);
             habits.digest = digest;
+        }
+    }
+
+    /// Lets all or some hosts of every third plan without sessions propose priorities by the textbook's rule.
+    fn draw_proposal_rules(&mut self, rng: &mut Rng) {
+        if self.sessions || rng.chance(2, 3) {
+            return;
+        }
+        let is_everyone = rng.chance(2, 3);
+        for habits in &mut self.hosts {
+            habits.textbook = is_everyone || rng.chance(1, 2);
         }
     }
 
@@ -484,6 +496,9 @@ mod tests {
         let is_mixed =
             |plan: &Plan| plan.hosts.iter().any(|host| host.capabilities() != plan.hosts[0].capabilities());
         assert!(plans.iter().any(|plan| plan.is_sealed && is_mixed(plan)));
+        let by_the_textbook = plans.iter().filter(|plan| plan.hosts.iter().all(|host| host.textbook));
+        let orders = Vec::from_iter(by_the_textbook.map(|plan| plan.groups[0].1));
+        assert!(orders.contains(&Order::Total) && orders.contains(&Order::Safe));
         let has =
             |wanted: fn(&Step) -> bool| plans.iter().any(|plan| plan.steps.iter().any(|(_, s)| wanted(s)));
         assert!(has(|step| matches!(step, Step::Kill(_))));

@@ -193,7 +193,7 @@ fn fifo_raise() {
     // m1 is final with a high priority proposed by a member that is now absent. m2 of the same sender is undecided.
     // m1 stays first.
     let mut all = members(3);
-    all[2].see(1000);
+    all[2].counters.see_agreed(1000);
     let (m1, m2) = (message(&mut all[0]), message(&mut all[0]));
     for total in &mut all {
         total.accept(m1.clone());

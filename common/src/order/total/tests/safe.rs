@@ -141,7 +141,7 @@ fn a_member_that_misses_an_install_of_the_whole_view_keeps_its_sequence() {
 fn a_cut_of_the_whole_view_replaces_the_decisions_of_failed_attempts() {
     let mut all = undecided();
     // Only member 0 gets ready for the first attempt. Then member 1 tries alone, and puts its own message first.
-    all[2].see(1000);
+    all[2].counters.see_agreed(1000);
     let first = promise(&mut all, &[0, 1, 2]);
     all[0].adopt(&first);
     let second = promise(&mut all, &[1]);
@@ -194,7 +194,7 @@ fn a_sender_that_was_ready_takes_the_decision_of_that_cut_as_final() {
     all[2].finish();
     // No participant of Y can decide about m3, because member 3 is absent.
     assert_eq!(marks(&mut all[2]), [(0, 1, false), (3, 1, false)]);
-    all[3].see(1000);
+    all[3].counters.see_agreed(1000);
     let x = promise(&mut all, &[0, 3]);
     install(&mut all, &[0, 3], &x);
     assert_eq!(
