@@ -52,8 +52,8 @@ pub(super) static EXERCISES: [Exercise; 7] = [
         title: "Try that in total order",
         order: Order::Total,
         start: Vec::new,
-        task: "Let two messages reach two members in opposite sequences. A member has its own message at once. Then deliver \
-               packets until all three members have delivered both.",
+        task: "Write at two members, and let the two messages reach two members in opposite sequences. A member has its own \
+               message at once. Then deliver packets until all three members have delivered both.",
         question: None,
         judge: agree,
     },
@@ -61,9 +61,9 @@ pub(super) static EXERCISES: [Exercise; 7] = [
         title: "Predict the agreed priority",
         order: Order::Total,
         start: two_proposed,
-        task: "A message carries its author’s proposal. Each receiver proposes one more than the highest counter that it has \
-               seen, and the author picks the highest. Message 1 has not reached Bob yet. If it arrives next, which \
-               counter will its priority have?",
+        task: "Each member keeps two counters: the largest that it has proposed, and the largest that it has seen agreed. It \
+               proposes one more than the larger of them, also for its own message, and the author picks the highest proposal. \
+               Message 1 has not reached Bob yet. If it arrives next, which counter will its priority have?",
         question: Some("The counter"),
         judge: predict,
     },
@@ -158,6 +158,11 @@ fn agree(run: &Run, _: Option<u64>) -> Judgement {
         |first, second| arrivals.iter().any(|it| it.contains(&second) && is_ahead(it, first, second));
     pairs.retain(|&(first, second)| is_seen(first, second) && is_seen(second, first));
     require(!pairs.is_empty(), "No two messages have reached two members in opposite sequences yet.")?;
+    pairs.retain(|&(first, second)| run.trace.messages[first].from != run.trace.messages[second].from);
+    require(
+        !pairs.is_empty(),
+        "Those two have one author, so FIFO order alone sorts them. Write at two members.",
+    )?;
     let is_done =
         pairs.iter().any(|&(first, second)| is_everywhere(run, first) && is_everywhere(run, second));
     require(is_done, "They have crossed. Now deliver the proposals and the decisions, or press Play.")?;
@@ -187,7 +192,9 @@ fn predict(run: &Run, guess: Option<u64>) -> Judgement {
     let hint =
         "Ann decides otherwise. Which counter has Bob proposed for message 2, and what must he propose next?";
     require(decided.counter == guess, hint)?;
-    Ok("A member’s next proposal is above every counter that it has seen, and the highest proposal wins.")
+    Ok(
+        "Each member has proposed one more than the larger of its two counters, and the highest proposal wins.",
+    )
 }
 
 fn recover(run: &Run, _: Option<u64>) -> Judgement {

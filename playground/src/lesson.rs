@@ -88,10 +88,10 @@ pub(super) static STEPS: [Step; 4] = [
         title: "One sequence for everyone",
         order: Order::Total,
         start: drinks_with_proposals,
-        before: "The same again, with total order. A message carries its author’s proposal for a priority. Each receiver \
-                 proposes one too, and the author picks the highest. A priority such as 2.bob is a counter, and the member \
-                 who proposed it breaks a tie. One proposal for each message is missing, so no one delivers either of \
-                 them, not even its author.",
+        before: "The same again, with total order. Each member proposes a priority for each message: one more than the largest \
+                 that it has proposed or seen agreed. The author picks the highest. A priority such as 2.bob is a counter, and \
+                 the member who proposed it breaks a tie. One proposal for each message is missing, so no one delivers either \
+                 of them, not even its author.",
         release: "Let both messages go",
         after: "The arrows cross as before, but all three deliver the same sequence. This is total order, by the ISIS \
                 algorithm. Its price is the wait: one slow link holds up the whole group.",

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use action::{ACTIONS_MAX, Action, Refusal, TEXT_MAX};
 use exercises::EXERCISES;
 use lesson::STEPS;
-use run::Run;
+use run::{Run, Waits};
 use scene::Scene;
 
 const ORDERS: [Order; 4] = [Order::Fifo, Order::Causal, Order::Total, Order::Safe];
@@ -133,19 +133,13 @@ impl Playground {
         self.setup = Some(setup);
         self.actions = actions;
         if self.snapshots.is_empty() {
-            let runs = ORDERS.iter().map(|&other| Run::new(other, members, other != order));
+            let runs = ORDERS.iter().map(|&other| Run::new(other, members, Waits::beside(order, other)));
             self.snapshots.push((0, runs.collect::<Result<_, _>>()?));
         }
         let (done, mut runs) = self.snapshots[self.snapshots.len() - 1].clone();
         self.snapshots.retain(|(done, _)| done % SNAPSHOT_EVERY == 0);
         for (count, action) in (1..).zip(&self.actions).skip(done) {
-            for run in &mut runs {
-                // Another order may lack the packet, or have passed it on by itself.
-                match run.apply(action) {
-                    Err(refusal) if run.order == order => return Err(refusal),
-                    _ => {}
-                }
-            }
+            apply_to_all(&mut runs, order, action)?;
             if count % SNAPSHOT_EVERY == 0 {
                 self.snapshots.push((count, runs.clone()));
             }
@@ -157,11 +151,28 @@ impl Playground {
     }
 }
 
+/// Plays an action in the order that the student has chosen, and as far as possible in the others.
+fn apply_to_all(runs: &mut [Run], chosen: Order, action: &Action) -> Result<(), Refusal> {
+    let at = runs.iter().position(|run| run.order == chosen).ok_or(Refusal::Malformed)?;
+    let (before, rest) = runs.split_at_mut(at);
+    let (chosen, after) = rest.split_first_mut().ok_or(Refusal::Malformed)?;
+    chosen.apply(action)?;
+    for other in before.iter_mut().chain(after) {
+        // Another order may lack the packet, or have passed it on by itself.
+        other.apply(action).ok();
+        other.keep_up_with(chosen);
+    }
+    Ok(())
+}
+
 fn promise(order: Order) -> &'static str {
     match order {
         Order::Fifo => "In FIFO order, each author’s messages keep their sequence.",
         Order::Causal => "In causal order, a message waits for all that its author had delivered.",
-        Order::Total => "In total order, all deliver one sequence, by the ISIS algorithm.",
+        Order::Total => {
+            "In total order, all deliver one sequence, by the ISIS algorithm. A member proposes one more than the larger of its \
+             two counters."
+        }
         Order::Safe => {
             "Safe order is total order in which all confirm a decision before anyone delivers by it."
         }

@@ -35,13 +35,42 @@ pub(super) struct Run {
     pub(super) members: Vec<Member>,
     pub(super) trace: Trace,
     pub(super) numbering: Numbering,
-    /// Whether only messages wait for the student. All other packets then arrive at once.
-    is_automatic: bool,
+    waits: Waits,
     /// Whether the student lets a timer run out. At all other times, the network loses what is sent again.
     is_waiting: bool,
     now: Instant,
     /// The datagrams that pass unseen, each with its sender and its receiver.
     unseen: VecDeque<(usize, usize, Vec<u8>)>,
+}
+
+/// The packets that wait for the student. All others arrive at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Waits {
+    All,
+    /// Messages, proposals and decisions.
+    Priorities,
+    Messages,
+}
+
+impl Waits {
+    /// Returns what waits in the run of `order`, while the student plays `chosen`.
+    ///
+    /// `total` and `safe` sort alike. They agree on the same priorities only if these arrive alike too.
+    pub(super) fn beside(chosen: Order, order: Order) -> Waits {
+        match (chosen, order) {
+            _ if order == chosen => Waits::All,
+            (Order::Total | Order::Safe, Order::Total | Order::Safe) => Waits::Priorities,
+            _ => Waits::Messages,
+        }
+    }
+
+    fn includes(self, kind: PacketKind) -> bool {
+        match self {
+            Waits::All => true,
+            Waits::Priorities => !kind.is_receipt(),
+            Waits::Messages => kind == PacketKind::Message,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -69,7 +98,7 @@ pub(super) fn members_of(view: &ViewInfo) -> Vec<usize> {
 
 impl Run {
     /// Lets members form a group. Seeds are fixed, so that a replay is exact, and datagrams are plain, so that they can be split.
-    pub(super) fn new(order: Order, members: usize, is_automatic: bool) -> Result<Run, Refusal> {
+    pub(super) fn new(order: Order, members: usize, waits: Waits) -> Result<Run, Refusal> {
         if !(2..=NAMES.len()).contains(&members) {
             return Err(Refusal::Members);
         }
@@ -79,7 +108,7 @@ impl Run {
             members: Vec::new(),
             trace: Trace::default(),
             numbering: Numbering::default(),
-            is_automatic,
+            waits,
             is_waiting: false,
             now: Instant::ZERO,
             unseen: VecDeque::new(),
@@ -92,6 +121,7 @@ impl Run {
             let mut endpoint = Endpoint::new(config, run.now);
             // Without batches, each message is a packet, also if several have waited for a view change.
             endpoint.limit_capabilities(Capabilities::NEGOTIATION.with(QUIET));
+            endpoint.propose_by_the_textbook();
             for peer in 0..index {
                 endpoint.add_peer(run.now, address(peer));
             }
@@ -113,7 +143,7 @@ impl Run {
                 let copy = Packet { is_repeat: true, ..self.trace.packets[self.find(name)?].clone() };
                 self.trace.packets.push(copy);
             }
-            Action::Acknowledge => self.deliver_all(PacketKind::is_receipt),
+            Action::Acknowledge => self.deliver_all(|name| name.2.is_receipt()),
             Action::TimeOut => self.wait()?,
             Action::Crash(member) => {
                 self.running(member)?.is_running = false;
@@ -141,6 +171,17 @@ impl Run {
             }
         }
         Ok(())
+    }
+
+    /// Delivers the proposals and decisions that have reached their receivers in the student's run, and wait only here.
+    ///
+    /// That happens after a loss, since the two runs may repeat a packet at different times.
+    pub(super) fn keep_up_with(&mut self, chosen: &Run) {
+        let has_arrived = |name: PacketName| {
+            chosen.trace.packets.iter().any(|it| it.name == name && matches!(it.fate, Fate::Arrived(_)))
+        };
+        let is_late = |name: PacketName| name.2 != PacketKind::Message && has_arrived(name);
+        self.deliver_all(is_late);
     }
 
     /// Whether nothing is in flight, and no member waits for anything.
@@ -227,10 +268,10 @@ impl Run {
         self.observe(to);
     }
 
-    /// Delivers the packets of some kinds, also those that follow from them.
-    fn deliver_all(&mut self, is_meant: fn(PacketKind) -> bool) {
+    /// Delivers some of the packets, also those that follow from them.
+    fn deliver_all(&mut self, is_meant: impl Fn(PacketName) -> bool) {
         loop {
-            let Some((index, _)) = self.trace.in_flight().find(|(_, packet)| is_meant(packet.kind())) else {
+            let Some((index, _)) = self.trace.in_flight().find(|(_, packet)| is_meant(packet.name)) else {
                 return;
             };
             self.deliver(index);
@@ -289,7 +330,7 @@ impl Run {
                     self.transmit(member);
                 }
             }
-            let is_due = |packet: &Packet| self.is_automatic && packet.kind() != PacketKind::Message;
+            let is_due = |packet: &Packet| !self.waits.includes(packet.kind());
             let due =
                 Vec::from_iter(self.trace.in_flight().filter(|(_, it)| is_due(it)).map(|(index, _)| index));
             if due.is_empty() && self.unseen.is_empty() {

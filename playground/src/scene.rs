@@ -31,6 +31,8 @@ struct Column {
     is_cut_off: bool,
     view: Vec<usize>,
     clock: Option<String>,
+    /// The largest counters that it has proposed, and seen agreed.
+    counters: Option<(u64, u64)>,
     queue: Vec<Waiting>,
 }
 
@@ -70,6 +72,7 @@ impl Scene {
             is_cut_off: member.is_cut_off,
             view: member.endpoint.view(run.group).as_ref().map(members_of).unwrap_or_default(),
             clock: queues::clock_of(run, index),
+            counters: member.endpoint.order_state(run.group).and_then(|state| state.counters),
             queue: queues::queue_of(run, index),
         };
         let outcome = |run: &Run| Outcome {

@@ -6,6 +6,10 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 
 const DECURY = fileURLToPath(new URL(`../../target/${process.env.PROFILE ?? 'debug'}/decury`, import.meta.url));
+export const PLAYGROUND_FILE = new URL('../../target/dist/decury-playground.html', import.meta.url);
+
+/** Returns the part of a link that has a run, such as one of the task `exercise/1`. */
+export const linkTo = (task, actions) => `#${task}/${Buffer.from(JSON.stringify(actions)).toString('base64url')}`;
 
 /** Starts the program in this home directory. The caller ends it. */
 export async function startLesson(home) {

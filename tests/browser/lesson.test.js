@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { column, handle, logs, overtake, packets, press, settle, shows, startLesson, write } from './lesson-steps.js';
+import { column, handle, linkTo, logs, overtake, packets, press, settle, shows, startLesson, write } from './lesson-steps.js';
 import { isAccessible, world } from './steps.js';
 
 const NAMES = ['ann', 'bob', 'cid'];
@@ -47,8 +47,16 @@ test('the lesson shows a late question, two orders, one order, and a partition t
 
   await next(page, 'step 3 of 4');
   assert.deepEqual(await text(page, '.reason'), ['cid’s proposal', 'ann’s decision', 'cid’s decision', 'ann’s proposal'].map((it) => `waits for ${it}`));
+  assert.deepEqual(await text(page, '.counters'), [1, 2, 1].map((it) => `largest proposed ${it}, agreed 0`));
   await page.getByRole('button', { name: 'Let both messages go' }).click();
   await page.getByText('This is total order').waitFor();
+  assert.deepEqual(await text(page, '.outcome.safe .sequence'), await text(page, '.outcome.total .sequence'));
+  const isWhole = () => page.locator('#drawing').evaluate((frame) => frame.scrollWidth <= frame.clientWidth);
+  assert.ok(await isWhole());
+  await page.getByRole('button', { name: 'Zoom in' }).click();
+  assert.ok(!await isWhole());
+  await page.getByRole('button', { name: 'Zoom out' }).click();
+  assert.ok(await isWhole());
   const [sequence, ...others] = await logs(page);
   assert.deepEqual([sequence.toSorted(), ...others], [[COFFEE, TEA], sequence, sequence]);
 
@@ -87,7 +95,7 @@ test('each exercise rejects a wrong solution, and accepts a right one', async (c
     [inTurn, () => overtake(page).then(() => settle(page))],
     [inTurn, cross],
     [inTurn, cross],
-    [guess('2'), guess('3')],
+    [guess('3'), guess('2')],
     [inTurn, () => write(page, 'ann', 'Hello').then(() => handle(page, 'ann → cid', 'Drop')).then(() => settle(page))],
     [crash('Deliver'), crash('Drop')],
   ];
@@ -99,7 +107,12 @@ test('each exercise rejects a wrong solution, and accepts a right one', async (c
       await page.getByRole('button', { name: 'Check' }).click();
       await page.getByRole('status').getByText(verdict).waitFor();
     }
+    assert.equal(await page.getByRole('link', { name: /, solved$/ }).count(), index + 1);
   }
+  await page.getByRole('link', { name: 'Exercise 1, solved' }).click();
+  await page.getByText('exercise 1 of 7').waitFor();
+  await page.reload();
+  await page.getByRole('link', { name: 'Exercise 7, solved' }).waitFor();
   await isAccessible(page);
 });
 
@@ -129,7 +142,10 @@ test('one schedule shows in four orders, and can be undone, shared and saved', a
     const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name }).click()]);
     return readFileSync(await download.path(), 'utf8');
   };
-  assert.match(await saved('Save as SVG'), /^<svg xmlns="http:\/\/www.w3.org\/2000\/svg".*>ann<\/text>/);
+  await write(page, 'cid', '\uFFFF<&');
+  const svg = await saved('Save as SVG');
+  assert.match(svg, /^<svg xmlns="http:\/\/www.w3.org\/2000\/svg".*>ann<\/text>/);
+  assert.ok(await page.evaluate((xml) => !new DOMParser().parseFromString(xml, 'image/svg+xml').querySelector('parsererror'), svg));
   const [pattern, , ...events] = (await saved('Save for ShiViz')).trimEnd().split('\n');
   const parsed = events.map((line) => line.match(new RegExp(pattern)).groups);
   assert.deepEqual({ ...parsed[0] }, { host: 'ann', clock: '{"ann":1}', event: 'writes 1: Who is hungry?' });
@@ -163,7 +179,7 @@ test('on a dark phone, texts stay text, and bad links get a clear message', asyn
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page fits');
   await isAccessible(page);
   const good = new URL(page.url());
-  const encoded = (actions) => `#playground/2/fifo/${Buffer.from(JSON.stringify(actions)).toString('base64url')}`;
+  const encoded = (actions) => linkTo('playground/2/fifo', actions);
   for (const [hash, message] of [
     [good.hash.slice(0, -5), 'damaged'],
     [`#playground/2/fifo/${'A'.repeat(70_000)}`, 'too long'],

@@ -16,8 +16,10 @@ static FILES: &[(&str, &[u8])] = &[
     ("flight.js", include_bytes!("page/flight.js")),
     ("link.js", include_bytes!("page/link.js")),
     ("program.js", include_bytes!("page/program.js")),
+    ("progress.js", include_bytes!("page/progress.js")),
     ("share.js", include_bytes!("page/share.js")),
     ("task.js", include_bytes!("page/task.js")),
+    ("zoom.js", include_bytes!("page/zoom.js")),
     ("supported.js", include_bytes!("../page/supported.js")),
 ];
 

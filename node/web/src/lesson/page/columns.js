@@ -1,4 +1,4 @@
-// A column for each member: its vector clock, what it has delivered, and its hold-back queue.
+// A column for each member: its vector clock and counters, what it has delivered, and its hold-back queue.
 
 import { badge, byId, element, fromTemplate, part, say, update } from './dom.js';
 
@@ -83,7 +83,7 @@ function newColumn({ scene, text_max }, member, act) {
 export function showColumns(shown, act) {
   const [{ scene }, columns] = [shown, byId('columns')];
   for (const extra of [...columns.children].slice(scene.members.length)) extra.remove();
-  for (const [member, { is_running, is_cut_off, view, clock, queue }] of scene.members.entries()) {
+  for (const [member, { is_running, is_cut_off, view, clock, counters, queue }] of scene.members.entries()) {
     const column = columns.children.item(member) ?? columns.appendChild(newColumn(shown, member, act));
     const field = (/** @type {string} */ selector) => part(column, selector, HTMLElement);
     const members = `view: ${view.map((it) => scene.members[it].name).join(', ')}`;
@@ -91,6 +91,9 @@ export function showColumns(shown, act) {
     say(field('.members'), is_running ? members : 'crashed');
     field('.apart').hidden = !is_running || !is_cut_off;
     say(field('.clock'), clock ?? '');
+    field('.counters').hidden = !counters;
+    say(field('.proposed'), `${counters?.[0] ?? ''}`);
+    say(field('.agreed'), `${counters?.[1] ?? ''}`);
     say(field('.cut'), is_cut_off ? 'Reconnect' : 'Cut off');
     for (const control of column.querySelectorAll('input, button')) control.toggleAttribute('disabled', !is_running);
     update(field('.delivered-rows'), deliveredRows(scene, member));

@@ -3,6 +3,7 @@
 
 import { isMarked } from './compare.js';
 import { byId, update } from './dom.js';
+import { zoomFor } from './zoom.js';
 
 /**
  * @import { Arrow, Mark, Scene } from './types.js'
@@ -159,10 +160,13 @@ function describe({ members }, mark) {
 /** @param {Scene} scene */
 export function drawDiagram(scene) {
   const [frame, styles] = [byId('drawing'), getComputedStyle(document.documentElement)];
-  const scale = parseFloat(styles.fontSize) / FONT_SIZE;
-  const room = Math.floor(frame.clientWidth / scale);
+  const natural = parseFloat(styles.fontSize) / FONT_SIZE;
+  const room = Math.floor(frame.clientWidth / natural);
   const step = Math.floor(Math.min(Math.max((room - LEFT - 16) / (scene.ticks + 1), STEP_MIN), STEP_MAX));
   const [width, height] = [Math.max(room, LEFT + (scene.ticks + 1) * step + 16), 2 * TOP + (scene.members.length - 1) * LANE];
+  const scale = natural * zoomFor(room / width);
+  // The controls below stay where they are while the diagram shrinks.
+  frame.style.minHeight = `${Math.ceil(height * natural)}px`;
   /** @type {Map<string, string>} */
   const colours = new Map();
   const colour = (/** @type {string} */ name) => {
@@ -195,5 +199,20 @@ export function drawDiagram(scene) {
   // A copy of the names stays in sight while the diagram scrolls.
   setAttributes(margin, { width: NAMES_WIDTH * scale, height: size.height, viewBox: `0 0 ${NAMES_WIDTH} ${height}` });
   update(margin, drawNames(sheet));
-  frame.scrollLeft = size.width;
+}
+
+/** Scrolls to the latest events. */
+export function showEnd() {
+  byId('drawing').scrollLeft = byId('drawing').scrollWidth;
+}
+
+/**
+ * Draws the diagram in another size, with the same moment in the middle.
+ * @param {Scene} scene
+ */
+export function resizeDiagram(scene) {
+  const frame = byId('drawing');
+  const middle = (frame.scrollLeft + frame.clientWidth / 2) / frame.scrollWidth;
+  drawDiagram(scene);
+  frame.scrollLeft = middle * frame.scrollWidth - frame.clientWidth / 2;
 }

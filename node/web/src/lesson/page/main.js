@@ -2,13 +2,14 @@
 
 import { showColumns } from './columns.js';
 import { showOutcomes } from './compare.js';
-import { drawDiagram } from './diagram.js';
+import { drawDiagram, resizeDiagram, showEnd } from './diagram.js';
 import { button, byId, part, say } from './dom.js';
 import { isReceipt, showFlight } from './flight.js';
 import { fromLink, toLink } from './link.js';
 import { ask } from './program.js';
 import { offerRun } from './share.js';
 import { forgetGuess, guessed, showTask } from './task.js';
+import { offerZoom, resetZoom } from './zoom.js';
 
 /**
  * @import { Action, Flying, Run, Scene, Shown } from './types.js'
@@ -88,6 +89,7 @@ function show(now) {
   showOutcomes(scene);
   showColumns(now, act);
   drawDiagram(scene);
+  showEnd();
   offerRun(played(place), scene);
   // The keyboard must not stay on a control that has gone.
   const isGone = focused && (!focused.isConnected || focused.matches(':disabled, [hidden]'));
@@ -134,6 +136,7 @@ async function openLink() {
   const run = fromLink(location.hash || '#lesson/1');
   setPlaying(undefined);
   forgetGuess();
+  resetZoom(typeof run !== 'string' && 'lesson' in run.task);
   if (typeof run !== 'string' && await change(() => ({ ...run, done: run.actions.length }))) return;
   const why = typeof run === 'string' ? run : byId('status').textContent;
   if (!shown) await change(() => EMPTY);
@@ -153,7 +156,8 @@ byId('check').addEventListener('submit', (event) => {
   event.preventDefault();
   change(() => ({ ...place, isChecked: true }));
 });
-addEventListener('resize', () => shown && drawDiagram(shown.scene));
+offerZoom(() => shown && resizeDiagram(shown.scene));
+addEventListener('resize', () => shown && resizeDiagram(shown.scene));
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => shown && drawDiagram(shown.scene));
 addEventListener('hashchange', openLink);
 openLink();

@@ -1,9 +1,6 @@
 // Asks the program to play a run. It keeps no state, so a new connection continues where the old one has ended.
 
-/**
- * @import { Run, Shown } from './types.js'
- * @typedef {{ shown: Shown } | { refused: string }} Answer
- */
+/** @import { Answer, Run } from './types.js' */
 
 const ENDED = { refused: 'The lesson has ended. Run “decury lesson” again, and go on here.' };
 

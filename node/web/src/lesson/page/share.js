@@ -16,11 +16,17 @@ function save(name, type, content) {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
+/** Returns the diagram as a file's content. A message may have characters that XML does not allow. */
+function diagramAsSvg() {
+  const svg = new XMLSerializer().serializeToString(part(byId('drawing'), 'svg', SVGSVGElement));
+  return svg.replace(/[\uFFFE\uFFFF]/g, '\uFFFD');
+}
+
 /** @param {Run} run */
 async function copyLink(run) {
   try {
     await navigator.clipboard.writeText(new URL(toLink(run), location.href).href);
-    say(byId('shared'), 'Copied. The link shows this run on any computer on which “decury lesson” is running.');
+    say(byId('shared'), 'Copied. If the link does not open on another computer, paste it there under “Open a link”.');
   } catch {
     say(byId('shared'), 'This browser does not let the page copy. Its address bar has the link.');
   }
@@ -33,11 +39,11 @@ async function copyLink(run) {
 export function offerRun(run, scene) {
   say(byId('shared'), '');
   button('copy').onclick = () => copyLink(run);
-  button('svg').onclick = () => save('decury.svg', 'image/svg+xml', new XMLSerializer().serializeToString(part(byId('drawing'), 'svg', SVGSVGElement)));
+  button('svg').onclick = () => save('decury.svg', 'image/svg+xml', diagramAsSvg());
   button('shiviz').onclick = () => save('decury-shiviz.log', 'text/plain', scene.shiviz);
 }
 
-// A link names the port of its own computer, which may not be this one's.
+// A link names a port or a file of its own computer, which this one may lack.
 button('paste').addEventListener('click', () => {
   const link = prompt('Paste the link to a run:')?.trim();
   if (link) location.hash = link.slice(link.indexOf('#') + 1);

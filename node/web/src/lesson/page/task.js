@@ -2,6 +2,7 @@
 
 import { button, byId, part, say } from './dom.js';
 import { toLink } from './link.js';
+import { noteSolved, showProgress } from './progress.js';
 
 /** @import { Shown, Task } from './types.js' */
 
@@ -52,6 +53,8 @@ export function showTask(task, { scene, title, text, count, release, question, v
   button('release').hidden = !release;
   say(button('release'), release ?? '');
 
+  if (isSolved) noteSolved(index);
+  showProgress(verdict ? count : 0, index);
   byId('check').hidden = !verdict;
   byId('question').hidden = !question;
   say(part(byId('question'), 'span', HTMLElement), question ?? '');

@@ -21,7 +21,17 @@
  */
 
 /**
- * @typedef {{ name: string, is_running: boolean, is_cut_off: boolean, view: number[], clock: string | null, queue: Waiting[] }} Member
+ * @typedef {object} Member
+ * @property {string} name
+ * @property {boolean} is_running
+ * @property {boolean} is_cut_off
+ * @property {number[]} view
+ * @property {string | null} clock
+ * @property {[proposed: number, agreed: number] | null} counters
+ * @property {Waiting[]} queue
+ */
+
+/**
  * @typedef {{ from: number, text: string, clock: string | null, agreed: string | null }} Message
  * @typedef {{ key: number, name: PacketName, text: string }} Flying
  * @typedef {{ name: PacketName, sent_at: number, arrived_at: number | null, lost_at: number | null }} Arrow
@@ -59,5 +69,7 @@
  * @property {[isSolved: boolean, why: string] | null} verdict
  * @property {number} text_max
  */
+
+/** @typedef {{ shown: Shown } | { refused: string }} Answer */
 
 export {};

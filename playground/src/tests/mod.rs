@@ -1,5 +1,7 @@
 //! Random schedules, and what each order promises about them.
 
+mod textbook;
+
 use decury::base::rng::Rng;
 use decury::order::Order;
 
@@ -7,7 +9,7 @@ use super::action::{Action, MESSAGES_MAX, NAMES, PacketKind, PacketName};
 use super::checker::{Property, check};
 use super::lesson::{ANN, BOB, CID, deliver, write};
 use super::queues::{Cause, queue_of};
-use super::run::Run;
+use super::run::{Run, Waits};
 use super::scene::Scene;
 use super::trace::Fate;
 use super::{ORDERS, Playground};
@@ -95,7 +97,7 @@ fn play_random_schedules(seeds: std::ops::Range<u64>) {
         let mut rng = Rng::from_seed(seed);
         let (order, members, has_faults) =
             (ORDERS[seed as usize % 4], 2 + rng.below(4) as usize, rng.chance(1, 2));
-        let (mut run, mut actions) = (Run::new(order, members, false).unwrap(), Vec::new());
+        let (mut run, mut actions) = (Run::new(order, members, Waits::All).unwrap(), Vec::new());
         for step in 0..122 {
             actions.push(match step {
                 120 => Action::Heal,
@@ -122,7 +124,7 @@ fn play_random_schedules(seeds: std::ops::Range<u64>) {
                 "seed {seed}"
             );
         }
-        let mut again = Run::new(order, members, false).unwrap();
+        let mut again = Run::new(order, members, Waits::All).unwrap();
         actions.iter().for_each(|action| again.apply(action).unwrap());
         assert!(again.trace == run.trace, "seed {seed}");
     }
@@ -171,7 +173,7 @@ fn one_schedule_breaks_causal_order_only_in_fifo() {
 
 #[test]
 fn a_dropped_message_comes_again_only_after_a_time_out() {
-    let mut run = Run::new(Order::Causal, 2, false).unwrap();
+    let mut run = Run::new(Order::Causal, 2, Waits::All).unwrap();
     let name = PacketName(ANN, BOB, PacketKind::Message, Some(0));
     for action in [write(ANN, "hi"), Action::Drop(name)].iter().chain(&vec![write(BOB, "hello?"); 20]) {
         run.apply(action).unwrap();
@@ -205,7 +207,7 @@ fn bad_requests_are_refused_with_their_reason() {
 
 #[test]
 fn a_duplicate_is_no_retransmission() {
-    let mut run = Run::new(Order::Causal, 3, false).unwrap();
+    let mut run = Run::new(Order::Causal, 3, Waits::All).unwrap();
     let name = PacketName(ANN, BOB, PacketKind::Message, Some(0));
     for action in [write(ANN, "hi"), Action::Duplicate(name), Action::Drop(name), Action::Finish] {
         run.apply(&action).unwrap();
@@ -220,4 +222,38 @@ fn another_order_says_when_an_answer_is_none_there() {
     let runs = playground.play((Order::Fifo, 3), actions.to_vec()).unwrap();
     let scene = serde_json::to_string(&Scene::of(&runs[0], runs)).unwrap();
     assert_eq!(scene.matches("bob had not delivered 1 when writing 2").count(), 2);
+}
+
+#[test]
+fn two_messages_of_one_author_do_not_show_total_order() {
+    let mut run = Run::new(Order::Total, 3, Waits::All).unwrap();
+    for action in
+        [write(ANN, "1"), write(ANN, "2"), deliver(ANN, BOB, PacketKind::Message, 1), Action::Finish]
+    {
+        run.apply(&action).unwrap();
+    }
+    assert!((super::EXERCISES[3].judge)(&run, None).is_err_and(|hint| hint.contains("one author")));
+}
+
+#[test]
+fn total_and_safe_show_the_same_sequence() {
+    let mut schedules = vec![(super::STEPS[2].start)()];
+    for seed in 0..8 {
+        let (mut rng, mut run) = (Rng::from_seed(seed), Run::new(Order::Total, 3, Waits::All).unwrap());
+        let mut actions = Vec::new();
+        while actions.len() < 50 {
+            let action = random_action(&mut rng, &run, false);
+            if matches!(action, Action::Write(..) | Action::Deliver(_) | Action::Duplicate(_)) {
+                run.apply(&action).unwrap();
+                actions.push(action);
+            }
+        }
+        schedules.push(actions);
+    }
+    for actions in schedules {
+        let mut playground = Playground::default();
+        let runs = playground.play((Order::Total, 3), [actions, vec![Action::Finish]].concat()).unwrap();
+        assert_eq!(runs[2].trace.delivered_at(ANN).len(), runs[2].trace.messages.len());
+        assert_eq!(runs[2].trace.delivered_at(ANN), runs[3].trace.delivered_at(ANN));
+    }
 }
