@@ -35,6 +35,8 @@ jobs:
       - if: runner.os == 'Linux'
         run: pip install cargo-zigbuild==0.24.1 ziglang==0.17.1
       - run: cargo xtask dist --target "$TARGET"
+      - if: matrix.target == 'x86_64-unknown-linux-gnu'
+        run: sudo apt-get install -y llvm && rustup target add wasm32-wasip1 && cargo xtask playground
       - name: Hold a conversation with the wheel's program
         run: pip install --no-index --find-links target/dist decury && cargo xtask converse decury
       - name: Use the wheel's Python package

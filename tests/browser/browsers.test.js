@@ -1,13 +1,12 @@
 // Tests of other browsers than today's Chromium.
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { launch } from 'puppeteer-core';
 import { PHONE } from './phone.js';
 import { button, says, sees, world, write } from './steps.js';
-
-const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsSync);
+import { FIREFOX } from './world.js';
 
 test('Firefox shows the conversation, writes, and sends a photo', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));

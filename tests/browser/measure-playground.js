@@ -1,7 +1,8 @@
 // Measures how soon the playground shows an action in a long run: `PROFILE=release node measure-playground.js`.
+// It needs the file of `cargo xtask playground`.
 
 import { tmpdir } from 'node:os';
-import { column, packets, startLesson } from './lesson-steps.js';
+import { PLAYGROUND_FILE, column, packets, startLesson } from './lesson-steps.js';
 import { World, startBrowser } from './world.js';
 
 const [BEFORE, MEASURED] = [200, 40];
@@ -20,8 +21,9 @@ const browser = await startBrowser();
 const world = new World(browser);
 const { url, program } = await startLesson(tmpdir());
 try {
-  for (const [members, order] of [[3, 'causal'], [5, 'total']]) {
-    const page = await world.page({ url: `${url}#playground/${members}/${order}` });
+  const forms = [['decury lesson', url], ['the file', PLAYGROUND_FILE.href]];
+  for (const [form, address, members, order] of forms.flatMap((it) => [[...it, 3, 'causal'], [...it, 5, 'total']])) {
+    const page = await world.page({ url: `${address}#playground/${members}/${order}` });
     // Chromium ignores changes of the address that come faster than a person acts.
     const time = (button) => button.evaluate(timed).finally(() => page.waitForTimeout(50));
     const times = [];
@@ -39,7 +41,7 @@ try {
     while (undone.length < MEASURED) undone.push(await time(page.getByRole('button', { name: 'Undo' })));
     for (const [name, all] of [['an action', times.slice(BEFORE)], ['undo', undone]]) {
       const sorted = all.toSorted((a, b) => a - b).map(Math.round);
-      console.log(`${members} members, ${order}, ${name}: median ${sorted[MEASURED / 2]} ms, at most ${sorted.at(-1)} ms`);
+      console.log(`${form}, ${members} members, ${order}, ${name}: median ${sorted[MEASURED / 2]} ms, at most ${sorted.at(-1)} ms`);
     }
   }
 } finally {

@@ -12,6 +12,7 @@ const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 /** `PROFILE=release` uses the optimised programs. */
 export const PROGRAMS = join(PROJECT, 'target', process.env.PROFILE ?? 'debug');
 export const BROWSER = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
+export const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsSync);
 /** Chromium without its user interface, if installed. It needs less processor time, and has no notifications. */
 export const LIGHT_BROWSER = ['/usr/bin/chromium-headless-shell'].find(existsSync);
 /** With `LIVE=1`, the browser gets the page's scripts and styles from here, so that a change needs no new build. */

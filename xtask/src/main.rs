@@ -30,12 +30,14 @@ enum Xtask {
         #[arg(long, value_name = "DIR", default_value = "target/completions")]
         out: PathBuf,
     },
-    /// The packages that this machine can build, in target/dist
+    /// The packages that this machine can build and the playground, in target/dist
     Dist {
         /// Build for this system alone, and fail if a package cannot be built
         #[arg(long, value_parser = dist::TARGETS.map(|target| target.triple))]
         target: Option<String>,
     },
+    /// The lesson as one HTML file that needs no server, in target/dist
+    Playground,
     /// A wheel for this machine from the last build, for pip and scripts/python-check
     Wheel {
         /// Output directory
@@ -58,6 +60,7 @@ fn main() -> ExitCode {
         Xtask::Man { out } => generated::man(&programs::all()).and_then(|pages| write(&out, &pages)),
         Xtask::Completions { out } => write(&out, &generated::completions(&programs::all())),
         Xtask::Dist { target } => dist::build(target.as_deref()),
+        Xtask::Playground => dist::playground(),
         Xtask::Wheel { out } => dist::local_wheel(&out),
         Xtask::Converse { with, command } => {
             conversation::hold(&command, with.as_ref().map_or(&command, std::slice::from_ref))

@@ -9,7 +9,7 @@ use super::{System, Target};
 
 /// The oldest glibc that the programs for Linux run with.
 pub(super) const GLIBC: &str = "2.17";
-const PROFILE: &str = "shipped";
+pub(super) const PROFILE: &str = "shipped";
 
 /// Returns what this machine lacks to compile for a target.
 pub(super) fn obstacle(target: Target) -> Option<String> {
@@ -22,7 +22,7 @@ pub(super) fn obstacle(target: Target) -> Option<String> {
         System::Windows if !has("x86_64-w64-mingw32-gcc") => {
             Some("MinGW is missing (on Debian: apt install gcc-mingw-w64-x86-64-win32)".to_owned())
         }
-        _ if has_std(target) => None,
+        _ if has_std(target.triple) => None,
         _ => Some(format!("its standard library is missing (rustup target add {})", target.triple)),
     }
 }
@@ -39,7 +39,7 @@ pub(super) fn both(target: Target, built: &Path) -> io::Result<PathBuf> {
     Ok(built.join(target.triple).join(PROFILE))
 }
 
-fn has_std(target: Target) -> bool {
-    let libraries = run(Command::new("rustc").args(["--print", "target-libdir", "--target", target.triple]));
+pub(super) fn has_std(triple: &str) -> bool {
+    let libraries = run(Command::new("rustc").args(["--print", "target-libdir", "--target", triple]));
     libraries.is_ok_and(|libraries| Path::new(&libraries).exists())
 }

@@ -7,21 +7,20 @@ use std::{fs, io};
 
 use serde_json::Value;
 
-use super::Target;
 use super::tool::run;
 
 /// Lists the libraries with their licences, and then each licence's text once, with the libraries that have it.
-pub(super) fn of_dependencies(target: Target) -> io::Result<String> {
-    let cargo = |arguments: &str| run(Command::new("cargo").args(arguments.split(' ')).arg(target.triple));
-    let tree = cargo(
-        "tree --locked -p decury-node -p decury-python --edges normal,no-proc-macro --prefix none --target",
-    )?;
+pub(super) fn of_dependencies(packages: &[&str], triple: &str) -> io::Result<String> {
+    let cargo = |arguments: &str| run(Command::new("cargo").args(arguments.split(' ')).arg(triple));
+    let packages = packages.join(" -p ");
+    let tree =
+        cargo(&format!("tree --locked -p {packages} --edges normal,no-proc-macro --prefix none --target"))?;
     let linked: BTreeSet<&str> = tree.lines().map(|line| line.trim_end_matches(" (*)")).collect();
     let metadata: Value =
         serde_json::from_str(&cargo("metadata --locked --format-version 1 --filter-platform")?)?;
-    let mut all =
-        "Decury contains Rust's standard library (MIT OR Apache-2.0), SQLite (public domain), and:\n\n"
-            .to_owned();
+    let has_sqlite = linked.iter().any(|name| name.starts_with("libsqlite3-sys "));
+    let sqlite = if has_sqlite { " SQLite (public domain)," } else { "" };
+    let mut all = format!("Decury contains Rust's standard library (MIT OR Apache-2.0),{sqlite} and:\n\n");
     let mut texts = BTreeMap::<String, Vec<String>>::new();
     for package in metadata["packages"].as_array().into_iter().flatten() {
         let field = |name: &str| package[name].as_str().unwrap_or_default();

@@ -1,10 +1,12 @@
 //! The packages: for each system an archive and a wheel, and for Linux a Debian package. All have the same program.
+//! The playground is one file for all systems.
 //!
 //! `docs/decisions/0043-all-packages-wrap-one-build.md` says why neither `cargo-deb` nor `maturin` packs them.
 
 mod compile;
 mod debian;
 mod licences;
+mod playground;
 mod tool;
 mod wheel;
 
@@ -83,10 +85,7 @@ const LICENCES: [&str; 3] = ["LICENSE-MIT", "LICENSE-APACHE", "LICENSE-THIRD-PAR
 
 /// Builds the packages of one target or of all, and prints their paths.
 pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
-    enter_workspace()?;
-    let built = std::path::absolute(env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))?;
-    let out = built.join("dist");
-    fs::create_dir_all(&out)?;
+    let (built, out) = directories()?;
     let skip = |what: String, why: &str| match only {
         Some(_) => Err(io::Error::other(format!("cannot build {what}: {why}"))),
         None => {
@@ -115,7 +114,32 @@ pub(crate) fn build(only: Option<&str>) -> io::Result<()> {
             None => println!("{}", debian::pack(debian, &files, &stage.join("debian"), &out)?.display()),
         }
     }
+    if only.is_none() {
+        match playground::obstacle() {
+            Some(why) => skip("the playground".to_owned(), &why)?,
+            None => println!("{}", playground::pack(&built, &out)?.display()),
+        }
+    }
     Ok(())
+}
+
+/// Builds the playground, and prints its path.
+pub(crate) fn playground() -> io::Result<()> {
+    let (built, out) = directories()?;
+    if let Some(why) = playground::obstacle() {
+        return Err(io::Error::other(format!("cannot build the playground: {why}")));
+    }
+    println!("{}", playground::pack(&built, &out)?.display());
+    Ok(())
+}
+
+/// Enters the workspace. Returns Cargo's directory, and the one for the packages.
+fn directories() -> io::Result<(PathBuf, PathBuf)> {
+    enter_workspace()?;
+    let built = std::path::absolute(env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))?;
+    let out = built.join("dist");
+    fs::create_dir_all(&out)?;
+    Ok((built, out))
 }
 
 /// Packs a wheel for this machine from the files beside this program, and prints its path.
@@ -146,7 +170,10 @@ fn gather(target: Target, compiled: &Path, stage: &Path) -> io::Result<PathBuf> 
     for name in ["README.md", "CHANGELOG.md", mit, apache] {
         copy(Path::new(name), &files.join(name))?;
     }
-    fs::write(files.join(third_party), licences::of_dependencies(target)?)?;
+    fs::write(
+        files.join(third_party),
+        licences::of_dependencies(&["decury-node", "decury-python"], target.triple)?,
+    )?;
     if let System::Linux { .. } = target.system {
         copy(Path::new("node/decury.desktop"), &files.join("decury.desktop"))?;
         copy(Path::new("node/web/src/page/icon.svg"), &files.join("decury.svg"))?;
