@@ -379,3 +379,17 @@ fn the_pass_phrase_of_an_exported_key_is_typed_without_an_echo() {
     terminal.until("the reason", |above, _| above.concat().contains("wrong pass phrase"));
     assert_eq!(run("import", &["a horse"]).0, 0);
 }
+
+#[test]
+fn messages_name_the_order_of_a_group_that_an_option_returns_to() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    for text in ["first run", "second run"] {
+        let mut ann = world.node("ann", &["--tracker", &tracker.address, "--join", "lobby:total"]);
+        ann.sees("lobby", &["ann"]);
+        ann.types(text);
+        assert_eq!(ann.hears("lobby", "ann", text)["order"], "total");
+        ann.close_input();
+        ann.ended();
+    }
+}

@@ -96,7 +96,11 @@ impl Rosters {
             if place.is_none() && is_secret {
                 continue;
             }
-            let order = place.map(|place| place.order).unwrap_or_default();
+            // The store has no place for a group that only `--join` returns to. Its id depends on its order.
+            let name = restored.conversations.get(&group).map_or(group, |it| it.identity.name);
+            let mut orders = [Order::Fifo, Order::Causal, Order::Total, Order::Safe].into_iter();
+            let by_id = orders.find(|order| GroupId::of(name, *order) == former.group);
+            let order = place.map(|place| place.order).or(by_id).unwrap_or_default();
             let mut entries = restored.rosters.remove(&group).unwrap_or_default();
             let ticket = entries.remove(&restored.user.key()).and_then(|own| own.ticket);
             groups.insert(group, GroupRoster { entries, ticket, ..GroupRoster::new(former.group, order) });
