@@ -5,7 +5,7 @@ use decury::order::Order;
 use super::action::{Action, PacketKind, PacketName};
 use super::checker::{self, Property};
 use super::lesson::{ANN, BOB, CID, deliver, write};
-use super::run::{Run, members_of};
+use super::run::{Run, Waits, members_of};
 use super::trace::{Fate, Happening, Packet, Trace, indices};
 
 /// What a solution shows, or why this is none yet.
@@ -60,10 +60,10 @@ pub(super) static EXERCISES: [Exercise; 7] = [
     Exercise {
         title: "Predict the agreed priority",
         order: Order::Total,
-        start: two_proposed,
+        start: second_agreed,
         task: "Each member keeps two counters: the largest that it has proposed, and the largest that it has seen agreed. It \
                proposes one more than the larger of them, also for its own message, and the author picks the highest proposal. \
-               Message 1 has not reached Bob yet. If it arrives next, which counter will its priority have?",
+               At the start, message 1 has not reached Bob. If it arrives next, which counter will its priority have?",
         question: Some("The counter"),
         judge: predict,
     },
@@ -169,32 +169,33 @@ fn agree(run: &Run, _: Option<u64>) -> Judgement {
     Ok("They arrived in opposite sequences, and all deliver them in one: that of their agreed priorities.")
 }
 
-fn two_proposed() -> Vec<Action> {
+/// Bob has seen a counter agreed that is above his own proposals, so his next one wins.
+fn second_agreed() -> Vec<Action> {
     vec![
         write(ANN, "Tea?"),
-        write(CID, "Coffee?"),
-        deliver(CID, BOB, PacketKind::Message, 1),
         deliver(ANN, CID, PacketKind::Message, 0),
+        write(CID, "Coffee?"),
+        deliver(CID, ANN, PacketKind::Message, 1),
+        deliver(CID, BOB, PacketKind::Message, 1),
+        deliver(ANN, CID, PacketKind::Proposal, 1),
+        deliver(BOB, CID, PacketKind::Proposal, 1),
+        deliver(CID, BOB, PacketKind::Decision, 1),
         Action::Acknowledge,
     ]
 }
 
-/// Plays the exercise to its end, and compares the guess with the real decision.
-fn predict(run: &Run, guess: Option<u64>) -> Judgement {
+/// Plays the exercise from its start to its end, whatever the student has tried, and compares the guess with the real decision.
+fn predict(tried: &Run, guess: Option<u64>) -> Judgement {
+    const BROKEN: &str = "This exercise cannot be played.";
     let guess = guess.ok_or("Type a number first.")?;
-    let mut run = run.clone();
-    for action in [deliver(ANN, BOB, PacketKind::Message, 0), Action::Finish] {
-        // The student may have delivered the message already.
-        run.apply(&action).ok();
+    let mut run = Run::new(tried.order, tried.members.len(), Waits::All).map_err(|_| BROKEN)?;
+    for action in second_agreed().iter().chain(&[deliver(ANN, BOB, PacketKind::Message, 0), Action::Finish]) {
+        run.apply(action).map_err(|_| BROKEN)?;
     }
     let decision = run.trace.packets.iter().find(|it| it.kind() == PacketKind::Decision && it.about & 1 != 0);
-    let decided = decision.and_then(|it| it.priority).ok_or("Ann never decides in this run. Start again.")?;
-    let hint =
-        "Ann decides otherwise. Which counter has Bob proposed for message 2, and what must he propose next?";
-    require(decided.counter == guess, hint)?;
-    Ok(
-        "Each member has proposed one more than the larger of its two counters, and the highest proposal wins.",
-    )
+    let decided = decision.and_then(|it| it.priority).ok_or(BROKEN)?;
+    require(decided.counter == guess, "Ann decides otherwise. What are Bob’s two counters at the start?")?;
+    Ok("Bob has proposed 1 and seen 2 agreed, so he proposes 3.bob. That is above 1.ann and 1.cid.")
 }
 
 fn recover(run: &Run, _: Option<u64>) -> Judgement {

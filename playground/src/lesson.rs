@@ -93,8 +93,9 @@ pub(super) static STEPS: [Step; 4] = [
                  the member who proposed it breaks a tie. One proposal for each message is missing, so no one delivers either \
                  of them, not even its author.",
         release: "Let both messages go",
-        after: "The arrows cross as before, but all three deliver the same sequence. This is total order, by the ISIS \
-                algorithm. Its price is the wait: one slow link holds up the whole group.",
+        after: "The arrows cross as before, but all three deliver the same sequence. The highest proposal was 2.cid for tea \
+                and 2.bob for coffee. Names break ties in the order ann, bob, cid, so coffee comes first. This is total \
+                order, by the ISIS algorithm. Its price is the wait: one slow link holds up the whole group.",
     },
     Step {
         title: "A broken link",

@@ -51,6 +51,7 @@ test('the lesson shows a late question, two orders, one order, and a partition t
   await page.getByRole('button', { name: 'Let both messages go' }).click();
   await page.getByText('This is total order').waitFor();
   assert.deepEqual(await text(page, '.outcome.safe .sequence'), await text(page, '.outcome.total .sequence'));
+  assert.deepEqual(await page.locator('#drawing').getByText(/^picks/).allTextContents(), ['picks 2.cid', 'picks 2.bob']);
   const isWhole = () => page.locator('#drawing').evaluate((frame) => frame.scrollWidth <= frame.clientWidth);
   assert.ok(await isWhole());
   await page.getByRole('button', { name: 'Zoom in' }).click();
@@ -95,7 +96,7 @@ test('each exercise rejects a wrong solution, and accepts a right one', async (c
     [inTurn, () => overtake(page).then(() => settle(page))],
     [inTurn, cross],
     [inTurn, cross],
-    [guess('3'), guess('2')],
+    [guess('2'), guess('3')],
     [inTurn, () => write(page, 'ann', 'Hello').then(() => handle(page, 'ann → cid', 'Drop')).then(() => settle(page))],
     [crash('Deliver'), crash('Drop')],
   ];
@@ -130,7 +131,10 @@ test('one schedule shows in four orders, and can be undone, shared and saved', a
   assert.equal(await page.locator('.outcome:not(.fifo) .violated').count(), 0);
 
   const whole = await page.locator('#lesson').innerText();
-  const other = await open(context, new URL(page.url()).hash);
+  const other = await open(context, '');
+  other.once('dialog', (prompt) => prompt.accept(`<${page.url().replace(/.{60}/g, '$& ')}>.`));
+  await other.getByRole('button', { name: 'Open a link' }).click();
+  await other.getByRole('heading', { name: 'Playground' }).waitFor();
   assert.equal(await other.locator('#lesson').innerText(), whole);
   await press(page, 'Undo');
   await shows(page, () => page.getByRole('slider').fill('4'));

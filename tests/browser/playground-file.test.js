@@ -50,7 +50,7 @@ for (const [browser, executablePath, args] of [['chrome', BROWSER, ['--no-sandbo
     for (const [index, actions] of SOLUTIONS.entries()) {
       await page.evaluate((hash) => { location.hash = hash; }, linkTo(`exercise/${index + 1}`, actions));
       await page.waitForSelector(`#position::-p-text(exercise ${index + 1} of)`);
-      if (!actions.length) await page.type('#guess', '2\n');
+      if (!actions.length) await page.type('#guess', '3\n');
       await page.waitForSelector('#verdict.solved');
     }
     assert.equal((await page.$$('#exercises .solved')).length, SOLUTIONS.length);

@@ -236,6 +236,14 @@ fn two_messages_of_one_author_do_not_show_total_order() {
 }
 
 #[test]
+fn step_3_explains_its_own_numbers() {
+    let (step, mut playground) = (&super::STEPS[2], Playground::default());
+    let runs = playground.play((step.order, 3), [(step.start)(), vec![Action::Finish]].concat()).unwrap();
+    let [tea, coffee] = [0, 1].map(|message| runs[2].trace.messages[message].agreed.clone().unwrap());
+    assert!(step.after.contains(&format!("{tea} for tea and {coffee} for coffee")), "{tea}, {coffee}");
+}
+
+#[test]
 fn total_and_safe_show_the_same_sequence() {
     let mut schedules = vec![(super::STEPS[2].start)()];
     for seed in 0..8 {

@@ -157,6 +157,7 @@ fn exercise_5_takes_the_textbooks_answer() {
     model.collect(1, 0);
     model.collect(2, 0);
     let (counter, _) = model.agreed[&0];
-    assert!((exercise.judge)(&run, Some(counter)).is_ok());
+    let working = format!("proposes {counter}.bob");
+    assert!((exercise.judge)(&run, Some(counter)).is_ok_and(|text| text.contains(&working)));
     assert!((exercise.judge)(&run, Some(counter + 1)).is_err());
 }

@@ -116,11 +116,13 @@ function drawMark(sheet, mark) {
     const diamond = shape('path', { d: `M${x} ${y - 8}l8 8l-8 8l-8 -8z`, fill: colour('soft') });
     return [diamond, ...label(sheet, point, 1, mark.members.map((it) => scene.members[it].name).join(', '))];
   }
-  const { from, text, clock } = scene.messages[mark.message];
+  const { from, text, clock, agreed } = scene.messages[mark.message];
   const own = colour(`member-${from}`);
   if (mark.kind === 'arrived' && mark.packet !== 'message') {
     const dot = shape('circle', { cx: x, cy: y, r: 4, stroke: own, fill: mark.packet === 'decision' ? own : colour('bg') });
-    return [dot, ...label(sheet, point, -1, mark.priority)];
+    const isLast = scene.arrows.some(({ name, sent_at }) => name[2] === 'decision' && name[3] === mark.message && sent_at === mark.tick);
+    const picked = mark.packet === 'proposal' && isLast ? `picks ${agreed}` : null;
+    return [dot, ...label(sheet, point, -1, mark.priority), ...label(sheet, point, 1, picked)];
   }
   const isDelivered = scene.marks.some((it) => it.kind === 'delivered' && it.member === mark.member && it.tick === mark.tick);
   const style = { stroke: own, fill: isDelivered ? own : colour('bg') };

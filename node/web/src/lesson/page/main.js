@@ -89,7 +89,8 @@ function show(now) {
   showOutcomes(scene);
   showColumns(now, act);
   drawDiagram(scene);
-  showEnd();
+  // The rest of a step comes all at once, and is read from its beginning.
+  if (place.actions[place.done - 1] !== 'finish') showEnd();
   offerRun(played(place), scene);
   // The keyboard must not stay on a control that has gone.
   const isGone = focused && (!focused.isConnected || focused.matches(':disabled, [hidden]'));
@@ -136,9 +137,9 @@ async function openLink() {
   const run = fromLink(location.hash || '#lesson/1');
   setPlaying(undefined);
   forgetGuess();
-  resetZoom(typeof run !== 'string' && 'lesson' in run.task);
+  resetZoom();
   if (typeof run !== 'string' && await change(() => ({ ...run, done: run.actions.length }))) return;
-  const why = typeof run === 'string' ? run : byId('status').textContent;
+  const why = typeof run === 'string' ? run : `The link does not open. ${byId('status').textContent}`;
   if (!shown) await change(() => EMPTY);
   say(byId('status'), why ?? '');
 }

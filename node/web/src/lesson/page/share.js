@@ -45,6 +45,7 @@ export function offerRun(run, scene) {
 
 // A link names a port or a file of its own computer, which this one may lack.
 button('paste').addEventListener('click', () => {
-  const link = prompt('Paste the link to a run:')?.trim();
+  // A mail may wrap a link, put it in brackets, or end a sentence with it.
+  const link = prompt('Paste the link to a run:')?.replace(/\s/g, '').replace(/[>).,]+$/, '');
   if (link) location.hash = link.slice(link.indexOf('#') + 1);
 });

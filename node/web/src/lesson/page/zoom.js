@@ -2,16 +2,14 @@
 
 import { button } from './dom.js';
 
-const [READABLE, LARGEST, FACTOR] = [0.7, 3, 1.5];
+const [READABLE, LARGEST, FACTOR] = [0.7, 2, 1.5];
 
 /** @type {number | undefined} */
 let chosen;
-let [least, current] = [READABLE, 1];
+let current = 1;
 
-/** @param {boolean} isWhole Whether the diagram must show its whole run, however small that makes it. */
-export function resetZoom(isWhole) {
+export function resetZoom() {
   chosen = undefined;
-  least = isWhole ? 0 : READABLE;
 }
 
 /**
@@ -19,7 +17,7 @@ export function resetZoom(isWhole) {
  * @param {number} fitting The one at which the whole run is in sight.
  */
 export function zoomFor(fitting) {
-  current = Math.max(fitting, chosen ?? least);
+  current = Math.max(fitting, chosen ?? READABLE);
   button('zoom-out').disabled = current <= fitting;
   button('zoom-in').disabled = current >= LARGEST;
   return current;
