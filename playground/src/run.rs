@@ -38,6 +38,8 @@ pub(super) struct Run {
     waits: Waits,
     /// Whether the student lets a timer run out. At all other times, the network loses what is sent again.
     is_waiting: bool,
+    /// The column of the diagram at which the student has last done so.
+    waited_at: usize,
     now: Instant,
     /// The datagrams that pass unseen, each with its sender and its receiver.
     unseen: VecDeque<(usize, usize, Vec<u8>)>,
@@ -110,6 +112,7 @@ impl Run {
             numbering: Numbering::default(),
             waits,
             is_waiting: false,
+            waited_at: 0,
             now: Instant::ZERO,
             unseen: VecDeque::new(),
         };
@@ -299,6 +302,7 @@ impl Run {
         let (packets, marks) = (self.trace.packets.len(), self.trace.marks.len());
         let has_packet = |run: &Run| run.trace.in_flight().any(|(index, _)| index >= packets);
         self.is_waiting = true;
+        self.waited_at = self.trace.tick;
         self.pass(WAIT_MAX, |run| has_packet(run) || run.trace.marks.len() > marks || run.is_settled());
         self.pass(AFTERMATH, |run| has_packet(run) || run.is_settled());
         self.is_waiting = false;
@@ -394,6 +398,9 @@ impl Run {
         // While a failure goes unnoticed, repeats of what has arrived would end each wait before the view change.
         let is_idle = alike().any(|other| matches!(other.fate, Fate::Arrived(_)))
             && self.misses_a_member(packet.name.0);
+        // A timer may always run out just after a wait has ended, and an answer to a repeat always comes then.
+        let is_overdue =
+            alike().all(|other| matches!(other.fate, Fate::Lost(tick) if tick <= self.waited_at));
         if packet.kind().is_receipt() {
             if copies > 0 {
                 return;
@@ -404,7 +411,7 @@ impl Run {
             {
                 earlier.fate = Fate::Lost(self.trace.tick);
             }
-        } else if is_repeat && (!self.is_waiting || copies > 1 || is_idle) {
+        } else if is_repeat && !is_overdue && (!self.is_waiting || copies > 1 || is_idle) {
             return;
         }
         if is_repeat && !packet.kind().is_receipt() {
