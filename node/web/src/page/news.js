@@ -30,7 +30,7 @@ export function closeAll() {
 }
 
 /** @param {Notice} notice While this browser shows notifications, the node leaves these to it. */
-const awaitsUser = ({ kind, choices }) => Boolean(choices) || kind.startsWith('own_key_');
+const awaitsUser = ({ kind, choices }) => Boolean(choices) || Boolean(kind?.startsWith('own_key_'));
 
 /** Shows the scene's new notices, and removes those that are over. */
 export function showStanding() {
