@@ -49,13 +49,14 @@ fn keep(world: &mut SessionWorld, node: usize) {
 #[test]
 fn a_subscription_that_arrives_after_its_users_removal_does_not_count() {
     let mut world = camp();
-    stop(&mut world, BOB);
-    for line in ["!keep off", "!keep"] {
-        run(&mut world, CID, line);
-    }
+    let cid = "cid".parse().unwrap();
+    let subscription = world.nodes[ANN].session.core.subscription(group("camp"), cid);
+    assert!(subscription.is_some());
     run(&mut world, ANN, "!remove cid");
-    let bob = super::people::come_back(&mut world, BOB, None);
-    let subscribers = world.nodes[bob].session.core.subscribers(group("camp"));
+    // A member who has missed the removal reports it.
+    let core = &mut world.nodes[ANN].session.core;
+    assert!(!core.subscribe(group("camp"), cid, subscription));
+    let subscribers = core.subscribers(group("camp"));
     assert!(!subscribers.keys().any(|user| user.as_str() == "cid"), "{subscribers:?}");
 }
 

@@ -102,15 +102,20 @@ fn a_newcomer_learns_that_a_message_from_before_it_joined_is_withdrawn() {
     stop(&mut world, CID);
     stop(&mut world, BOB);
     run(&mut world, ANN, "!unsend last");
-    write(&mut world, ANN, numbers(150));
+    // Catching up after a merge must not reach back to the withdrawal.
+    write(&mut world, ANN, numbers(decury::base::limits::STORE_MESSAGES as u32 + 1));
     stop(&mut world, ANN);
     let cid = come_back(&mut world, CID, None);
     write(&mut world, cid, ["later than the withdrawal"]);
     let dee = enter(&mut world, "dee", cid, None);
     stop(&mut world, cid);
-    assert_eq!(stored(&mut world, dee, "#camp")[0], "regretted");
+    let finds_it = |world: &mut SessionWorld| match world.answer(dee, "!find regretted") {
+        SessionEvent::Found { messages, .. } => !messages.is_empty(),
+        other => panic!("{other:?}"),
+    };
+    assert!(finds_it(&mut world));
     come_back(&mut world, ANN, None);
-    assert!(!stored(&mut world, dee, "#camp").contains(&"regretted".to_owned()));
+    assert!(!finds_it(&mut world));
 }
 
 #[test]
