@@ -96,26 +96,26 @@ fn a_withdrawal_among_the_missed_messages_reaches_a_member_who_first_meets_a_new
 }
 
 #[test]
+#[ignore = "long: scripts/release-check"]
 fn a_newcomer_learns_that_a_message_from_before_it_joined_is_withdrawn() {
     let mut world = camp();
     write(&mut world, ANN, ["regretted"]);
     stop(&mut world, CID);
     stop(&mut world, BOB);
     run(&mut world, ANN, "!unsend last");
+    write(&mut world, ANN, ["sorry"]);
     // Catching up after a merge must not reach back to the withdrawal.
-    write(&mut world, ANN, numbers(decury::base::limits::STORE_MESSAGES as u32 + 1));
+    for emoji in ["👍", "🙂"].iter().cycle().take(decury::base::limits::STORE_MESSAGES) {
+        world.answer(ANN, &format!("!react last {emoji}"));
+    }
     stop(&mut world, ANN);
     let cid = come_back(&mut world, CID, None);
     write(&mut world, cid, ["later than the withdrawal"]);
     let dee = enter(&mut world, "dee", cid, None);
     stop(&mut world, cid);
-    let finds_it = |world: &mut SessionWorld| match world.answer(dee, "!find regretted") {
-        SessionEvent::Found { messages, .. } => !messages.is_empty(),
-        other => panic!("{other:?}"),
-    };
-    assert!(finds_it(&mut world));
+    assert_eq!(stored(&mut world, dee, "#camp")[0], "regretted");
     come_back(&mut world, ANN, None);
-    assert!(!finds_it(&mut world));
+    assert_eq!(stored(&mut world, dee, "#camp")[0], "(withdrawn)");
 }
 
 #[test]
