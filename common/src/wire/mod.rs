@@ -21,6 +21,7 @@ mod packer;
 mod packet;
 mod section;
 mod traffic;
+mod traffic_check;
 
 use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
@@ -32,8 +33,9 @@ pub use packer::Packer;
 pub use packet::{DatagramKind, Header, Unpacker};
 pub(crate) use section::EncodedSection;
 pub use section::{Beacon, Section};
+pub use traffic::AckList;
 pub(crate) use traffic::Traffic;
-pub use traffic::{AckList, check_by_hand};
+pub use traffic_check::check_by_hand;
 
 /// Fills a datagram behind its last frame. No frame begins with this byte.
 const PADDING: u8 = u8::MAX;
