@@ -83,6 +83,11 @@ pub(super) fn has_left(setup: &Setup, diary: &Diary, host: HostId) -> Verdict {
     })
 }
 
+pub(super) fn is_in_secret_group(diary: &Diary, host: HostId, name: &str) -> bool {
+    let mut places = diary.users[host.0].disk.iter().flat_map(|disk| disk.restored().groups);
+    places.any(|place| place.group.as_str() == name && place.key.is_some())
+}
+
 /// Checks that no history has both of these texts.
 pub(super) fn are_apart(diary: &Diary, host: HostId, texts: [u64; 2]) -> Verdict {
     let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };

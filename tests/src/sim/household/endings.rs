@@ -63,11 +63,12 @@ impl HouseholdRun<'_> {
             self.run_line(friend, format!("!j {name}"));
             self.run_line(laptop, format!("!j {name}"));
             self.night();
+            let is_told = checks::is_in_secret_group(&self.diary.borrow(), laptop, &name);
             self.morning(&[user, laptop, friend]);
             self.wait(|_, diary| checks::has_text(diary, laptop, first, "namesakes"))?;
             let other = self.write(friend, &format!("!p #{name} "), "");
-            // A computer that is always on has told the laptop which group the name means.
-            if self.setup.always_on != Some(user) {
+            // A computer that is always on, or a datagram that has waited for the laptop to wake, has told it what the name means.
+            if self.setup.always_on != Some(user) && !is_told {
                 self.wait(|_, diary| checks::has_text(diary, user, other, "namesakes"))?;
             }
             self.count("namesakes on two computers");
