@@ -40,7 +40,8 @@ impl VectorClock {
     #[inline]
     pub(super) fn tick(&mut self, rank: u8) {
         debug_assert!(self.ticks == 0 || self.sender == rank, "a batch has one sender");
-        (self.sender, self.ticks) = (rank, self.ticks + 1);
+        self.sender = rank;
+        self.ticks += 1;
     }
 
     /// Whether the clock has no entries.

@@ -171,7 +171,8 @@ impl<'a> Unpacker<'a> {
     #[inline]
     pub(crate) fn enter(&mut self, encoded: &EncodedSection) -> bool {
         if let Some(rest) = self.rest.strip_prefix(&encoded.bytes[..]) {
-            (self.rest, self.section) = (rest, Some(encoded.section));
+            self.rest = rest;
+            self.section = Some(encoded.section);
             return true;
         }
         self.section == Some(encoded.section)
