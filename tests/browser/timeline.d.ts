@@ -87,7 +87,15 @@ alerts: Alerts,
 /**
  * The state of a group.
  */
-group: Group | null, };
+group: Group | null,
+/**
+ * What to call a group, also a former one, unless its handle will do.
+ */
+title: string | null,
+/**
+ * The present conversation with this person, if this one is from before a new key was accepted.
+ */
+continues_in: Chat | null, };
 export type Unread = {
 /**
  * Their number, up to [`UNREAD_MAX`].
@@ -178,7 +186,11 @@ chat: Chat,
 /**
  * The number of its members.
  */
-members: number, };
+members: number,
+/**
+ * What to call it, unless its handle will do. Only members know its real title.
+ */
+title: string | null, };
 export type Standing = {
 /**
  * Unique in this run.

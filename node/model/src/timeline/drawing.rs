@@ -106,7 +106,7 @@ impl Drawing<'_> {
             alerts: present.alerts.usual(),
             people: users.into_iter().map(|user| self.person(user)).collect(),
             nearby: nearby
-                .map(|it| NearbyGroup { chat: Chat::Group(it.name), members: it.members })
+                .map(|it| NearbyGroup { chat: Chat::Group(it.name), members: it.members, title: None })
                 .collect(),
             notices: reported.notices.shown(&present.names, |group| self.title_of(group), present.is_visitor),
             window,
@@ -138,6 +138,11 @@ impl Drawing<'_> {
                 latest_at,
                 alerts: self.present.alerts.of(chat),
                 group: chat.group().and_then(|name| self.group(name)),
+                title: chat.group().and_then(|name| self.title_of(name)).map(Title::to_string),
+                continues_in: chat
+                    .user()
+                    .filter(|user| self.present.former_names.contains(user))
+                    .map(|user| Chat::User(user.unmarked())),
             };
             let is_current = match chat {
                 Chat::User(user) => {

@@ -23,6 +23,10 @@ pub struct Conversation {
     pub alerts: Alerts,
     /// The state of a group.
     pub group: Option<Group>,
+    /// What to call a group, also a former one, unless its handle will do.
+    pub title: Option<String>,
+    /// The present conversation with this person, if this one is from before a new key was accepted.
+    pub continues_in: Option<Chat>,
 }
 
 /// A group of the user.
@@ -106,12 +110,14 @@ pub enum Route {
 }
 
 /// An open group in reach that the user is not in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
 pub struct NearbyGroup {
     /// The group.
     pub chat: Chat,
     /// The number of its members.
     pub members: usize,
+    /// What to call it, unless its handle will do. Only members know its real title.
+    pub title: Option<String>,
 }
 
 /// A notice about a state that lasts.

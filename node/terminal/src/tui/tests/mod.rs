@@ -172,6 +172,8 @@ impl Stage {
         let all = &mut self.scene.conversations;
         if all.iter().all(|it| it.chat != chat) {
             all.push(Conversation {
+                title: None,
+                continues_in: None,
                 chat,
                 unread: Unread::default(),
                 latest: None,

@@ -51,7 +51,7 @@ fn camp() -> Stage {
     stage.camp().held.push((user("bob"), "1 message from bob is waiting for Cléo's message 7".to_owned()));
     stage.conversation(group("ops")).unread.count = 3;
     stage.conversation(Chat::User(user("bob"))).unread.count = 1;
-    stage.scene.nearby.push(NearbyGroup { chat: group("bar"), members: 4 });
+    stage.scene.nearby.push(NearbyGroup { chat: group("bar"), members: 4, title: None });
     stage.hears(SessionEvent::Named { user: user("cleo"), name: "Cléo".parse().ok() });
     stage
 }
