@@ -59,13 +59,13 @@ impl TryFrom<String> for Key {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SystemLine {
-    /// A member has come.
+    /// A member has joined. Releases up to 0.4.0 have also stored it for each return.
     Joined(#[serde(with = "as_text")] UserName),
-    /// A member has quit, and is expected back.
+    /// A member has quit, and is expected back. Only those releases have stored it.
     Away(#[serde(with = "as_text")] UserName),
     /// A member has left for good.
     Left(#[serde(with = "as_text")] UserName),
-    /// A member is cut off.
+    /// A member is cut off. Only those releases have stored it.
     Lost(#[serde(with = "as_text")] UserName),
     /// A member has changed the title.
     Titled(#[serde(with = "as_text")] UserName, Option<Title>),

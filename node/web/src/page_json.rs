@@ -132,7 +132,7 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     }
     let text = notice.for_page(snapshot.names(), |group| snapshot.title(group));
     fields.insert("page_text".to_owned(), json!(text));
-    if lines::of(event, snapshot.names()).is_some() {
+    if lines::of(event, snapshot.names()).is_some() || lines::is_in_details(notice) {
         fields.insert("logged".to_owned(), json!(true));
     }
     if let Notice::People(PeopleNotice::Knock(.., name) | PeopleNotice::KnockAgain(.., name, _)) = notice {

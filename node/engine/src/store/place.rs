@@ -28,11 +28,6 @@ impl Place {
         self.0[0]
     }
 
-    /// Returns the number above which lines with the same time follow this place.
-    pub(super) fn line(self) -> i64 {
-        if self.0[2] == i64::MAX { self.0[3] } else { i64::MIN }
-    }
-
     /// Returns the parameters for a conversation's number and the columns of [`PLACE`].
     pub(super) fn parameters(self, talk: i64) -> [i64; 5] {
         let [time, incarnation, joined, count] = self.0;

@@ -7,13 +7,14 @@ use decury::base::id::{MessageId, UserName};
 use decury_model::journal_record::HistoryEntry;
 use decury_model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
 use decury_model::rows::{Key, Position, SystemLine, UNREAD_MAX};
+use decury_model::timeline::presence::{self, LineFilter};
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
 use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::number;
 
-/// The rows, and the bytes of text, on each side of a position.
+/// The items, and the bytes of text, on each side of a position.
 const REACH_MAX: usize = 300;
 const REACH_BYTES: usize = 1 << 20;
 /// The number of system lines in a conversation.
@@ -50,7 +51,7 @@ pub(super) fn line_column(line: &SystemLine) -> Result<String, Error> {
 }
 
 impl Talk<'_> {
-    /// Adds a line after the latest message. It replaces an equal one there, so a flaky member leaves only two.
+    /// Adds a line after the latest message. It replaces an equal one there.
     ///
     /// Returns its number.
     pub(super) fn add_line(
@@ -60,15 +61,12 @@ impl Talk<'_> {
         sort_time: i64,
         line: &SystemLine,
     ) -> Result<i64, Error> {
-        let mut delete = self.db.prepare_cached("DELETE FROM lines WHERE message = ? AND content = ?")?;
-        if let SystemLine::Left(user) = *line {
-            delete.execute(params![after, line_column(&SystemLine::Away(user))?])?;
-            // The hidden message that announces a departure may lie between two reports of it.
-            delete.execute(params![after - 1, line_column(line)?])?;
-        }
         // A gap keeps its number, under which its missing messages are listed.
         if *line != SystemLine::Gap {
-            delete.execute(params![after, line_column(line)?])?;
+            self.execute(
+                "DELETE FROM lines WHERE message = ? AND content = ?",
+                params![after, line_column(line)?],
+            )?;
         }
         let sql = "INSERT INTO lines (message, at, content, sort_time) VALUES (?, ?, ?, ?)
                    ON CONFLICT DO UPDATE SET at = excluded.at RETURNING number";
@@ -99,10 +97,22 @@ impl Talk<'_> {
         };
         let middle = middle.unwrap_or(Place::END);
         let reach = position.reach.clamp(1, REACH_MAX);
-        let (mut rows, has_start) = self.side(middle, false, reach, query)?;
-        let (later, has_end) = self.side(middle, true, reach, query)?;
-        rows.reverse();
-        rows.extend(later);
+        let mut found = self.shown_lines()?;
+        let above = self.add_messages(&mut found, &Stretch::UpTo(middle), reach, query)?;
+        let below = self.add_messages(&mut found, &Stretch::After(middle), reach, query)?;
+        found.retain(|place, _| above.is_none_or(|it| it < *place) && below.is_none_or(|it| *place < it));
+
+        // Lines that a screen shows as one item count once, and no window divides them.
+        let found = Vec::from_iter(found);
+        let items = found.chunk_by(|(_, row), (_, next)| presence::belong_together(row, next));
+        let starts: Vec<Place> = items.map(|item| item[0].0).collect();
+        let up_to_middle = starts.partition_point(|start| *start <= middle);
+        let first = starts.get(up_to_middle.saturating_sub(reach)).copied().unwrap_or(Place::START);
+        let end = starts.get(up_to_middle + reach).copied().unwrap_or(Place::END);
+        let has_start = above.is_none() && up_to_middle <= reach;
+        let has_end = below.is_none() && end == Place::END;
+        let within = found.into_iter().filter(|(place, _)| (first..end).contains(place));
+        let mut rows: Vec<Row> = within.map(|(_, row)| row).collect();
         for row in &mut rows {
             let Row::Message(row) = row else { continue };
             self.add_quote(&mut row.entry, &query.hidden)?;
@@ -118,50 +128,47 @@ impl Talk<'_> {
         Ok(Rows { rows, has_start, has_end, latest })
     }
 
-    /// Returns the rows after a place, or up to it, the nearest first. Also returns whether these are all.
-    fn side(
-        self,
-        from: Place,
-        is_forward: bool,
-        reach: usize,
-        query: &RowQuery,
-    ) -> Result<(Vec<Row>, bool), Error> {
-        let (stretch, lines) = match is_forward {
-            true => (Stretch::After(from), "> (?, ?) ORDER BY sort_time, number"),
-            false => (Stretch::UpTo(from), "<= (?, ?) ORDER BY sort_time DESC, number DESC"),
-        };
-        let mut rows = BTreeMap::<Place, Row>::new();
-        let mut bytes = 0;
-        let mut beyond = None;
-        self.scan(&stretch, &query.hidden, |place, placement, entry| {
-            bytes += entry.text.size();
-            rows.insert(
-                place,
-                Row::Message(Box::new(MessageRow { entry, placement, receipts: BTreeMap::new() })),
-            );
-            beyond = (rows.len() > reach || bytes > REACH_BYTES).then_some(place);
-            beyond.is_none()
-        })?;
-        let sql = format!(
-            "SELECT sort_time, number, at, content FROM lines WHERE message >> 40 = ? AND (sort_time, number) {lines} LIMIT ?"
-        );
-        let mut select = self.db.prepare_cached(&sql)?;
-        let mut found = select.query([self.number, from.sort_time(), from.line(), reach as i64 + 1])?;
+    /// Returns the lines that screens show. That depends on the lines before, so it reads them all.
+    fn shown_lines(self) -> Result<BTreeMap<Place, Row>, Error> {
+        let sql = "SELECT sort_time, number, at, content FROM lines WHERE message >> 40 = ? ORDER BY sort_time, number";
+        let mut select = self.db.prepare_cached(sql)?;
+        let mut found = select.query([self.number])?;
+        let mut filter = LineFilter::default();
+        let mut lines = BTreeMap::new();
         while let Some(row) = found.next()? {
-            if let Ok(line) = serde_json::from_str(&row.get::<_, String>(3)?) {
-                rows.insert(
-                    Place::of_line(row.get(0)?, row.get(1)?),
-                    Row::Line { number: row.get(1)?, at: Some(number(row, 2)?), line },
-                );
+            if let Ok(line) = serde_json::from_str(&row.get::<_, String>(3)?)
+                && filter.is_news(&line)
+            {
+                let place = Place::of_line(row.get(0)?, row.get(1)?);
+                lines.insert(place, Row::Line { number: row.get(1)?, at: Some(number(row, 2)?), line });
             }
         }
-        let mut rows = Vec::from_iter(rows);
-        if !is_forward {
-            rows.reverse();
-        }
-        let is_all = beyond.is_none() && rows.len() <= reach;
-        let within = rows.into_iter().take(reach).take_while(|(place, _)| Some(*place) != beyond);
-        Ok((within.map(|(_, row)| row).collect(), is_all))
+        Ok(lines)
+    }
+
+    /// Adds the messages on one side of a position. Returns the place of the first one that is out of reach.
+    fn add_messages(
+        self,
+        rows: &mut BTreeMap<Place, Row>,
+        side: &Stretch,
+        reach: usize,
+        query: &RowQuery,
+    ) -> Result<Option<Place>, Error> {
+        let mut count = 0;
+        let mut bytes = 0;
+        let mut beyond = None;
+        self.scan(side, &query.hidden, |place, placement, entry| {
+            count += 1;
+            bytes += entry.text.size();
+            if count > reach || bytes > REACH_BYTES {
+                beyond = Some(place);
+                return false;
+            }
+            let row = MessageRow { entry, placement, receipts: BTreeMap::new() };
+            rows.insert(place, Row::Message(Box::new(row)));
+            true
+        })?;
+        Ok(beyond)
     }
 
     /// Returns the rows that can be unread, and the sort time up to which the user has read on another computer.
@@ -247,6 +254,30 @@ mod tests {
         assert_eq!(count(&database.connection, "receipts"), 1);
         write(&mut database, (6..50).map(sent));
         assert_eq!(count(&database.connection, "receipts"), 0);
+    }
+
+    #[test]
+    fn the_restarts_that_an_earlier_release_has_stored_take_no_room_in_a_window() {
+        let (scratch, group, pia) = (StoreDir::new(), name("lobby"), name("pia"));
+        let mut database = scratch.open(PLENTY);
+        let warning =
+            "pia is a visitor of bob, in a browser; unless bob uses HTTPS, their network can read #lobby";
+        let restart = [
+            SystemLine::Away(pia),
+            SystemLine::Joined(pia),
+            SystemLine::Notice(warning.to_owned()),
+            SystemLine::Lost(pia),
+        ];
+        for count in 1..=10 {
+            write(&mut database, [delivered("lobby", id(2, 0, count), "x")]);
+            write(&mut database, restart.clone().map(|line| JournalRecord::Line { group, line }));
+        }
+        let position = Position { chat: Chat::Group(group), around: None, reach: 11 };
+        let me = Me::new(Some(name("ann")), &Names::default());
+        let query = RowQuery { positions: vec![position], counted: None, me, hidden: Vec::new() };
+        let window = &read(&database.connection, &query).unwrap().windows[&position];
+        assert_eq!((window.ids().count(), window.rows.len(), window.has_start), (10, 11, true));
+        assert!(window.rows.iter().any(|row| matches!(row, Row::Line { line: SystemLine::Joined(_), .. })));
     }
 
     #[test]

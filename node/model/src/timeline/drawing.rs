@@ -11,7 +11,7 @@ use super::reported::Reported;
 use super::seen::Seen;
 use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
-    NearbyGroup, Person, Route, Scene, Transfer, Window, lines,
+    NearbyGroup, Person, Route, Scene, Transfer, Window, lines, presence,
 };
 use crate::markup::{self, Style};
 use crate::mentions::Me;
@@ -226,17 +226,17 @@ impl Drawing<'_> {
         let followed: Vec<MessageId> =
             window.ids().rev().take(if window.has_end { FOLLOWED } else { 0 }).collect();
         let mut items = Vec::new();
-        for row in &window.rows {
-            items.push(match row {
+        for rows in window.rows.chunk_by(presence::belong_together) {
+            items.push(match &rows[0] {
                 &Row::Line { number, at, ref line } => {
-                    let content = lines::content(line, names, |group| self.title_of(group), blocked);
+                    let content = lines::content(line, rows, names, |group| self.title_of(group), blocked);
                     Item { key: Key::Line(number), at, content }
                 }
                 Row::Message(row) => {
                     let entry = &row.entry;
                     let key = Key::Message(entry.id);
                     let content = if let Some(words) = entry.text.announcement {
-                        Content::System(format!("{} {words}", names.of(entry.from)))
+                        Content::System(format!("{} {words}", lines::isolated(&names.of(entry.from))))
                     } else {
                         let mut message =
                             self.message(chat, entry.from, &entry.text, former.get(&key).copied());

@@ -4,6 +4,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
+use super::presence;
+use crate::row_query::Row;
 use crate::rows::SystemLine;
 use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title, with_titles};
 
@@ -27,18 +29,12 @@ pub fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)
 
 /// Whether a notice stays in its conversation, so that a screen need not show it in passing.
 pub fn is_kept(notice: &Notice) -> bool {
-    use PeopleNotice::{Admin, Expelled, NewKey, NotCarriedOver, Removed, Secured, Visitor};
+    use PeopleNotice::{Admin, Expelled, NewKey, NotCarriedOver, Removed, Secured};
     match notice {
         Notice::People(notice) => {
             matches!(
                 notice,
-                Admin(..)
-                    | Expelled(..)
-                    | NewKey(..)
-                    | NotCarriedOver(_)
-                    | Removed(..)
-                    | Secured(..)
-                    | Visitor { .. }
+                Admin(..) | Expelled(..) | NewKey(..) | NotCarriedOver(_) | Removed(..) | Secured(..)
             )
         }
         Notice::Key(KeyNotice::Rekeyed(..))
@@ -50,24 +46,59 @@ pub fn is_kept(notice: &Notice) -> bool {
     }
 }
 
+/// Whether a notice only says what a group's details show, so that a screen shows it neither in passing nor as a line.
+pub fn is_in_details(notice: &Notice) -> bool {
+    matches!(notice, Notice::People(PeopleNotice::Visitor { .. }))
+}
+
+/// Words the item that begins with `line` and consists of `rows`.
 pub(super) fn content<'a>(
     line: &SystemLine,
+    rows: &[Row],
     names: &Names,
     title_of: impl Fn(GroupName) -> Option<&'a Title>,
     blocked: &[UserName],
 ) -> Content {
-    let (user, words) = match line {
-        SystemLine::Joined(user) => (user, "joined"),
-        SystemLine::Away(user) => (user, "is away"),
-        SystemLine::Left(user) => (user, "left"),
-        SystemLine::Lost(user) => (user, "lost the connection"),
-        SystemLine::Titled(user, _) if blocked.contains(user) => (user, "changed the title"),
-        SystemLine::Titled(user, Some(title)) => (user, &*format!("named the group “{title}”")),
-        SystemLine::Titled(user, None) => (user, "removed the title"),
+    let name_of = |user| isolated(&names.of(user));
+    Content::System(match *line {
+        SystemLine::Joined(_) | SystemLine::Left(_) | SystemLine::Away(_) | SystemLine::Lost(_) => {
+            presence::worded(rows, name_of)
+        }
+        SystemLine::Titled(user, _) if blocked.contains(&user) => {
+            format!("{} changed the title", name_of(user))
+        }
+        SystemLine::Titled(user, Some(ref title)) => {
+            format!("{} named the group “{}”", name_of(user), isolated(title.as_str()))
+        }
+        SystemLine::Titled(user, None) => format!("{} removed the title", name_of(user)),
         SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
-        SystemLine::Notice(text) => return Content::System(with_titles(text, title_of)),
-    };
-    Content::System(format!("{} {words}", names.of(*user)))
+        SystemLine::Notice(ref text) => with_isolated_names(&with_titles(text, title_of)),
+    })
+}
+
+/// Whether a text has a character from the blocks of Hebrew, Arabic or another right-to-left script.
+fn has_right_to_left(text: &str) -> bool {
+    text.contains(|c| {
+        matches!(c, '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefc}' | '\u{1e800}'..='\u{1efff}')
+    })
+}
+
+/// Keeps a right-to-left name from reordering the sentence around it.
+pub(super) fn isolated(name: &str) -> String {
+    if has_right_to_left(name) { format!("\u{2068}{name}\u{2069}") } else { name.to_owned() }
+}
+
+/// Does that in a stored sentence, in which each run of right-to-left words counts as a name.
+fn with_isolated_names(sentence: &str) -> String {
+    let mut result = String::new();
+    for clause in sentence.split_inclusive([',', ';']) {
+        let (words, punctuation) = clause.split_at(clause.trim_end_matches([',', ';']).len());
+        let words = Vec::from_iter(words.split(' '));
+        let runs = words.chunk_by(|word, next| has_right_to_left(word) == has_right_to_left(next));
+        result += &Vec::from_iter(runs.map(|run| isolated(&run.join(" ")))).join(" ");
+        result += punctuation;
+    }
+    result
 }
 
 /// Says who can read along in a group that the user enters.

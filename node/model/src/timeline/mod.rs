@@ -9,7 +9,7 @@
 //! | messages, quotes, reactions | the store (`store/rows.rs`) |
 //! | unread counts | the store's read mark, and what was seen beyond it (`timeline/seen.rs`) |
 //! | delivery status | stored ranges of receipts |
-//! | system lines: joins, departures, titles, removals, gaps | the store; `timeline/lines.rs` chooses and words them |
+//! | system lines: joins, departures, titles, removals, gaps | the store; `timeline/lines.rs` and `timeline/presence.rs` choose and word them |
 //! | members, routes, pending and held messages | the session (`router/screens.rs`) |
 //! | notices about a lasting state | `timeline/standing.rs` |
 //! | answers, errors and other notices | events, which are not part of the scene |
@@ -19,6 +19,7 @@ mod drawing;
 mod item;
 pub mod lines;
 mod overview;
+pub mod presence;
 mod reported;
 mod seen;
 pub mod standing;

@@ -155,7 +155,8 @@ impl App {
                 ];
                 self.show(Menu::new(Kind::Answer, "Backup", words, items));
             }
-            (SessionEvent::Notice { notice, .. }, _) if !is_answer && is_routine(notice) => {}
+            (SessionEvent::Notice { notice, .. }, _)
+                if !is_answer && (is_routine(notice) || lines::is_in_details(notice)) => {}
             (SessionEvent::Entrance { group, url: Some(url), .. }, _) => {
                 self.show_code(entrance(*group, url), url)
             }

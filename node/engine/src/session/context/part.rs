@@ -11,6 +11,7 @@ use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_model::retirement::Retirement;
+use decury_model::roster::Roster;
 use decury_model::{Chat, FileNote, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -44,6 +45,8 @@ pub(crate) enum Effect {
     RetryLines,
     /// A join has failed.
     JoinFailed(GroupName),
+    /// A group's roster has taken in that of another node. Before, it had these entries.
+    RosterMerged(GroupName, Roster),
     /// This node is no longer in a group, nor on its way there.
     GroupOver(GroupName),
     /// Private messages wait for a user who is out of reach. [`Effect::Located`] follows.

@@ -10,11 +10,18 @@ use decury_model::group_facts::GroupFacts;
 use decury_model::visit::{HostTag, Visit};
 use decury_model::{MembershipNotice, PeopleNotice};
 
-use super::KnownGroup;
+use super::{Facts, KnownGroup};
 use crate::session::context::Core;
 
 /// The microseconds in a second. The facts of a group travel with seconds.
 pub(super) const SECOND: u64 = 1_000_000;
+
+impl Facts {
+    /// Returns the users whom a removal keeps out of a group.
+    pub(crate) fn removed(&self, group: GroupName) -> BTreeSet<UserKey> {
+        self.groups.get(&group).map(|known| known.with_visitors(known.outside())).unwrap_or_default()
+    }
+}
 
 impl KnownGroup {
     /// Returns the users who have the group's key or were promised it, unless they have been removed since.

@@ -27,6 +27,7 @@ use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal}
 
 use super::Groups;
 use super::aside::{ASIDE_FOR, is_elsewhere};
+use super::presence::Company;
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Refusal, select};
 
 /// Time after which a join that has not succeeded asks the tracker for newer contacts.
@@ -282,6 +283,8 @@ impl Groups {
         let is_first = !core.returns_to(group);
         if is_first {
             core.prepare_history(group);
+            let is_founder = view.members.len() == 1 && !core.devices.are_in(id);
+            self.company.insert(group, Company::new(&view, !is_founder));
         }
         core.append(JournalRecord::Joined { group, order, key: core.secrets.key(group) });
         if is_first && core.conversation(group).is_some_and(|it| it.identity.name != core.public_name(group))

@@ -42,8 +42,8 @@ pub(crate) struct Groups {
     founded_at: BTreeMap<GroupName, Instant>,
     /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
     aside_until: BTreeMap<GroupName, Instant>,
-    /// The members that are here, as far as the system lines say.
-    present: BTreeMap<GroupName, BTreeSet<UserName>>,
+    /// Who needs no system line on entering a view.
+    company: BTreeMap<GroupName, presence::Company>,
     /// Groups whose name conflict the user knows of.
     conflicts: BTreeSet<GroupName>,
     /// Groups whose invitations no member has answered.
@@ -198,11 +198,13 @@ impl Groups {
         is_automatic
     }
 
-    /// Notes who is removed.
+    /// Notes who has left or is removed.
     pub(crate) fn note_shown(&mut self, event: &SessionEvent) {
-        if let SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } = event
+        if let SessionEvent::Notice { notice, .. } = event
+            && let Notice::People(PeopleNotice::Removed(group, user)) | Notice::MemberLeft { group, user } =
+                notice
         {
-            self.present.entry(*group).and_modify(|present| _ = present.remove(user));
+            self.company.entry(*group).and_modify(|company| company.remove(*user));
         }
     }
 
@@ -299,7 +301,7 @@ impl Groups {
         match again.filter(|_| !core.phase.is_over()) {
             Some(intent) => self.join(core, group, intent),
             None => {
-                self.present.remove(&group);
+                self.company.remove(&group);
                 core.ask_to_leave(group);
                 // After a failed join the key stays, so that the next attempt does not create an open group.
                 if re.is_some() && !core.returns_to(group) {

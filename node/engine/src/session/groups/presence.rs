@@ -1,14 +1,42 @@
-//! The system lines about members that come and go. A move to a group's new key is neither.
+//! The system lines about members who join a group or leave it for good.
+//!
+//! A user whom the roster expects back is a member already. So a restart, a merge or a move to a new key leaves no line.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, ViewInfo};
+use decury::identity::UserKey;
 use decury_model::JournalRecord;
+use decury_model::roster::Roster;
 use decury_model::rows::SystemLine;
 
 use super::Groups;
 use crate::session::context::Core;
 
+/// What the lines of one group depend on, beside its roster.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Company {
+    /// The members of the last view, and those who are cut off and whom the roster does not expect back, such as guests.
+    members: BTreeMap<UserName, Option<UserKey>>,
+    /// Whether this node is new in the group. The first roster that it gets lists those who were there before.
+    awaits_roster: bool,
+}
+
+impl Company {
+    /// Begins with the members whom this node finds in a group.
+    pub(super) fn new(view: &ViewInfo, awaits_roster: bool) -> Company {
+        let members = view.members.iter().map(|member| (member.name, member.key)).collect();
+        Company { members, awaits_roster }
+    }
+
+    pub(super) fn remove(&mut self, user: UserName) {
+        self.members.remove(&user);
+    }
+}
+
 impl Groups {
+    /// Records who has joined or left with a view. The roster must not have that view yet.
     pub(crate) fn record_presence(
         &mut self,
         core: &mut Core,
@@ -20,18 +48,65 @@ impl Groups {
         if self.is_following(core, group) || core.groups.is_leaving(group) {
             return;
         }
-        let present = self.present.entry(group).or_insert_with(|| view.names().collect());
-        for &user in left {
-            present.remove(&user);
-            let line = match cause {
-                Cause::Merge | Cause::Suspected => SystemLine::Lost(user),
-                _ if core.is_expected(group, user) => SystemLine::Away(user),
-                _ => SystemLine::Left(user),
-            };
-            core.append(JournalRecord::Line { group, line });
+        // When an invitation is answered at last, the newcomer is this node's user.
+        if self.pending.contains(&group) {
+            self.company.insert(group, Company::new(view, true));
+            return;
         }
-        for user in view.names().filter(|user| present.insert(*user)) {
-            core.append(JournalRecord::Line { group, line: SystemLine::Joined(user) });
+        let members = &mut self.company.entry(group).or_default().members;
+        if !matches!(cause, Cause::Merge | Cause::Suspected) {
+            for &user in left {
+                if members.remove(&user).is_some() && !core.is_expected(group, user) {
+                    core.append(JournalRecord::Line { group, line: SystemLine::Left(user) });
+                }
+            }
+        }
+        let before = members.clone();
+        let is_unexpected = |key| core.rosters.get(group, key).is_some_and(|entry| entry.has_left);
+        members.retain(|_, key| key.is_none_or(is_unexpected));
+        let me = core.config.name;
+        for member in view.members.iter().filter(|member| member.name != me) {
+            members.insert(member.name, member.key);
+            let entry = member.key.and_then(|key| core.rosters.get(group, key));
+            let is_expected = entry.is_some_and(|entry| !entry.has_left);
+            if !is_expected && before.get(&member.name) != Some(&member.key) {
+                core.append(JournalRecord::Line { group, line: SystemLine::Joined(member.name) });
+            }
+        }
+    }
+
+    /// Records who has joined or left in this node's absence, after another node's roster has changed the one `before`.
+    ///
+    /// That node may still list users who have been `removed`.
+    pub(crate) fn record_missed_presence(
+        &mut self,
+        core: &mut Core,
+        group: GroupName,
+        before: &Roster,
+        removed: &BTreeSet<UserKey>,
+    ) {
+        let Some(company) = self.company.get_mut(&group) else { return };
+        if std::mem::take(&mut company.awaits_roster) {
+            return;
+        }
+        for (key, entry) in Vec::from_iter(core.rosters.entries(group)) {
+            if core.rosters.is_here(group, key) || removed.contains(&key) {
+                continue;
+            }
+            let user = core.people.name_of(entry.name, key);
+            let was_member = before.get(&key).is_some_and(|known| !known.has_left);
+            let is_member = !entry.has_left || core.company_elsewhere(group).any(|other| other == key);
+            // A user gets a floor by entering the group. Only a new key inherits one.
+            let had_floor = before.get(&key).is_some_and(|known| known.floor.is_some());
+            let has_entered = entry.floor.is_some() && !had_floor && !core.people.keys.is_successor(key);
+            let has_joined = !was_member && (has_entered || !entry.has_left);
+            if has_joined {
+                core.append(JournalRecord::Line { group, line: SystemLine::Joined(user) });
+            }
+            if (was_member || has_joined) && !is_member {
+                company.remove(user);
+                core.append(JournalRecord::Line { group, line: SystemLine::Left(user) });
+            }
         }
     }
 }

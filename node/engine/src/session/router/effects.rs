@@ -41,6 +41,9 @@ impl Session {
         let Session { core, outbox, .. } = self;
         match effect {
             Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(line)),
+            Effect::RosterMerged(group, before) => {
+                self.groups.record_missed_presence(core, group, &before, &self.facts.removed(group));
+            }
             Effect::JoinFailed(group) => {
                 self.devices.choices.forget_expected(group);
                 self.waiting.refuse(core, group);

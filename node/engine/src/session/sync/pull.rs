@@ -23,7 +23,7 @@ use thiserror::Error;
 
 use super::import::Page;
 use super::peers::{PeerId, scope_of};
-use crate::session::context::Core;
+use crate::session::context::{Core, Effect};
 
 /// The time in which the next piece of an answer must come.
 const PIECE_WITHIN: Duration = Duration::from_secs(30);
@@ -338,7 +338,9 @@ impl Pull {
                 core.expect_back(group, self.key, !is_guest);
                 let own = entries.iter().find(|(key, _)| *key == core.me);
                 self.steps.extend(own.and_then(|(_, entry)| entry.floor).map(Step::Withdrawals));
+                let before = core.rosters.entries(group).collect();
                 self.lowered = core.merge_roster(group, self.key, &entries);
+                core.push(Effect::RosterMerged(group, before));
             }
             (Query::Parts { span, size }, Answer::Parts { parts, has_more }) => {
                 let rest = rest(span, parts.iter().map(|part| part.from), has_more)?;

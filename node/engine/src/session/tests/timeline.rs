@@ -60,6 +60,107 @@ fn write(world: &mut SessionWorld, node: usize, count: usize) {
     world.pass(SECOND);
 }
 
+/// Returns a node's conversation, without the line that begins it.
+fn conversation(world: &mut SessionWorld, node: usize) -> Vec<String> {
+    let items = open(world, node, "#camp").items;
+    let stored = items.iter().filter(|item| item.key != Key::Unread).map(words);
+    stored.filter(|line| !line.ends_with("new members see recent messages")).collect()
+}
+
+fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
+    world.is_sealed = true;
+    world.has_accounts = true;
+    super::people::start(&mut world, "ann", None);
+    world.answer(ANN, join);
+    let mut host = enter(&mut world, "bob", ANN, None);
+    let mut visitors = ["pia", "zoe"].map(|name| enter(&mut world, name, host, Some(host)));
+    super::stories::run(&mut world, host, "!topic Camp");
+    write(&mut world, ANN, 1);
+    let before = [ANN, host, visitors[0], visitors[1]].map(|node| conversation(&mut world, node));
+    assert_eq!(before[0], ["bob, pia and zoe joined", "bob named the group “Camp”", "ann: 1"]);
+    for round in 0..10 {
+        for node in [visitors[0], visitors[1], host] {
+            if round % 2 == 0 { stop(&mut world, node) } else { world.kill(node) }
+        }
+        // In some rounds the others notice before the host is back.
+        world.pass(round % 3 * 10 * SECOND);
+        host = come_back(&mut world, host, None);
+        visitors = visitors.map(|visitor| come_back(&mut world, visitor, Some(host)));
+        assert_eq!(open(&mut world, ANN, "#camp").conversations[0].group.as_ref().unwrap().members.len(), 4);
+    }
+    assert_eq!([ANN, host, visitors[0], visitors[1]].map(|node| conversation(&mut world, node)), before);
+}
+
+#[test]
+fn ten_restarts_of_a_member_with_two_visitors_leave_no_line() {
+    for join in ["!j camp", "!j camp --secret"] {
+        assert_restarts_leave_no_line(super::invitation::strangers(&[]), join);
+        assert_restarts_leave_no_line(SessionWorld::with(&[]), join);
+    }
+}
+
+#[test]
+fn all_who_joined_or_left_while_a_node_was_off_get_a_line() {
+    let mut world = camp();
+    write(&mut world, ANN, 1);
+    stop(&mut world, ANN);
+    let [_, eve, fay] = ["dee", "eve", "fay"].map(|name| enter(&mut world, name, BOB, None));
+    stop(&mut world, eve);
+    for node in [CID, fay] {
+        super::stories::run(&mut world, node, "!e");
+    }
+    let ann = come_back(&mut world, ANN, None);
+    let lines = conversation(&mut world, ann);
+    let mut clauses = Vec::from_iter(lines.iter().flat_map(|line| line.split("; ")));
+    clauses.sort_unstable();
+    assert_eq!(
+        clauses,
+        ["ann: 1", "bob and cid joined", "cid left", "dee and eve joined", "fay joined and left"]
+    );
+    come_back(&mut world, eve, None);
+    assert_eq!(conversation(&mut world, ann), lines);
+}
+
+#[test]
+fn earlier_members_and_second_computers_get_no_line() {
+    let mut world = camp();
+    stop(&mut world, CID);
+    let dee = enter(&mut world, "dee", ANN, None);
+    let laptop = super::devices::second(&mut world, BOB);
+    stop(&mut world, BOB);
+    come_back(&mut world, CID, None);
+    assert_eq!(conversation(&mut world, ANN), ["bob, cid and dee joined"]);
+    assert_eq!(conversation(&mut world, dee), [""; 0]);
+    assert_eq!(conversation(&mut world, laptop), [""; 0]);
+}
+
+#[test]
+fn a_user_who_has_left_or_was_removed_joins_with_a_line() {
+    use super::invitation::{accept, invite};
+    let mut world = camp();
+    write(&mut world, ANN, 1);
+    for (node, line, expected) in
+        [(CID, "!e", "cid left and joined again"), (ANN, "!remove cid", "cid joined")]
+    {
+        super::stories::run(&mut world, node, line);
+        let invitation = invite(&mut world, ANN);
+        accept(&mut world, CID, &invitation);
+        world.pass(10 * SECOND);
+        assert_eq!(conversation(&mut world, BOB).last().unwrap(), expected);
+        write(&mut world, ANN, 1);
+    }
+}
+
+#[test]
+fn right_to_left_names_are_isolated_in_lines() {
+    let mut world = camp();
+    ask(&mut world, BOB, PeopleCommand::Nick("דנה כהן".parse().ok()));
+    super::people::remove(&mut world, ANN, "cid");
+    let lines = conversation(&mut world, ANN);
+    assert_eq!(lines[0], "\u{2068}דנה כהן\u{2069} and cid joined");
+    assert!(lines.iter().any(|line| line.ends_with("goes on with \u{2068}דנה כהן\u{2069}")), "{lines:?}");
+}
+
 #[test]
 fn only_what_a_newcomer_has_got_is_delivered_also_after_a_restart() {
     let mut world = camp();
@@ -83,7 +184,7 @@ fn a_member_who_quits_is_away_and_keeps_the_second_tick_back() {
     stop(&mut world, BOB);
     world.answer(CID, "!e");
     world.pass(SECOND);
-    assert_eq!(last_words(&open(&mut world, ANN, "#camp")), ["bob is away", "cid left"]);
+    assert_eq!(last_words(&open(&mut world, ANN, "#camp")), ["bob joined; cid joined and left"]);
     write(&mut world, ANN, 1);
     enter(&mut world, "dee", ANN, None);
     assert_eq!(marks(&open(&mut world, ANN, "#camp")), [Delivery::Sent]);
@@ -279,7 +380,9 @@ fn a_view_that_begins_with_a_reaction_is_marked_at_its_first_text() {
 fn a_window_around_any_item_is_a_part_of_the_whole() {
     let mut world = camp();
     write(&mut world, ANN, 4);
-    stop(&mut world, BOB);
+    for name in ["dee", "eve", "fay"] {
+        enter(&mut world, name, ANN, None);
+    }
     write(&mut world, ANN, 3);
     let whole = open(&mut world, ANN, "#camp").items;
     for (index, item) in whole.iter().enumerate() {

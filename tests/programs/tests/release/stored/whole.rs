@@ -23,11 +23,27 @@ pub(super) fn assert_whole(release: Release, node: &mut RunningNode, directory: 
     }
     for (chat, old_items) in facts["timelines"].as_object().unwrap() {
         // This start may have added lines.
-        let mut new_items = timeline(node, chat).into_iter();
+        let shown = timeline(node, chat);
+        let mut new_items = shown.iter();
         for old in old_items.as_array().unwrap() {
-            assert!(new_items.any(|new| is_same_item(&new, old)), "{chat} of {directory} lacks {old}");
+            let is_shown = match old["content"]["value"].as_str().and_then(|line| line.split_once(' ')) {
+                // The group's details say who is away.
+                Some((_, "is away")) => continue,
+                Some((user, verb @ ("joined" | "left"))) => {
+                    shown.iter().any(|new| includes_line(new, old, user, verb))
+                }
+                _ => new_items.any(|new| is_same_item(new, old)),
+            };
+            assert!(is_shown, "{chat} of {directory} lacks {old}");
         }
     }
+}
+
+/// Whether an item says that a user has joined or left. Adjacent lines are one item, with the time of the first.
+fn includes_line(new: &Value, old: &Value, user: &str, verb: &str) -> bool {
+    let name = user.split_once('~').map_or(user, |(name, _)| name);
+    let mut clauses = new["content"]["value"].as_str().unwrap_or_default().split("; ");
+    new["at"].as_u64() <= old["at"].as_u64() && clauses.any(|it| it.contains(name) && it.contains(verb))
 }
 
 /// Returns what the screens show in a conversation: messages with their receipts, and system lines.

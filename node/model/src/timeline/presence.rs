@@ -1,0 +1,127 @@
+//! The lines about who has joined or left: which ones a conversation shows, and how adjacent ones become one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::UserName;
+
+use crate::row_query::Row;
+use crate::rows::SystemLine;
+
+/// The longest time between two lines that become one, in microseconds. The line shows only the date of the first.
+const TOGETHER_WITHIN: u64 = 12 * 3_600 * 1_000_000;
+/// The number of users that a list names. It counts the others.
+const NAMED_MAX: usize = 20;
+
+/// Picks the lines to show from all stored lines of a conversation, the oldest first.
+#[derive(Debug, Default)]
+pub struct LineFilter {
+    /// The users who have joined, and are known to be members still.
+    joined: BTreeSet<UserName>,
+    /// The users who have left. Both a view and a farewell may report that.
+    left: BTreeSet<UserName>,
+}
+
+impl LineFilter {
+    /// Whether the next line tells the reader anything.
+    pub fn is_news(&mut self, line: &SystemLine) -> bool {
+        match line {
+            SystemLine::Joined(user) => {
+                self.left.remove(user);
+                self.joined.insert(*user)
+            }
+            SystemLine::Left(user) => {
+                self.joined.remove(user);
+                self.left.insert(*user)
+            }
+            SystemLine::Away(_) | SystemLine::Lost(_) => false,
+            SystemLine::Notice(text) if is_visitor_warning(text) => false,
+            SystemLine::Notice(_) => {
+                // It may tell of a removal, and a removed user must not come back without a line.
+                self.joined.clear();
+                true
+            }
+            SystemLine::Titled(..) | SystemLine::Gap => true,
+        }
+    }
+}
+
+/// Whether a notice is the one that releases up to 0.4.0 have stored at each start of a visitor.
+fn is_visitor_warning(text: &str) -> bool {
+    // Other notices begin with a name too, which could have these words, or with their group if they end with a name.
+    let ending = text.rsplit_once(" uses HTTPS, their network can read #");
+    !text.starts_with('#') && ending.is_some_and(|(_, group)| !group.contains(' '))
+}
+
+#[derive(Clone, Copy)]
+enum Step {
+    Joined,
+    Left,
+}
+
+fn step_of(row: &Row) -> Option<(UserName, Step, u64)> {
+    match *row {
+        Row::Line { line: SystemLine::Joined(user), at, .. } => Some((user, Step::Joined, at?)),
+        Row::Line { line: SystemLine::Left(user), at, .. } => Some((user, Step::Left, at?)),
+        _ => None,
+    }
+}
+
+/// Whether two adjacent rows are parts of one item.
+pub fn belong_together(row: &Row, next: &Row) -> bool {
+    let Some(((.., at), (.., next_at))) = step_of(row).zip(step_of(next)) else { return false };
+    at.abs_diff(next_at) <= TOGETHER_WITHIN
+}
+
+/// Words the rows of one item, such as "Bob and Cid joined; Dee left".
+pub(super) fn worded(rows: &[Row], name_of: impl Fn(UserName) -> String) -> String {
+    let steps = || rows.iter().filter_map(step_of);
+    let mut last_steps: BTreeMap<UserName, Step> = steps().map(|(user, step, _)| (user, step)).collect();
+    let mut clauses: Vec<(&str, Vec<String>)> = Vec::new();
+    for (user, first, _) in steps() {
+        let Some(last) = last_steps.remove(&user) else { continue };
+        let verb = match (first, last) {
+            (Step::Joined, Step::Joined) => "joined",
+            (Step::Joined, Step::Left) => "joined and left",
+            (Step::Left, Step::Joined) => "left and joined again",
+            (Step::Left, Step::Left) => "left",
+        };
+        match clauses.iter_mut().find(|(known, _)| *known == verb) {
+            Some((_, names)) => names.push(name_of(user)),
+            None => clauses.push((verb, vec![name_of(user)])),
+        }
+    }
+    let clauses = clauses.iter().map(|(verb, names)| format!("{} {verb}", listed(names)));
+    Vec::from_iter(clauses).join("; ")
+}
+
+fn listed(names: &[String]) -> String {
+    match names {
+        [] | [_] => names.concat(),
+        [others @ .., last] if others.len() <= NAMED_MAX => format!("{} and {last}", others.join(", ")),
+        _ => format!("{} and {} others", names[..NAMED_MAX].join(", "), names.len() - NAMED_MAX),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn joined(user: &str, at: u64) -> Row {
+        Row::Line { number: 0, at: Some(at), line: SystemLine::Joined(user.parse().unwrap()) }
+    }
+
+    #[test]
+    fn a_gap_and_the_join_of_another_day_are_items_of_their_own() {
+        let gap = Row::Line { number: 0, at: Some(0), line: SystemLine::Gap };
+        assert!(belong_together(&joined("bob", 0), &joined("cid", TOGETHER_WITHIN)));
+        assert!(!belong_together(&joined("bob", 0), &joined("cid", 2 * TOGETHER_WITHIN)));
+        assert!(!belong_together(&joined("bob", 0), &gap));
+    }
+
+    #[test]
+    fn a_crowd_is_counted() {
+        let rows = Vec::from_iter((1..=30).map(|number| joined(&format!("n{number}"), 0)));
+        assert_eq!(worded(&rows[..3], |user| user.to_string()), "n1, n2 and n3 joined");
+        assert!(worded(&rows, |user| user.to_string()).ends_with("n19, n20 and 10 others joined"));
+    }
+}
