@@ -7,6 +7,7 @@ use decury::identity::GroupKey;
 
 use super::invitation::Invitation;
 use super::sanitise::is_unsafe;
+use super::screen_names::is_hashed_group;
 use super::short_text::Title;
 
 const BEFORE_TITLE: &str = "Invitation to “";
@@ -60,6 +61,13 @@ impl InvitationLine {
     /// Returns what the inviter calls the group.
     pub fn name(&self) -> String {
         self.title.as_ref().map_or_else(|| format!("#{}", self.invitation.group), Title::to_string)
+    }
+
+    /// The same for screens, which show no handle that is a hash.
+    pub fn screen_name(&self) -> String {
+        let (name, group) = (self.name(), self.invitation.group);
+        let is_handle = name.strip_prefix('#') == Some(group.as_str());
+        if is_handle && is_hashed_group(group) { "a group".to_owned() } else { name }
     }
 }
 

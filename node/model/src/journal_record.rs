@@ -33,6 +33,7 @@ use super::person::{KnownUser, Person, PersonFact};
 use super::retirement::Retirement;
 use super::roster::{Roster, RosterEntry};
 use super::rows::{MessageRange, Receipt, SystemLine};
+use super::screen_names::ScreenNames;
 use super::short_text::DisplayName;
 use super::text::Text;
 use super::times::Times;
@@ -369,6 +370,8 @@ pub struct ExportRequest {
     pub format: ExportFormat,
     /// The display names of users.
     pub names: BTreeMap<UserName, DisplayName>,
+    /// What a file for people calls them.
+    pub screen_names: Box<ScreenNames>,
     /// The users whose messages and reactions are left out.
     pub hidden: Vec<UserName>,
     /// The file as the user has typed it. It must not exist yet.

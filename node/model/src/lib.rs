@@ -55,6 +55,7 @@ pub mod rows;
 #[doc(hidden)]
 pub mod sample;
 mod sanitise;
+pub mod screen_names;
 mod sentence;
 mod short_text;
 mod store_task;
@@ -101,7 +102,8 @@ pub use person::{Names, Person};
 pub use program::Program;
 pub use review::Review;
 pub use sanitise::{is_invisible, sanitise, without_styles};
-pub use sentence::{Sentence, with_titles};
+pub use screen_names::ScreenNames;
+pub use sentence::Sentence;
 pub use short_text::looks;
 pub use short_text::{BadGroupTitle, BadShortText, DisplayName, Emoji, Title};
 pub use store_task::{Backlog, StoreReply, StoreTask};

@@ -14,10 +14,13 @@ use super::markup;
 use super::payload::extra::Extra;
 use super::payload::group_codec;
 use super::rows::{Key, Quote};
+use super::sanitise::sanitise;
 use super::text::Text;
 
 /// The number of bytes after which a quote ends.
 const QUOTE_BYTES: usize = 240;
+/// The number of characters after which a preview ends.
+const PREVIEW_CHARS: usize = 160;
 
 /// The consequences of a new amendment, or of a message that arrives after its amendments.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,12 +43,8 @@ impl HistoryEntry {
     /// Returns the beginning of the message, for a reply to show.
     pub fn quote(&self) -> Quote {
         let text = self.text.gist();
-        let starts = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
-        let (start, rest) = text.split_at(starts.take_while(|at| *at <= QUOTE_BYTES).last().unwrap_or(0));
-        let plain: String = match markup::applies_to(&self.text) {
-            true => markup::parts(start).into_iter().map(|part| &start[part.range]).collect(),
-            false => start.to_owned(),
-        };
+        let (start, rest) = text.split_at(border_before(&text, QUOTE_BYTES));
+        let plain = if markup::applies_to(&self.text) { without_markup(start) } else { start.to_owned() };
         let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
         Quote { key: Key::Message(self.id), said: Some((self.from, said)) }
     }
@@ -95,18 +94,43 @@ impl HistoryEntry {
 impl Text {
     /// Returns the words that stand for the message elsewhere. A list or a notification is no place for a group's key.
     fn gist(&self) -> Cow<'_, str> {
-        match self.invitation() {
-            Some(line) => format!("Invitation to {}", line.name()).into(),
-            None => self.safe(),
+        if let Some(line) = self.invitation() {
+            return format!("Invitation to {}", line.screen_name()).into();
+        }
+        let Some(name) = self.file_name() else { return self.safe() };
+        let caption = self.caption();
+        if !caption.is_empty() {
+            without_markup(&caption).into()
+        } else if is_picture(name) {
+            "Photo".into()
+        } else {
+            sanitise(name)
         }
     }
 
-    /// Returns these words without the delimiters of markup.
-    pub fn without_markup(&self) -> String {
-        let text = self.gist();
-        if !markup::applies_to(self) {
-            return text.into_owned();
+    /// Returns the beginning of these words without the delimiters of markup, for a notification.
+    pub fn preview(&self) -> String {
+        let gist = self.gist();
+        let mut text = if markup::applies_to(self) { without_markup(&gist) } else { gist.into_owned() };
+        if let Some((limit, _)) = text.char_indices().nth(PREVIEW_CHARS) {
+            text.replace_range(border_before(&text, limit).., "…");
         }
-        markup::parts(&text).into_iter().map(|part| &text[part.range]).collect()
+        text
     }
+}
+
+fn without_markup(text: &str) -> String {
+    markup::parts(text).into_iter().map(|part| &text[part.range]).collect()
+}
+
+/// Returns the last place up to `limit` at which a text can be cut without splitting a character from its accents.
+fn border_before(text: &str, limit: usize) -> usize {
+    let borders = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
+    borders.take_while(|at| *at <= limit).last().unwrap_or(0)
+}
+
+/// Whether the page shows a file of this name as a picture.
+fn is_picture(name: &str) -> bool {
+    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
+    matches!(ending.as_deref(), Some("png" | "jpg" | "jpeg" | "gif" | "webp" | "avif"))
 }

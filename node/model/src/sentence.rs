@@ -3,10 +3,6 @@
 use std::fmt;
 use std::ops::Deref;
 
-use decury::base::id::GroupName;
-
-use crate::Title;
-
 /// A sentence for the user, which may end with advice on what to type.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sentence {
@@ -72,39 +68,6 @@ impl fmt::Display for Sentence {
     }
 }
 
-/// Calls the groups in a sentence by their titles.
-///
-/// Sentences name a group as `#handle`, also those in the store, because its title can change. What they quote is a user's
-/// text, and stays as it is.
-pub fn with_titles<'a>(sentence: &str, title_of: impl Fn(GroupName) -> Option<&'a Title>) -> String {
-    let mut titled = String::new();
-    let mut rest = sentence;
-    while let Some(start) = rest.find(['#', '"', '“']) {
-        titled.push_str(&rest[..start]);
-        let (piece, after) = rest[start..].split_at(piece_len(&rest[start..]));
-        let group = piece.strip_prefix('#').and_then(|handle| handle.parse().ok());
-        titled.push_str(group.and_then(&title_of).map_or(piece, Title::as_str));
-        rest = after;
-    }
-    titled + rest
-}
-
-/// Returns the length of the handle or the quotation with which a text begins.
-fn piece_len(text: &str) -> usize {
-    if let Some(handle) = text.strip_prefix('#') {
-        let is_in_name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '-');
-        let word = handle.split(|c| !is_in_name(c)).next().unwrap_or_default();
-        // A full stop ends the sentence.
-        return 1 + word.trim_end_matches(['.', '-']).len();
-    }
-    let end = match text.strip_prefix('"') {
-        Some(quoted) => quoted.find('"').map(|at| at + 2),
-        // A title may have quotation marks itself.
-        None => text.rfind('”').map(|at| at + '”'.len_utf8()),
-    };
-    end.unwrap_or(text.len())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -114,14 +77,5 @@ mod tests {
         let sentence = Sentence::advising("you are not in #camp", "join it with !j camp");
         assert_eq!(&*sentence, "you are not in #camp; join it with !j camp");
         assert_eq!(sentence.fact(), "you are not in #camp");
-    }
-
-    #[test]
-    fn only_the_handles_of_titled_groups_outside_of_quotations_are_replaced() {
-        let title: Title = "Our camp".parse().unwrap();
-        let titled = |text| with_titles(text, |group| (group.as_str() == "camp").then_some(&title));
-        assert_eq!(titled("#camp, #camp-2, # and #camp."), "Our camp, #camp-2, # and Our camp.");
-        assert_eq!(titled("named #camp “a “b” #camp”"), "named Our camp “a “b” #camp”");
-        assert_eq!(titled("\"#camp\" in #camp, \"#camp"), "\"#camp\" in Our camp, \"#camp");
     }
 }

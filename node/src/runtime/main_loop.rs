@@ -256,6 +256,11 @@ impl MainLoop {
                     }
                     break;
                 };
+                if matches!(event, SessionEvent::Notice { .. } | SessionEvent::Error { .. })
+                    && let Some(pages) = user.pages()
+                {
+                    pages.set_names(self.session.screen_names());
+                }
                 user.show(self, at, event);
                 left -= 1;
             }

@@ -11,7 +11,7 @@ use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::wake::LoopWaker;
-use decury_model::{DoorRequest, InputLine, Invitation, Notification, Restored, SessionEvent};
+use decury_model::{DoorRequest, InputLine, Invitation, Notification, Restored, ScreenNames, SessionEvent};
 
 use super::routing::{self, PageEvent};
 use super::snapshot::Snapshot;
@@ -20,6 +20,8 @@ use super::snapshot::Snapshot;
 pub(super) const EVENTS: usize = 2_048;
 /// The same for answers and for events that change the state, which no page could read from the history.
 const CHANGES: usize = 16 * EVENTS;
+/// The same for tables of names, which grow with the number of known people.
+const NAMES: usize = 256;
 /// The number of typed lines that wait for the session, and of requests to its timeline. Further ones wait in the thread.
 const LINES: usize = 256;
 
@@ -31,6 +33,8 @@ pub(super) enum News {
     Event(Box<PageEvent>),
     Update(ScreenId, Box<Update>),
     Notification(Box<Notification>),
+    /// The names for the sentences in the events that follow.
+    Names(Box<ScreenNames>),
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
     Invitation(Box<Invitation>),
@@ -167,6 +171,14 @@ impl Connector {
     /// Whether the thread wants the session to end.
     pub fn must_end(&self) -> bool {
         self.flags.must_end.load(Ordering::Acquire)
+    }
+
+    /// Tells the thread what people and groups are called, ahead of an event whose words need that.
+    pub fn set_names(&self, names: ScreenNames) {
+        // A thread that is far behind makes do with the names that it has.
+        if self.news.len() < NAMES {
+            self.tell(News::Names(Box::new(names)));
+        }
     }
 
     /// Passes an event on to the pages. Returns what the session's own front end shows of it, if anything.

@@ -14,7 +14,7 @@ use decury_model::mentions::Me;
 use decury_model::rows::Key;
 use decury_model::timeline::{Update, lines};
 use decury_model::{
-    Arrival, Change, Chat, DeviceNotice, Notice, PeopleNotice, SessionEvent, Text, UpkeepNotice, with_titles,
+    Arrival, Change, Chat, DeviceNotice, Notice, NoticeChoice, PeopleNotice, SessionEvent, Text, UpkeepNotice,
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -43,13 +43,13 @@ pub(super) fn ready(
 
 /// Returns the line for an event.
 pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u8> {
-    let line = plain(snapshot, at, event);
+    let mut line = plain(snapshot, at, event);
     let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
     let fields = match event {
         SessionEvent::Message(arrival) => {
             let mut fields = past(&arrival.message);
             if let Some(line) = arrival.message.text.invitation() {
-                let about = json!({ "name": line.name(), "code": line.invitation.to_string() });
+                let about = json!({ "name": line.screen_name(), "code": line.invitation.to_string() });
                 fields.insert("invitation".to_owned(), about);
             }
             fields
@@ -61,9 +61,12 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
         SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
             about_message(snapshot, *id, *from, &Text::plain(text.clone()))
         }
-        SessionEvent::Notice { notice, .. } => about_notice(snapshot, event, notice),
+        SessionEvent::Notice { notice, .. } => {
+            line = with_choices(line, &notice.buttons(snapshot.names(), &snapshot.screen_names));
+            about_notice(snapshot, event, notice)
+        }
         SessionEvent::Error { text, .. } => {
-            let text = with_titles(text.fact(), |group| snapshot.title(group));
+            let text = snapshot.screen_names.reword_isolated(text.fact());
             PageFields::from_iter([("page_text".to_owned(), json!(text))])
         }
         SessionEvent::Help { topic: None, .. } => {
@@ -130,7 +133,7 @@ fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> P
     if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
-    let text = notice.for_page(snapshot.names(), |group| snapshot.title(group));
+    let text = notice.for_page(snapshot.names(), &snapshot.screen_names);
     fields.insert("page_text".to_owned(), json!(text));
     if lines::of(event, snapshot.names()).is_some() || lines::is_in_details(notice) {
         fields.insert("logged".to_owned(), json!(true));
@@ -195,6 +198,14 @@ fn with_fields(line: Vec<u8>, fields: PageFields) -> Vec<u8> {
         Some(start) if !fields.is_empty() => [start, b",", &line_of(&fields)[1..]].concat(),
         _ => line,
     }
+}
+
+/// Replaces the `choices` on a line, if it has any.
+fn with_choices(line: Vec<u8>, choices: &[NoticeChoice]) -> Vec<u8> {
+    let Ok(mut event) = serde_json::from_slice::<Value>(&line) else { return line };
+    let Some(field) = event.get_mut("choices") else { return line };
+    *field = json!(choices);
+    line_of(&event)
 }
 
 /// Adds fields to each of the `messages` on a line.

@@ -23,7 +23,7 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_model::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId, Update};
-use decury_model::{InputLine, SessionEvent};
+use decury_model::{InputLine, ScreenNames, SessionEvent};
 use decury_tracker::protocol::allowance::Allowance;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
@@ -174,6 +174,13 @@ impl PageServer {
             self.disconnect(seat);
             self.seats.insert(seat, Seat::new(snapshot, directories, groups, self.unix_us));
             seat.into_iter().for_each(|name| self.let_in(now, name));
+        }
+    }
+
+    /// Notes what a session's pages call people and groups.
+    pub(super) fn set_names(&mut self, id: SeatId, names: ScreenNames) {
+        if let Some(seat) = self.seats.get_mut(&id) {
+            seat.snapshot.screen_names = names;
         }
     }
 

@@ -9,7 +9,8 @@ use decury::endpoint::ViewInfo;
 use decury_model::input::naming;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    Arrival, Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, SessionEvent, Title,
+    Arrival, Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, ScreenNames, SessionEvent,
+    Title,
 };
 
 /// The number of files. It exceeds the session's, so that a page has all that the session knows.
@@ -38,6 +39,7 @@ pub(crate) struct Snapshot {
     read: Recent<Chat, MessageId>,
     pub(super) notices: StandingNotices,
     names: Names,
+    pub(super) screen_names: ScreenNames,
     pub(super) blocked: BTreeSet<UserName>,
     /// The members of all views so far.
     seen: Recent<UserName, ()>,
@@ -68,6 +70,7 @@ impl Default for Snapshot {
             read: Recent::new(USERS_MAX),
             notices: StandingNotices::default(),
             names: Names::default(),
+            screen_names: ScreenNames::default(),
             blocked: BTreeSet::new(),
             seen: Recent::new(USERS_MAX),
         }
@@ -163,17 +166,19 @@ impl Snapshot {
         self.me() == Some(user) || self.users.contains(&user) || self.seen.contains(&user)
     }
 
-    /// Returns the name under which this node's user is shown.
+    /// Returns the name that this node's user has chosen.
     pub(super) fn own_name(&self) -> Option<String> {
-        self.me().map(|me| self.names.of(me))
+        let me = self.me()?;
+        Some(self.names.shown().get(&me).map_or(me.to_string(), |name| name.chosen().to_string()))
     }
 
     pub(super) fn names(&self) -> &Names {
         &self.names
     }
 
-    pub(super) fn title(&self, group: GroupName) -> Option<&Title> {
-        self.groups.get(&group)?.title.as_ref()
+    pub(super) fn title(&self, group: GroupName) -> Option<&str> {
+        let title = self.groups.get(&group).and_then(|joined| joined.title.as_ref());
+        title.map(Title::as_str).or(self.screen_names.title(group))
     }
 
     pub(super) fn members(&self, group: GroupName) -> Vec<UserName> {

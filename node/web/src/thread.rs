@@ -168,6 +168,7 @@ impl PageThread {
                 News::Notification(notification) => {
                     self.server.inner.handle_notification(seat, &notification)
                 }
+                News::Names(names) => self.server.inner.set_names(seat, *names),
                 News::Request(re, request) => self.handle_request(re, request),
                 News::Invitation(invitation) => self.guests.invite(*invitation),
                 News::OwnPage(ip) => self.serve_own_page(ip),

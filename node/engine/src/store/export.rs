@@ -89,6 +89,7 @@ mod tests {
         let old = scratch.write("old.log", 3);
         let (chat, format) = (decury_model::Chat::Group("g".parse().unwrap()), ExportFormat::Shiviz);
         let request = |path: &Path| ExportRequest {
+            screen_names: Box::default(),
             chat,
             format,
             names: [].into(),

@@ -59,6 +59,7 @@ fn an_export_has_all_stored_messages_and_counts_the_dropped_ones() {
     write(&mut database, [delivered("b", id(1, 1, 1), "elsewhere")]);
     let export = |group: &str, is_closing: bool| {
         let request = ExportRequest {
+            screen_names: Box::default(),
             chat: Chat::Group(name(group)),
             format: decury_model::journal_record::ExportFormat::Shiviz,
             names: [].into(),

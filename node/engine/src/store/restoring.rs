@@ -182,7 +182,7 @@ fn retirements(db: &Connection) -> Result<Vec<Retirement>, Error> {
 }
 
 fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {
-    list(db, "SELECT name, facts FROM talks WHERE joined > 0 AND facts IS NOT NULL", |row| {
+    list(db, "SELECT name, facts FROM talks WHERE facts IS NOT NULL", |row| {
         Ok((parsed(row, 0)?, stored_facts(row, 1)?))
     })
 }

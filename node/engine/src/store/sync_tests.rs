@@ -126,8 +126,14 @@ fn a_gap_stands_in_its_place_in_an_export_until_it_is_filled() {
     let mut exported = |count: u64| {
         write(&mut database, [backfill([count]), JournalRecord::Synced { group }]);
         let (path, format) = (scratch.0.join(count.to_string()), ExportFormat::Text);
-        let request =
-            ExportRequest { chat: chat(), format, names: [].into(), hidden: Vec::new(), path: path.clone() };
+        let request = ExportRequest {
+            chat: chat(),
+            format,
+            names: [].into(),
+            screen_names: Box::default(),
+            hidden: Vec::new(),
+            path: path.clone(),
+        };
         database.run(&[(0, StoreTask::Export(request))]).unwrap();
         let text = std::fs::read_to_string(path).unwrap();
         Vec::from_iter(text.lines().map(|line| line.rsplit(' ').next().unwrap().to_owned()))

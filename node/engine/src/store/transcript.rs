@@ -63,7 +63,7 @@ impl<'a, W: Write> Transcript<'a, W> {
     }
 
     fn name(&self, user: UserName) -> String {
-        self.request.names.get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
+        self.request.screen_names.of(user)
     }
 
     /// Further lines are indented, so that none looks like another message.

@@ -3,12 +3,13 @@
 //! Line mode reads a notice as a sentence with the commands in it. A screen shows a button for each choice instead, so it
 //! needs words without them.
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::UserName;
 use serde::Serialize;
 use ts_rs::TS;
 
 use super::Notice;
-use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, Title, with_titles};
+use crate::screen_names::isolated;
+use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, ScreenNames};
 
 /// Something that the user can do about a notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
@@ -82,8 +83,13 @@ impl Notice {
     }
 
     /// Returns the notice for a person at the page, who types no commands and knows groups by their titles.
-    pub fn for_page<'a>(&self, names: &Names, title_of: impl Fn(GroupName) -> Option<&'a Title>) -> String {
-        with_titles(&self.without_commands(names).unwrap_or_else(|| self.worded(names)), title_of)
+    pub fn for_page(&self, names: &Names, screen: &ScreenNames) -> String {
+        screen.reword_isolated(&self.without_commands(names).unwrap_or_else(|| self.worded(names)))
+    }
+
+    /// Returns the choices, with the names of screens in their labels.
+    pub fn buttons(&self, names: &Names, screen: &ScreenNames) -> Vec<NoticeChoice> {
+        self.choices(names).into_iter().map(|it| choice(screen.reword(&it.label), it.command)).collect()
     }
 
     /// Returns other words, if the usual ones tell the user to type something.
@@ -103,13 +109,23 @@ impl Notice {
                  removed one under another name.",
                 names.of(*user)
             )),
-            Notice::People(PeopleNotice::Knock(group, user, name)) => {
-                Some(format!("{name} wants to join #{group} as @{user}."))
+            Notice::People(PeopleNotice::Knock(group, _, name)) => {
+                Some(format!("{} wants to join #{group}.", isolated(name.as_str())))
             }
-            Notice::People(PeopleNotice::KnockAgain(group, user, name, seat)) => Some(format!(
-                "{name} wants to join #{group}, and has the name of your visitor @{seat}. Admit makes this person that \
-                 visitor, with the groups and private messages. Someone else joins as @{user}."
+            Notice::People(PeopleNotice::KnockAgain(group, _, name, _)) => Some(format!(
+                "{} wants to join #{group}, and has the name of one of your visitors. Admit makes this person that \
+                 visitor, with the groups and private messages. Someone else joins as a new visitor.",
+                isolated(name.as_str())
             )),
+            Notice::People(PeopleNotice::Nick(_, true)) => {
+                Some("Your name looks like another person’s, so it is shown with an addition in brackets.".to_owned())
+            }
+            Notice::People(PeopleNotice::Blocked(user, true)) => {
+                Some(format!("{} is blocked: you see no messages or files from this person.", names.of(*user)))
+            }
+            Notice::Membership(MembershipNotice::Namesake(group, _)) => {
+                Some(format!("You are in two different groups of the same name. The second one is #{group}."))
+            }
             Notice::People(PeopleNotice::PageAddress(Some(ip))) => {
                 Some(format!("Phones now reach this computer at {ip}, and must scan a new code."))
             }
@@ -169,11 +185,13 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
             computers, phones and visitors again."
             .to_owned(),
         KeyNotice::OwnKeyRetired => "Your key was replaced on another computer, so this one gets no more messages. If you \
-            did that, choose “Connect to my other computer” in Settings. If not, choose “Replace my key” there, and warn your friends."
+            did that, choose “Connect to my other computer” in Settings, under Devices. If not, choose “Replace my key” under \
+            Security, and warn your friends."
             .to_owned(),
         KeyNotice::OwnKeyRefused(user) => format!(
             "{who} has accepted another key as yours, and no longer exchanges messages with this computer. If you have started \
-             afresh, use the other computer. If not, someone poses as you: choose “Replace my key” in Settings, and call {who}.",
+             afresh, use the other computer. If not, someone poses as you: choose “Replace my key” in Settings, under \
+             Security, and call {who}.",
             who = names.of(*user)
         ),
         KeyNotice::AdminAwaited(group, _) => format!(
@@ -216,7 +234,7 @@ mod tests {
         for question in questions {
             let choices = question.choices(&names);
             assert!(!choices.is_empty(), "{question:?}");
-            assert!(!question.for_page(&names, |_| None).contains('!'), "{question:?}");
+            assert!(!question.for_page(&names, &ScreenNames::default()).contains('!'), "{question:?}");
             for NoticeChoice { command, .. } in choices {
                 let name = command.split(' ').next().unwrap();
                 assert!(question.worded(&names).contains(name), "line mode does not offer {command}");

@@ -18,7 +18,10 @@ use crate::mentions::Me;
 use crate::roster::AwayMember;
 use crate::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::rows::{Key, Receipt, Unread};
-use crate::{AlertRules, Chat, FileOffer, FileReport, MemberSummary, Names, Text, Title};
+use crate::screen_names::{is_hashed_group, isolated};
+use crate::{
+    AlertRules, Chat, FileOffer, FileReport, GroupSummary, MemberSummary, Names, ScreenNames, Text, Title,
+};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -33,16 +36,22 @@ pub struct Present {
     pub is_visitor: bool,
     /// The display names of known users.
     pub names: Names,
-    /// The same with strangers nearby, for the list of people. Stored lines must not change when a stranger goes.
-    pub listed_names: Names,
+    /// What screens call people and groups.
+    pub screen_names: ScreenNames,
+    /// A member of each open group in reach.
+    pub nearby_members: BTreeMap<GroupName, UserName>,
     /// The user's choices of notifications.
     pub alerts: AlertRules,
     /// The users whose messages are hidden.
     pub blocked: Vec<UserName>,
     /// The users with whom a code was compared.
     pub verified: BTreeSet<UserName>,
-    /// The marked names that those users may have had before their keys were accepted.
-    pub former_names: BTreeSet<UserName>,
+    /// The marked names that keys had before the user accepted them, each with the handle of its person.
+    pub former_names: BTreeMap<UserName, UserName>,
+    /// The handles that lead to retired keys.
+    pub retired: BTreeSet<UserName>,
+    /// The keys that claim a known person's place. A question stands for each, so no list offers it as a new person.
+    pub claims: BTreeSet<UserName>,
     /// The host of each visitor.
     pub hosts: BTreeMap<UserName, UserName>,
     /// The user's state in each group.
@@ -84,34 +93,64 @@ impl Drawing<'_> {
         let Drawing { present, reported, .. } = self;
         let (conversations, former) = self.conversations();
         let mut users = BTreeSet::from([present.me]);
-        users.extend(reported.nearby_users.iter().chain(&present.blocked));
-        let chats = conversations.iter().map(|it| it.chat).chain(window.map(|it| it.position.chat));
+        users.extend(
+            reported.nearby_users.iter().filter(|user| self.is_nearby(**user)).chain(&present.blocked),
+        );
+        let listed = || conversations.iter().chain(&former);
+        let chats = listed().map(|it| it.chat).chain(window.map(|it| it.position.chat));
         users.extend(chats.filter_map(Chat::user));
         for group in conversations.iter().flat_map(|it| &it.group) {
             users.extend(
                 group.members.iter().chain(&group.absent).chain(group.away.iter().map(|(user, _)| user)),
             );
         }
-        users.extend(conversations.iter().filter_map(|it| Some(it.latest.as_ref()?.said.as_ref()?.0)));
+        users.extend(listed().filter_map(|it| Some(it.latest.as_ref()?.said.as_ref()?.0)));
         for message in items.iter().filter_map(Item::message) {
             users.insert(message.author);
             users.extend(message.quote.iter().flat_map(|quote| &quote.said).map(|(author, _)| author));
             users
                 .extend(message.reactions.iter().flat_map(|(_, users)| users).chain(message.receipts.keys()));
         }
+        // Questions and visitors refer to people who may be in no conversation.
+        let notices = reported.notices.shown(&present.names, &present.screen_names, present.is_visitor);
+        users.extend(notices.iter().filter(|it| it.knock.is_none()).filter_map(|it| it.user));
+        users.extend(Vec::from_iter(users.iter().filter_map(|user| present.hosts.get(user).copied())));
         let nearby = reported.nearby_groups.iter().filter(|group| !present.groups.contains_key(&group.name));
         Scene {
             conversations,
             former,
             alerts: present.alerts.usual(),
             people: users.into_iter().map(|user| self.person(user)).collect(),
-            nearby: nearby
-                .map(|it| NearbyGroup { chat: Chat::Group(it.name), members: it.members, title: None })
-                .collect(),
-            notices: reported.notices.shown(&present.names, |group| self.title_of(group), present.is_visitor),
+            nearby: nearby.map(|group| self.nearby_group(group)).collect(),
+            notices,
             window,
             items,
         }
+    }
+
+    /// Only its members know a group's title, so one of them stands in for a handle that says nothing.
+    fn nearby_group(&self, group: &GroupSummary) -> NearbyGroup {
+        let title = is_hashed_group(group.name).then(|| match self.present.nearby_members.get(&group.name) {
+            Some(&member) => format!("Group of {}", self.present.screen_names.of(member)),
+            None => "Open group".to_owned(),
+        });
+        NearbyGroup { chat: Chat::Group(group.name), members: group.members, title }
+    }
+
+    /// Returns the present conversation with the person of a former one.
+    fn continuation(&self, chat: Chat) -> Option<Chat> {
+        self.present.former_names.get(&chat.user()?).copied().map(Chat::User)
+    }
+
+    /// Whether a handle stands for a person, unlike that of a lost computer or a person's former one.
+    fn is_listed(&self, user: UserName) -> bool {
+        !self.present.retired.contains(&user) && !self.present.former_names.contains_key(&user)
+    }
+
+    fn is_nearby(&self, user: UserName) -> bool {
+        self.reported.nearby_users.contains(&user)
+            && self.is_listed(user)
+            && !self.present.claims.contains(&user)
     }
 
     fn title_of(&self, group: GroupName) -> Option<&Title> {
@@ -127,6 +166,8 @@ impl Drawing<'_> {
         let groups = self.present.groups.keys().chain(self.reported.groups.keys());
         let mut chats: BTreeSet<Chat> = groups.copied().map(Chat::Group).collect();
         chats.extend(self.stored.unread.keys().chain(self.pending.iter().map(|pending| &pending.chat)));
+        // The way to a former conversation leads through the present one, even if that is empty.
+        chats.extend(self.stored.latest.keys().filter_map(|chat| self.continuation(*chat)));
         let mut current = Vec::new();
         let mut former = Vec::new();
         for chat in chats {
@@ -138,21 +179,16 @@ impl Drawing<'_> {
                 latest_at,
                 alerts: self.present.alerts.of(chat),
                 group: chat.group().and_then(|name| self.group(name)),
-                title: chat.group().and_then(|name| self.title_of(name)).map(Title::to_string),
-                continues_in: chat
-                    .user()
-                    .filter(|user| self.present.former_names.contains(user))
-                    .map(|user| Chat::User(user.unmarked())),
+                title: chat.group().and_then(|name| self.present.screen_names.title(name)).map(str::to_owned),
+                continues_in: self.continuation(chat),
             };
             let is_current = match chat {
-                Chat::User(user) => {
-                    conversation.unread.count > 0 || !self.present.former_names.contains(&user)
-                }
+                Chat::User(_) => conversation.unread.count > 0 || conversation.continues_in.is_none(),
                 Chat::Group(_) => conversation.group.is_some(),
             };
             if is_current {
                 current.push(conversation);
-            } else if conversation.latest.is_some() && !self.present.is_visitor {
+            } else if conversation.latest.is_some() && (chat.user().is_some() || !self.present.is_visitor) {
                 former.push(conversation);
             }
         }
@@ -181,6 +217,9 @@ impl Drawing<'_> {
                 group.absent.push(member.name);
             }
         }
+        // A retired key that is still in the view reads along, so it stays among the members.
+        group.away.retain(|(user, _)| self.is_listed(*user));
+        group.absent.retain(|user| self.is_listed(*user));
         let is_late = |held: &&HeldMessage| {
             self.reported.held_since.get(&held.id).is_some_and(|&at| at + HELD_FOR <= self.now)
         };
@@ -188,7 +227,8 @@ impl Drawing<'_> {
         for run in
             held.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)).take(HELD_RUNS)
         {
-            group.held.push((run[0].from, lines::held(run, &self.present.names)));
+            let words = lines::held(run, &self.present.names);
+            group.held.push((run[0].from, self.present.screen_names.reword_isolated(&words)));
         }
         Some(group)
     }
@@ -200,12 +240,13 @@ impl Drawing<'_> {
         let rounded = |micros: u64| micros - micros % 10_u64.pow(micros.max(1_000).ilog10() - 1);
         Person {
             user,
-            name: self.present.listed_names.of(user),
-            is_nearby: self.reported.nearby_users.contains(&user),
+            name: self.present.screen_names.of(user),
+            is_nearby: self.is_nearby(user),
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),
             host: member.and_then(|member| member.host).or(self.present.hosts.get(&user).copied()),
             route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
+                _ if !self.is_listed(user) => None,
                 None | Some(Reached::Me) => None,
                 Some(Reached::Direct) => Some(Route::Direct),
                 Some(Reached::Via(relay)) => Some(Route::Via(relay)),
@@ -220,7 +261,7 @@ impl Drawing<'_> {
 
     /// Returns the items of a window. The `former` ones save parsing their markup again.
     pub(super) fn items(&self, chat: Chat, window: &Rows, former: &[Item]) -> Vec<Item> {
-        let Present { me, names, blocked, .. } = self.present;
+        let Present { me, screen_names: names, blocked, .. } = self.present;
         let former: BTreeMap<Key, &Message> =
             former.iter().filter_map(|it| Some((it.key, it.message()?))).collect();
         let followed: Vec<MessageId> =
@@ -229,14 +270,14 @@ impl Drawing<'_> {
         for rows in window.rows.chunk_by(presence::belong_together) {
             items.push(match &rows[0] {
                 &Row::Line { number, at, ref line } => {
-                    let content = lines::content(line, rows, names, |group| self.title_of(group), blocked);
+                    let content = lines::content(line, rows, names, blocked);
                     Item { key: Key::Line(number), at, content }
                 }
                 Row::Message(row) => {
                     let entry = &row.entry;
                     let key = Key::Message(entry.id);
                     let content = if let Some(words) = entry.text.announcement {
-                        Content::System(format!("{} {words}", lines::isolated(&names.of(entry.from))))
+                        Content::System(format!("{} {words}", isolated(&names.of(entry.from))))
                     } else {
                         let mut message =
                             self.message(chat, entry.from, &entry.text, former.get(&key).copied());
@@ -271,7 +312,7 @@ impl Drawing<'_> {
             file: text.offer().map(|offer| self.file(chat, author, offer, &text.caption())),
             invitation: text.invitation().map(|line| GroupInvitation {
                 chat: Chat::Group(line.invitation.group),
-                name: line.name(),
+                name: line.screen_name(),
                 code: line.invitation.to_string(),
             }),
             clock: BTreeMap::new(),
@@ -332,7 +373,7 @@ impl Drawing<'_> {
             state,
             done,
             bytes_per_s,
-            waits_for: file.waits_for().map(|user| self.present.names.of(user)),
+            waits_for: file.waits_for().map(|user| self.present.screen_names.of(user)),
             why: why.clone().filter(|_| is_host),
         };
         File {

@@ -7,7 +7,8 @@ use super::item::Content;
 use super::presence;
 use crate::row_query::Row;
 use crate::rows::SystemLine;
-use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title, with_titles};
+use crate::screen_names::isolated;
+use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, ScreenNames, SessionEvent};
 
 /// Returns the line to store for an event.
 pub fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
@@ -52,14 +53,8 @@ pub fn is_in_details(notice: &Notice) -> bool {
 }
 
 /// Words the item that begins with `line` and consists of `rows`.
-pub(super) fn content<'a>(
-    line: &SystemLine,
-    rows: &[Row],
-    names: &Names,
-    title_of: impl Fn(GroupName) -> Option<&'a Title>,
-    blocked: &[UserName],
-) -> Content {
-    let name_of = |user| isolated(&names.of(user));
+pub(super) fn content(line: &SystemLine, rows: &[Row], names: &ScreenNames, blocked: &[UserName]) -> Content {
+    let name_of = |user| isolated(&names.of(user)).into_owned();
     Content::System(match *line {
         SystemLine::Joined(_) | SystemLine::Left(_) | SystemLine::Away(_) | SystemLine::Lost(_) => {
             presence::worded(rows, name_of)
@@ -72,33 +67,8 @@ pub(super) fn content<'a>(
         }
         SystemLine::Titled(user, None) => format!("{} removed the title", name_of(user)),
         SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
-        SystemLine::Notice(ref text) => with_isolated_names(&with_titles(text, title_of)),
+        SystemLine::Notice(ref text) => names.reword_isolated(text),
     })
-}
-
-/// Whether a text has a character from the blocks of Hebrew, Arabic or another right-to-left script.
-fn has_right_to_left(text: &str) -> bool {
-    text.contains(|c| {
-        matches!(c, '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefc}' | '\u{1e800}'..='\u{1efff}')
-    })
-}
-
-/// Keeps a right-to-left name from reordering the sentence around it.
-pub(super) fn isolated(name: &str) -> String {
-    if has_right_to_left(name) { format!("\u{2068}{name}\u{2069}") } else { name.to_owned() }
-}
-
-/// Does that in a stored sentence, in which each run of right-to-left words counts as a name.
-fn with_isolated_names(sentence: &str) -> String {
-    let mut result = String::new();
-    for clause in sentence.split_inclusive([',', ';']) {
-        let (words, punctuation) = clause.split_at(clause.trim_end_matches([',', ';']).len());
-        let words = Vec::from_iter(words.split(' '));
-        let runs = words.chunk_by(|word, next| has_right_to_left(word) == has_right_to_left(next));
-        result += &Vec::from_iter(runs.map(|run| isolated(&run.join(" ")))).join(" ");
-        result += punctuation;
-    }
-    result
 }
 
 /// Says who can read along in a group that the user enters.

@@ -48,7 +48,9 @@ impl Reported {
                 let group = self.group(*group);
                 group.members = view.names().collect();
                 group.absent.extend(left.iter().filter(|_| *cause <= Cause::Suspected));
-                group.absent.retain(|user| !joined.contains(user));
+                // A member whose new key is accepted gets the name back without joining.
+                let is_back = |user: &UserName| *cause == Cause::Join && group.members.contains(user);
+                group.absent.retain(|user| !joined.contains(user) && !is_back(user));
                 group.absent.drain(..group.absent.len().saturating_sub(MEMBERS_MAX));
             }
             SessionEvent::Titled { group, title, .. } => self.group(*group).title.clone_from(title),

@@ -1,10 +1,9 @@
 //! Notices about a state that lasts. Screens show them until it is over, also those that open later.
 
-use decury::base::id::GroupName;
-
 use super::overview::Standing;
 use crate::{
-    Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, SessionEvent, Title,
+    Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, ScreenNames,
+    SessionEvent,
 };
 
 /// The number of notices that stand at once. The oldest one makes room.
@@ -50,19 +49,14 @@ impl StandingNotices {
     }
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
-    pub(super) fn shown<'a>(
-        &self,
-        names: &Names,
-        title_of: impl Fn(GroupName) -> Option<&'a Title>,
-        is_visitor: bool,
-    ) -> Vec<Standing> {
+    pub(super) fn shown(&self, names: &Names, screen: &ScreenNames, is_visitor: bool) -> Vec<Standing> {
         let is_for_all = |it: &Notice| {
             matches!(it, Notice::PeerSuspected { .. } | Notice::StoreTrouble { .. } | Notice::Syncing(_))
         };
         let shown = |StandingNotice { number, notice, .. }: &StandingNotice| Standing {
             number: *number,
             kind: notice.kind(),
-            text: notice.worded(names),
+            text: screen.reword(&notice.worded(names)),
             chat: notice.group().map(Chat::Group),
             user: notice.user(),
             knock: match notice {
@@ -79,8 +73,8 @@ impl StandingNotices {
                 }
                 _ => Vec::new(),
             },
-            choices: notice.choices(names),
-            page_text: notice.for_page(names, &title_of),
+            choices: notice.buttons(names, screen),
+            page_text: notice.for_page(names, screen),
         };
         self.notices.iter().filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
     }

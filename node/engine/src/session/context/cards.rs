@@ -1,10 +1,10 @@
 //! The card from which peers learn this user's name and time of day, and what their cards say.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
-use decury_model::Names;
+use decury_model::ScreenNames;
 use decury_model::payload::stamp::Stamp;
 use decury_model::visit::HostTag;
 
@@ -106,12 +106,22 @@ impl Core {
         self.endpoint.watch_users(self.now, users);
     }
 
-    /// Returns the names for lists of people nearby.
-    pub(crate) fn listed_names(&self) -> Names {
-        let named = |node: &Incarnation| {
-            Some((self.endpoint.certificate(*node)?.name, Stamp::decode(self.endpoint.card(*node)?)?.name?))
-        };
-        self.people.names_with(self.cards.nodes.iter().filter_map(named))
+    /// Returns what screens call people and groups, also strangers nearby and members whom this node has never met.
+    pub(crate) fn screen_names(&self) -> ScreenNames {
+        let members = self.rosters.groups().flat_map(|group| self.outside_view(group));
+        let mut others: BTreeMap<_, _> =
+            members.chain(self.users_in_reach()).map(|user| (user, None)).collect();
+        for &node in &self.cards.nodes {
+            if let Some(its) = self.endpoint.certificate(node)
+                && let Some(stamp) = self.endpoint.card(node).and_then(|card| Stamp::decode(card))
+            {
+                let name = stamp.name.map_or(its.name.to_string(), |name| name.to_string());
+                others.insert(self.people.name_of(its.name, its.user), Some(name));
+            }
+        }
+        let mut names = self.people.screen_names(others);
+        self.add_titles(&mut names);
+        names
     }
 
     /// Notes the display name that a message's label has, unless a card or a later label has another.

@@ -11,7 +11,8 @@ use decury_model::charter::Charter;
 use decury_model::conversation::{Conversation, GroupIdentity};
 use decury_model::group_facts::{GroupFacts, StoredFacts};
 use decury_model::invitation::SECRET_NAME_MAX;
-use decury_model::{Chat, JournalRecord, MembershipNotice};
+use decury_model::screen_names::is_hashed_group;
+use decury_model::{Chat, JournalRecord, MembershipNotice, ScreenNames};
 
 use super::Core;
 
@@ -116,6 +117,31 @@ impl Core {
         handles.find(is_free).unwrap_or(name)
     }
 
+    /// Names the groups for screens. Of several with one name, all but the first get a number.
+    pub(super) fn add_titles(&self, names: &mut ScreenNames) {
+        let mut groups =
+            BTreeMap::from_iter(self.conversations.0.iter().map(|(group, it)| (*group, it.identity.name)));
+        groups.extend(self.groups.0.keys().map(|&group| (group, self.public_name(group))));
+        // A group keeps its plain name when a namesake comes, or when it has only a former one.
+        let mut groups = Vec::from_iter(groups);
+        groups.sort_by_key(|&(group, name)| (!self.is_in_use(group), group != name));
+        let mut counts = BTreeMap::<&str, usize>::new();
+        for (group, name) in &groups {
+            let title = match self.titles.get(group) {
+                Some(title) => title.as_str(),
+                None if is_hashed_group(*name) => ScreenNames::UNTITLED,
+                None => name.as_str(),
+            };
+            let count = counts.entry(title).or_default();
+            *count += 1;
+            if *count > 1 {
+                names.set_title(*group, format!("{title} ({count})"));
+            } else if group != name || self.titles.contains_key(group) {
+                names.set_title(*group, title.to_owned());
+            }
+        }
+    }
+
     /// Says which name a handle that is not in use stands for from now on.
     pub(crate) fn assign_handle(&mut self, group: GroupName, name: GroupName) {
         debug_assert!(!self.is_in_use(group));
@@ -162,16 +188,20 @@ impl Core {
 
     fn rename_history(&mut self, from: GroupName, to: GroupName) {
         self.sort_times.rename(Chat::Group(from), Chat::Group(to));
+        if let Some(title) = self.titles.remove(&from) {
+            self.titles.insert(to, title);
+        }
         self.append(JournalRecord::Renamed { from, to });
     }
 
-    /// Records that the user has left a group. Its founder stays known, in order to recognise a later invitation.
+    /// Records that the user has left a group. Its title stays known, and so does its founder, to recognise a later invitation.
     pub(crate) fn record_left(&mut self, group: GroupName) {
         self.append(JournalRecord::Left { group });
+        let title = self.titles.get(&group).cloned();
         if let Some(Conversation { identity, predecessor }) = self.conversations.0.get(&group).cloned()
-            && identity.charter.is_some()
+            && (identity.charter.is_some() || title.is_some())
         {
-            let facts = GroupFacts { charter: identity.charter, ..GroupFacts::default() };
+            let facts = GroupFacts { title: (0, title), charter: identity.charter, ..GroupFacts::default() };
             let facts = Box::new(StoredFacts { facts, predecessor, ..StoredFacts::default() });
             self.append(JournalRecord::Facts { group, facts });
         }

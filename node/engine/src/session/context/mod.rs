@@ -45,6 +45,7 @@ use decury_model::timeline::{Timeline, lines};
 use decury_model::times::Times;
 use decury_model::{
     Arrival, Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, Sentence, SessionEvent,
+    Title,
 };
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
@@ -92,6 +93,8 @@ pub(crate) struct Core {
     cards: cards::Cards,
     pub(crate) rosters: roster::Rosters,
     conversations: conversations::Conversations,
+    /// The titles that the user may see, also of the groups that the user has left or is joining.
+    pub(crate) titles: BTreeMap<GroupName, Title>,
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
@@ -184,6 +187,7 @@ impl Core {
             cards: cards::Cards::default(),
             rosters: roster::Rosters::new(restored),
             conversations: conversations::Conversations(std::mem::take(&mut restored.conversations)),
+            titles: BTreeMap::new(),
             sort_times: sort_times::SortTimes::new(&restored.highest),
             groups: group_states::GroupStates::default(),
             sending_times: labels::SendingTimes::default(),

@@ -76,6 +76,7 @@ fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
 
 impl KnownGroup {
     fn publish(&self, core: &mut Core, group: GroupName) {
+        self.publish_title(core, group);
         core.secrets.set_lineage(group, self.stored.facts.earlier.iter().copied().collect(), self.entitled());
         let departed = self.stored.presences.values().filter(|presence| !presence.is_in);
         core.rosters.set_departed(group, departed.map(|presence| presence.user).collect());
@@ -120,6 +121,10 @@ impl Facts {
             }
             known.publish(core, group);
             groups.insert(group, known);
+        }
+        // The remaining facts are those of groups that the user has left.
+        for (group, stored) in std::mem::take(&mut restored.facts) {
+            core.titles.extend(stored.facts.title.1.map(|title| (group, title)));
         }
         Facts { groups, ..Facts::default() }
     }

@@ -87,7 +87,11 @@ impl Facts {
                 format!("!block {user} hides this user from you"),
             )
         } else if !is_founder && charter.may_remove(key) {
-            format!("{user} is the founder or an admin of #{group}, whom no admin can remove").into()
+            format!(
+                "{} is the founder or an admin of #{group}, whom no admin can remove",
+                core.people.names().of(user)
+            )
+            .into()
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
             Sentence::advising(
                 format!("#{group} has had its {CHARTER_MAX} removals and admins"),
@@ -112,8 +116,10 @@ impl Facts {
                 );
             }
             Ok((_, key)) if self.groups.get(&group).is_some_and(|known| known.is_visitor(key)) => {
-                let text =
-                    format!("{user} is a visitor, whose key the host has; a visitor cannot be an admin");
+                let text = format!(
+                    "{} is a visitor, whose key the host has; a visitor cannot be an admin",
+                    core.people.names().of(user)
+                );
                 core.error(re, ErrorCode::NotAllowed, text);
             }
             Ok((charter, key)) if charter.may_remove(key) => {

@@ -1,7 +1,5 @@
 //! A group's title. All members keep the same one, but a user does not see that of someone they have blocked.
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::GROUPS_MAX;
@@ -78,8 +76,17 @@ impl KnownGroup {
         }
     }
 
+    /// Tells the other parts which title the user may see.
+    pub(super) fn publish_title(&self, core: &mut Core, group: GroupName) {
+        match self.visible_title(core).cloned() {
+            Some(title) => core.titles.insert(group, title),
+            None => core.titles.remove(&group),
+        };
+    }
+
     /// Reports the title if a block, or news of its author, has changed what the user may see.
     pub(super) fn refresh_title(&mut self, core: &mut Core, group: GroupName) {
+        self.publish_title(core, group);
         let title = self.visible_title(core).cloned();
         if title != self.shown_title {
             self.shown_title.clone_from(&title);
@@ -98,13 +105,6 @@ impl KnownGroup {
 }
 
 impl Facts {
-    /// Returns the titles that the user may see, also of the groups that this node has yet to join again.
-    pub(crate) fn titles(&self, core: &Core) -> BTreeMap<GroupName, Title> {
-        let titles =
-            self.groups.iter().map(|(&group, known)| Some((group, known.visible_title(core)?.clone())));
-        titles.flatten().collect()
-    }
-
     /// Reports the title of a group that this node has just joined.
     pub(crate) fn show_title(&mut self, core: &mut Core, group: GroupName) {
         let known = self.groups.entry(group).or_default();
@@ -119,7 +119,10 @@ impl Facts {
     }
 
     /// Notes the title for a group of this name, in case it has none when this node joins it.
-    pub(crate) fn suggest_title(&mut self, name: GroupName, title: Title) {
+    pub(crate) fn suggest_title(&mut self, core: &mut Core, name: GroupName, title: Title) {
+        if core.conversation(name).is_none() {
+            core.titles.insert(name, title.clone());
+        }
         self.suggested.retain(|(known, _)| *known != name);
         self.suggested.truncate(GROUPS_MAX - 1);
         self.suggested.push_front((name, title));

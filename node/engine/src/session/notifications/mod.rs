@@ -14,7 +14,8 @@ use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_model::journal_record::HistoryEntry;
 use decury_model::mentions::{Me, is_wanted};
-use decury_model::{Arrival, Chat, DeviceNotice, Notice, Notification, SessionEvent, StoreTask};
+use decury_model::screen_names::isolated;
+use decury_model::{Arrival, Chat, DeviceNotice, Notice, Notification, ScreenNames, SessionEvent, StoreTask};
 
 use crate::session::context::{Core, Effect, Part};
 use questions::Questions;
@@ -30,7 +31,6 @@ const PAUSE: Duration = Duration::from_secs(5);
 const FIRST_SYNC_FOR: Duration = Duration::from_secs(60);
 /// The number of conversations that wait, and of notifications that do.
 const CHATS_MAX: usize = 256;
-const BODY_CHARS: usize = 160;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Notifications {
@@ -54,24 +54,23 @@ struct Batch {
 }
 
 /// Returns what the user calls a group.
-fn place(core: &Core, group: GroupName) -> String {
-    core.timeline.title(group).map_or_else(|| format!("#{group}"), ToString::to_string)
+fn place(names: &ScreenNames, group: GroupName) -> String {
+    names.title(group).map_or_else(|| format!("#{group}"), |title| isolated(title).into_owned())
 }
 
 fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
-    let name = core.people.names().of(latest.from);
-    let mut body = latest.text.without_markup();
-    if let Some((end, _)) = body.char_indices().nth(BODY_CHARS) {
-        body.replace_range(end.., "…");
-    }
+    let names = core.screen_names();
+    let author = names.of(latest.from);
+    let name = isolated(&author).into_owned();
+    let mut body = latest.text.preview();
     let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
     let title = match (chat, messages.len()) {
-        (Chat::User(_), 1) => name,
+        (Chat::User(_), 1) => author,
         (Chat::User(_), count) => format!("{count}{more} messages from {name}"),
-        (Chat::Group(group), 1) => format!("{name} in {}", place(core, group)),
+        (Chat::Group(group), 1) => format!("{name} in {}", place(&names, group)),
         (Chat::Group(group), count) => {
-            body = format!("{name}: {body}");
-            format!("{count}{more} messages in {}", place(core, group))
+            body = format!("{name}: {}", isolated(&body));
+            format!("{count}{more} messages in {}", place(&names, group))
         }
     };
     Notification { chat, messages, title, body }

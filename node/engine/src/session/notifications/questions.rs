@@ -1,6 +1,7 @@
 //! Decides which notices notify the user: those that wait for an answer while no screen shows them.
 
 use decury::base::time::Instant;
+use decury_model::screen_names::isolated;
 use decury_model::{Alerts, Chat, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice};
 
 use super::{PAUSE, place};
@@ -36,21 +37,24 @@ impl Questions {
 
 /// Returns a notice in a few words, if it waits for the user. Its own text has commands and codes, which only a screen needs.
 fn summary(core: &Core, notice: &Notice) -> Option<String> {
-    let name = |user| core.people.names().of(user);
+    let name = |user| isolated(&core.screen_names().of(user)).into_owned();
+    let place = |group| place(&core.screen_names(), group);
     Some(match *notice {
         Notice::People(
             PeopleNotice::Knock(group, _, ref visitor) | PeopleNotice::KnockAgain(group, _, ref visitor, _),
         ) => {
-            format!("{visitor} wants to join {}", place(core, group))
+            format!("{} wants to join {}", isolated(visitor.as_str()), place(group))
         }
         Notice::People(PeopleNotice::LeftOut(group, user)) => {
-            format!("{} waits to be admitted to {}", name(user), place(core, group))
+            format!("{} waits to be admitted to {}", name(user), place(group))
         }
         Notice::Membership(MembershipNotice::Continued(group, user)) => {
-            format!("{} continues {} as its new founder", name(user), place(core, group))
+            format!("{} continues {} as its new founder", name(user), place(group))
         }
         Notice::Device(DeviceNotice::Asking(_)) => "A computer asks for your key".to_owned(),
-        Notice::KeyChanged { user } => format!("Someone with another key is called {}", user.unmarked()),
+        Notice::KeyChanged { user } => {
+            format!("Someone with another key is called {}", name(user.unmarked()))
+        }
         Notice::Key(KeyNotice::KeyRetired(user, _) | KeyNotice::KeyConflict(user, _)) => {
             format!("{} has a new key", name(user))
         }

@@ -10,6 +10,7 @@
 mod profiles;
 mod questions;
 mod retirements;
+mod screen_names;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -136,26 +136,6 @@ impl People {
         (self.profiles.names, self.profiles.blocked) = (names, blocked);
         true
     }
-
-    /// Returns the names with those of strangers nearby, which are only for screens. One that looks like a known name is left out.
-    pub(crate) fn names_with(&self, strangers: impl Iterator<Item = (UserName, DisplayName)>) -> Names {
-        let mut names = self.names().clone();
-        for (stranger, name) in strangers.filter(|(user, _)| self.key(*user).is_none()) {
-            let shown =
-                names.shown().iter().filter(|(user, _)| **user != stranger).map(|(_, it)| it.as_str());
-            let logins = self.known.keys().map(|(login, _)| login.as_str());
-            let forms = looks(name.as_str());
-            if !shown
-                .chain(logins)
-                .chain([self.name.as_str()])
-                .flat_map(looks)
-                .any(|form| forms.contains(&form))
-            {
-                names.set(stranger, Some(name));
-            }
-        }
-        names
-    }
 }
 
 /// Sets apart each display name that looks like a name of another key.

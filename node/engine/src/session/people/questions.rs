@@ -276,7 +276,8 @@ impl People {
         let found = keys.iter().zip(&codes).find(|(_, mine)| digits(mine) == digits(code));
         found.map(|(key, _)| *key).ok_or_else(|| {
             let text = format!(
-                "the codes differ, so you may not be connected to {user}; yours is {}",
+                "the codes differ, so you may not be connected to {}; yours is {}",
+                self.names().of(user),
                 codes.join(" or ")
             );
             (ErrorCode::KeyMismatch, text.into())

@@ -129,19 +129,20 @@ impl PrivateMessages {
             core.error(
                 re,
                 ErrorCode::NoSuchUser,
-                format!("{to} is no member of your group; message not sent"),
+                format!("{} is no member of your group; message not sent", core.people.names().of(to)),
             );
         } else if core.people.is_blocked(to, None) && re.is_some() {
             core.error(
                 re,
                 ErrorCode::NotAllowed,
                 Sentence::advising(
-                    format!("you have blocked {to}"),
+                    format!("you have blocked {}", core.people.names().of(to)),
                     format!("to write, first type !unblock {to}"),
                 ),
             );
         } else if self.queues.is_full(to, text.len()) {
-            let text = format!("too many messages are waiting for {to}; message not sent");
+            let text =
+                format!("too many messages are waiting for {}; message not sent", core.people.names().of(to));
             core.error(re, ErrorCode::MailboxFull, text);
         } else if self.queues.has_room(to, text.len()) {
             self.queues.skip_to(core.time_of_day());
@@ -379,12 +380,16 @@ impl PrivateMessages {
         for PrivateMessage { re, id, text, status, .. } in self.queues.take(to, |text| !is_withdrawal(text)) {
             let said = private_codec::text(id, text.clone()).excerpt();
             if status == KnownStatus::Nothing {
-                core.error(re, ErrorCode::Abandoned, format!("{said} was not sent to {to}"));
+                core.error(
+                    re,
+                    ErrorCode::Abandoned,
+                    format!("{said} was not sent to {}", core.people.names().of(to)),
+                );
                 continue;
             }
             core.give_up_private(to, id);
             if payload::hidden(Chat::User(to), &text).is_none() {
-                let text = format!("{said} has not reached {to}, and is deleted");
+                let text = format!("{said} has not reached {}, and is deleted", core.people.names().of(to));
                 core.emit(SessionEvent::Error {
                     re: None,
                     code: ErrorCode::Abandoned,

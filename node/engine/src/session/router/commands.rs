@@ -74,7 +74,7 @@ impl Session {
             Command::Join { group, order } => self.join(re, group, order),
             Command::Titled(title, command) => {
                 if let Some(Chat::Group(name)) = command.destination() {
-                    self.facts.suggest_title(name, title);
+                    self.facts.suggest_title(core, name, title);
                 }
                 self.route(InputLine { re, command: *command });
             }
@@ -284,7 +284,8 @@ impl Session {
         }
         let names = self.core.people.names().shown().clone();
         let hidden = self.core.people.blocked();
-        let request = ExportRequest { chat, format, names, hidden, path };
+        let screen_names = Box::new(self.screen_names());
+        let request = ExportRequest { chat, format, names, screen_names, hidden, path };
         self.history.ask(&mut self.core, re, StoreTask::Export(request));
     }
 

@@ -115,6 +115,7 @@ impl Session {
         self.carrier.renew(core, to);
         self.groups.show_renamed(core, to.unmarked());
         self.inbox.rewind(core);
+        self.nearby.update(core);
         self.devices.handle_renamed(core, to);
         core.push(Effect::ShareFacts);
     }

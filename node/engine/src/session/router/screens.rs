@@ -3,15 +3,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use decury::base::id::UserName;
 use decury::base::time::Instant;
-use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::mentions::Me;
 use decury_model::payload;
 use decury_model::rows::{Key, Receipt};
 use decury_model::timeline::{Pending, Present, Request, ScreenId, Update};
-use decury_model::{Chat, Notification, StoreTask};
+use decury_model::{Chat, Notification, ScreenNames, StoreTask};
 
 use crate::session::Session;
 use crate::session::queries::list_requests::own_members;
@@ -33,6 +31,11 @@ impl Session {
     /// Returns the next update for a screen.
     pub fn poll_update(&mut self) -> Option<(ScreenId, Update)> {
         self.core.timeline.poll_update()
+    }
+
+    /// Returns what screens call people and groups now.
+    pub fn screen_names(&self) -> ScreenNames {
+        self.core.screen_names()
     }
 
     /// Says whether anything shows notifications at present. Otherwise the session works none out.
@@ -99,20 +102,22 @@ impl Session {
         }
         lacking.retain(|&(.., receipt)| receipt != Receipt::Delivered);
         let members = |&group| (group, own_members(core, group, self.reachability.absent_from(group)));
-        let verified = || core.people.iter().filter(|(user, _)| core.people.is_verified(*user));
-        let former_name = |(user, key): (UserName, UserKey)| {
-            Some(user.marked(key.mark()))
-                .filter(|marked| *marked != user && core.people.current_name(*marked) == user)
-        };
+        let verified = core.people.iter().filter(|(user, _)| core.people.is_verified(*user));
+        let claims =
+            core.people.iter().filter(|&(user, key)| user.is_marked() && core.people.is_claim(user, key));
+        let nearby = core.endpoint.known_groups().into_iter();
         let present = Present {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
             names: core.people.names().clone(),
-            listed_names: core.listed_names(),
+            screen_names: core.screen_names(),
+            nearby_members: nearby.filter_map(|group| Some((group.name, *group.members.first()?))).collect(),
             alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
-            verified: verified().map(|(user, _)| user).collect(),
-            former_names: verified().filter_map(former_name).collect(),
+            verified: verified.map(|(user, _)| user).collect(),
+            former_names: core.people.former_names(),
+            retired: core.people.retired_names(),
+            claims: claims.map(|(user, _)| user).collect(),
             hosts: core
                 .people
                 .iter()
@@ -121,7 +126,7 @@ impl Session {
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),
-            titles: self.facts.titles(core),
+            titles: core.titles.clone(),
             groups,
             lacking,
         };

@@ -23,6 +23,7 @@ mod private;
 mod reachability;
 mod returning;
 mod routes;
+mod screen_names;
 mod secret;
 mod shown;
 mod shutdown;

@@ -1,0 +1,140 @@
+//! Gives each person a name for screens, which has no derived handle and is no other person's.
+//!
+//! Names that look alike get an addition in brackets, which no one can choose. A newcomer under a known name gets a number,
+//! and the known person keeps the plain name. If known people look alike, either may be the impostor, so both get an addition.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::UserName;
+use decury_model::screen_names::{is_hashed_login, is_word};
+use decury_model::{DisplayName, ScreenNames, looks};
+
+use super::People;
+
+/// A person who needs a name.
+struct Bearer {
+    user: UserName,
+    /// The name without an addition.
+    name: String,
+    /// Whether the person's name leaves those of known people as they are.
+    is_newcomer: bool,
+    /// Whether the login name tells more than the name does.
+    has_own_login: bool,
+}
+
+impl People {
+    /// Returns the marked handles of keys that belong to a person with another handle, each with that one.
+    pub(crate) fn former_names(&self) -> BTreeMap<UserName, UserName> {
+        let mut former = BTreeMap::new();
+        for (&(name, key), known) in &self.known {
+            let person = self.name_of(name, self.keys.current(key));
+            // Earlier releases have stored no marked names.
+            let handle = if known.user.is_marked() { known.user } else { name.marked(key.mark()) };
+            let was_used = known.user.is_marked() || known.is_verified || self.keys.is_retired(key);
+            if was_used && handle != person && self.key(handle).is_none_or(|owner| owner == key) {
+                former.insert(handle, person);
+            }
+        }
+        former
+    }
+
+    /// Returns the handles of the retired keys, except for the one that this node uses.
+    pub(crate) fn retired_names(&self) -> BTreeSet<UserName> {
+        self.keys.iter().filter(|it| it.old != self.me).map(|it| self.name_of(it.name, it.old)).collect()
+    }
+
+    /// Returns the names of all known people, and of `others`, each with what its card says, if that is at hand.
+    pub(crate) fn screen_names(&self, mut others: BTreeMap<UserName, Option<String>>) -> ScreenNames {
+        let (former, retired) = (self.former_names(), self.retired_names());
+        let is_person =
+            |user: &UserName| !former.contains_key(user) && (!user.is_marked() || !retired.contains(user));
+        let mut known: BTreeMap<_, _> =
+            self.profiles().map(|it| (self.name_of(it.name, it.key), it.key)).collect();
+        known.extend(self.iter().chain([(self.name, self.me)]));
+        others.retain(|user, _| !known.contains_key(user));
+
+        // A key that the user has decided about gets its number first, so that no stranger can take it.
+        let mut known = Vec::from_iter(known);
+        known.sort_by_cached_key(|&(user, key)| {
+            (user.is_marked(), !self.is_verified(user), !self.is_distinct(user, key))
+        });
+        let mut bearers = Vec::new();
+        for (user, key) in known {
+            let profile = self.get(key);
+            let is_blocked = profile.is_some_and(|it| it.is_blocked);
+            let is_origin = |name: &DisplayName| name.login() == Some(user.unmarked());
+            // Of a blocked user's words, only the name behind the login name is shown.
+            let chosen =
+                profile.and_then(|it| it.display_name.as_ref()).filter(|it| !is_blocked || is_origin(it));
+            let is_renamed = chosen.is_some_and(|name| !is_origin(name));
+            let goes_by_login =
+                key == self.me || profile.is_some_and(|it| it.has_card && it.display_name.is_none());
+            let name = match chosen {
+                Some(name) => name.to_string(),
+                None if goes_by_login => user.unmarked().to_string(),
+                None => self.guessed_name(user),
+            };
+            let is_in_question = || self.is_asked_about(user) || self.is_unaccepted(user, key);
+            let is_newcomer = user.is_marked() && (!is_renamed || is_in_question());
+            bearers.push(Bearer { user, name, is_newcomer, has_own_login: is_renamed && is_word(user) });
+        }
+        for (user, name) in others {
+            let name = name.unwrap_or_else(|| self.guessed_name(user));
+            bearers.push(Bearer { user, name, is_newcomer: true, has_own_login: false });
+        }
+        bearers.retain(|bearer| is_person(&bearer.user));
+
+        let mut names = ScreenNames::default();
+        for (user, name) in told_apart(&bearers) {
+            names.set_name(user, name, self.names());
+        }
+        for &user in former.keys().chain(&retired).filter(|user| !is_person(user)) {
+            let person = former.get(&user).copied().unwrap_or(user.unmarked());
+            let age = if retired.contains(&user) { "old" } else { "new" };
+            names.set_name(user, format!("{} ({age} key)", names.of(person)), self.names());
+        }
+        names
+    }
+
+    /// Returns a name for a user whose own is unknown. A namesake goes by that of the known person.
+    fn guessed_name(&self, user: UserName) -> String {
+        match self.names().shown().get(&user.unmarked()) {
+            Some(name) => name.chosen().to_string(),
+            None if is_hashed_login(user) => ScreenNames::UNNAMED.to_owned(),
+            None => user.unmarked().to_string(),
+        }
+    }
+}
+
+/// Returns each name with the addition that it needs. Numbers go out in the order of the list.
+fn told_apart(bearers: &[Bearer]) -> Vec<(UserName, String)> {
+    let mut by_form = BTreeMap::<String, Vec<&Bearer>>::new();
+    for bearer in bearers {
+        // A handle is a name too. One with a mark looks like no display name.
+        for form in looks(&bearer.name).into_iter().chain(looks(bearer.user.as_str())) {
+            by_form.entry(form).or_default().push(bearer);
+        }
+    }
+    let mut last_numbers = BTreeMap::<String, usize>::new();
+    let mut names = Vec::new();
+    for &Bearer { user, ref name, is_newcomer, has_own_login } in bearers {
+        let forms = looks(name);
+        let mut alike = forms.iter().flat_map(|form| &by_form[form]).filter(|other| other.user != user);
+        let has_rival = alike.any(|other| is_newcomer || !other.is_newcomer);
+        let is_handle = !is_newcomer && name == user.as_str();
+        let is_second_key = is_newcomer && user.is_marked();
+        let name = if is_handle || !(has_rival || is_second_key) {
+            name.clone()
+        } else if has_own_login {
+            format!("{name} ({user})")
+        } else {
+            // A newcomer is never the first of a name.
+            let last = forms.iter().filter_map(|form| last_numbers.get(form).copied()).max();
+            let number = last.unwrap_or(usize::from(is_newcomer)) + 1;
+            last_numbers.extend(forms.map(|form| (form, number)));
+            format!("{name} ({number})")
+        };
+        names.push((user, name));
+    }
+    names
+}
