@@ -155,6 +155,16 @@ impl Names {
         self.shown.get(&user).map_or_else(|| user.to_string(), DisplayName::to_string)
     }
 
+    /// Whether a screen may show another user under this one's name, with an addition in brackets.
+    pub(crate) fn has_namesake(&self, user: UserName) -> bool {
+        let is_namesake = |other: &UserName| *other != user && other.unmarked() == user.unmarked();
+        let name = caseless(&self.of(user));
+        let is_alike = |(other, its): (&UserName, &DisplayName)| {
+            its.is_look_alike() && (*other == user || caseless(its.chosen().as_str()) == name)
+        };
+        self.logins.keys().any(is_namesake) || self.shown.iter().any(is_alike)
+    }
+
     /// Returns the users that a typed name may mean: the one with that login name, or else all with that display name.
     pub fn called(&self, typed: &str) -> Vec<UserName> {
         if let Some(user) = typed.parse().ok().filter(|user| self.logins.contains(user)) {

@@ -165,7 +165,18 @@ impl Naming<'_> {
                 break;
             }
         }
-        self.only(readings)
+        let found = self.only(readings)?;
+        // "Tom (2) hello" is not meant for the first Tom. Only screens know who has which number.
+        if !is_quoted
+            && found.is_some_and(|(user, rest)| rest.starts_with(" (") && self.names.has_namesake(user))
+        {
+            let advice = "put the login name in quotation marks; !u lists those";
+            return Err((
+                ErrorCode::BadName,
+                crate::Sentence::advising("several people have this name", advice),
+            ));
+        }
+        Ok(found)
     }
 
     /// Resolves a list of users.
@@ -216,6 +227,15 @@ fn plain(typed: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_line_for_a_numbered_namesake_does_not_go_to_the_known_person() {
+        let mut names = Names::default();
+        names.meet(["ann", "tom", "tom~7f3a91c2"].map(|login| login.parse().unwrap()));
+        let naming = Naming { names: &names, is_script: false };
+        let is_accepted = |line| naming.resolve(UserPlace::Addressee, line).is_ok();
+        assert_eq!(["Tom (2) hi", "\"tom\" (2) hi", "ann (2) hi"].map(is_accepted), [false, true, true]);
+    }
 
     #[test]
     fn a_name_that_is_not_shown_finds_its_user_and_never_another() {
