@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::io::{self, BufRead, Read as _, Write};
 use std::time::Duration;
 
+use decury_model::DisplayName;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -76,11 +77,13 @@ pub(crate) struct Exit {
     pub(crate) words: Option<String>,
     /// Whether the node ends now. It closes the socket once its data directory is free.
     pub(crate) ends_node: bool,
+    /// The display name of the node's user. Releases up to 0.4.0 send none.
+    pub(crate) display_name: Option<DisplayName>,
 }
 
 impl Exit {
     pub(super) fn saying(code: u8, words: String) -> Exit {
-        Exit { code, words: Some(words), ends_node: false }
+        Exit { code, words: Some(words), ..Exit::default() }
     }
 }
 

@@ -45,7 +45,12 @@ fn as_json(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> Value {
 }
 
 fn as_text(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> String {
-    let mut lines = vec![format!("{user} is running (process {}, version {VERSION})", std::process::id())];
+    let name_of = |user: &str| {
+        let person = scene.people.iter().find(|person| person.user.as_str() == user);
+        person.map_or(user, |person| &person.name).to_owned()
+    };
+    let mut lines =
+        vec![format!("{} is running (process {}, version {VERSION})", name_of(user), std::process::id())];
     for conversation in &scene.conversations {
         let mut facts = Vec::new();
         if conversation.unread.count > 0 {
@@ -53,7 +58,7 @@ fn as_text(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> String {
         }
         if let Some(group) = &conversation.group {
             let here = group.members.iter().map(|name| name.as_str()).filter(|name| *name != user);
-            let here = here.collect::<Vec<_>>().join(", ");
+            let here = here.map(name_of).collect::<Vec<_>>().join(", ");
             facts.push(match group.membership {
                 Membership::Joining => "joining".to_owned(),
                 Membership::Invited => "waiting for a member to answer the invitation".to_owned(),
@@ -61,14 +66,16 @@ fn as_text(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> String {
                 Membership::Member if here.is_empty() => "no one else is here".to_owned(),
                 Membership::Member => format!("here: {here}"),
             });
-            let away: Vec<_> = group.away.iter().map(|(name, _)| name.as_str()).collect();
+            let away: Vec<_> = group.away.iter().map(|(name, _)| name_of(name.as_str())).collect();
             if !away.is_empty() {
                 facts.push(format!("away: {}", away.join(", ")));
             }
         }
-        lines.push(
-            format!("  {}  {}", String::from(conversation.chat), facts.join("; ")).trim_end().to_owned(),
-        );
+        let title = match conversation.chat {
+            Chat::Group(group) => conversation.title.clone().unwrap_or_else(|| format!("#{group}")),
+            Chat::User(other) => format!("@{}", name_of(other.as_str())),
+        };
+        lines.push(format!("  {title}  {}", facts.join("; ")).trim_end().to_owned());
     }
     if scene.conversations.is_empty() {
         lines.push("  in no group yet".to_owned());

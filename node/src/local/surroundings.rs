@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use decury::base::id::GroupName;
-use decury_model::{Chat, Notice, SessionEvent};
+use decury_model::{Chat, DisplayName, Notice, SessionEvent};
 use decury_terminal::model::Model;
 use decury_terminal::tui;
 
@@ -68,7 +68,16 @@ impl Surroundings {
         } else {
             format!(", but in {}", groups.join(", "))
         };
-        format!("{} is not in #{group}{advice}", self.user())
+        format!("{} is not in #{group}{advice}", self.name())
+    }
+
+    pub(super) fn display_name(&self) -> Option<DisplayName> {
+        self.model.names().shown().get(&self.model.me()?).map(DisplayName::chosen)
+    }
+
+    /// Returns what people call the user.
+    pub(super) fn name(&self) -> String {
+        self.display_name().map_or_else(|| self.user(), |name| name.to_string())
     }
 
     pub(super) fn user(&self) -> String {

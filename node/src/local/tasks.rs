@@ -174,11 +174,12 @@ fn serve(mut connection: Connection<'_>, call: Call, _running: Sender<()>) {
         Ok(exit) => exit,
         Err(Stop::Refused(why)) => Exit::saying(REFUSED, why),
         Err(Stop::NodeEnded) => {
-            Exit::saying(REFUSED, format!("{} has stopped", connection.surroundings.user()))
+            Exit::saying(REFUSED, format!("{} has stopped", connection.surroundings.name()))
         }
         Err(Stop::ClientGone) => return,
     };
-    _ = connection.reply(&Reply::Exit(Exit { ends_node, ..exit }));
+    let display_name = connection.surroundings.display_name();
+    _ = connection.reply(&Reply::Exit(Exit { ends_node, display_name, ..exit }));
 }
 
 fn run(connection: &mut Connection<'_>, Call { task, joins, desktop, .. }: Call) -> Result<Exit, Stop> {

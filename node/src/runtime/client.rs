@@ -13,6 +13,7 @@ use decury_engine::store::data_dir::lasting_path;
 use decury_files::data_dir::{DataError, is_memory};
 use decury_files::{pipe, small_text};
 use decury_model::Program;
+use decury_model::screen_names::is_hashed_login;
 use decury_terminal::tui::display;
 use decury_web::CERTIFICATE_FILE_MAX;
 use thiserror::Error;
@@ -173,7 +174,10 @@ fn attach(args: &NodeArgs, name: UserName) -> Result<Option<Exit>, TaskError> {
     let Some(client) = client::call(&directory, &call(args, task))? else { return Ok(None) };
     remembered::keep_name(args, name);
     let open = |url: &str| {
-        print_status(&format!("{name} is running already; open {url} in your browser"));
+        print_status(&format!(
+            "{} is running already; open {url} in your browser",
+            subject(args, Some(name), None)
+        ));
         open_browser(args, url);
     };
     let exit = client.finish(open)?;
@@ -245,27 +249,27 @@ fn start(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, Task
     if args.program == Program::Decury {
         remembered::keep_name(&NodeArgs { stay: true, ..args.clone() }, name);
     }
+    let who = subject(args, Some(name), Some(&exit));
     let words = match first_words {
         Some(said) => {
             let is_usual = args.data.is_none() && remembered::name(args) == Some(name);
             let how = if is_usual { "" } else { "with the same --name and --data, " };
-            format!(
-                "{said}{name} is running in the background; {how}decury opens it, and decury stop ends it"
-            )
+            format!("{said}{who} is running in the background; {how}decury opens it, and decury stop ends it")
         }
-        None => ignored_options(args).unwrap_or_else(|| format!("{name} is running already")),
+        None => ignored_options(args).unwrap_or_else(|| format!("{who} is running already")),
     };
     Ok(after(&words, exit))
 }
 
 fn stop(args: &NodeArgs, name: Option<UserName>, directory: Option<&Path>) -> Result<Exit, TaskError> {
-    let who = name.as_ref().map_or("decury", UserName::as_str);
     let stopped = directory.map(|directory| client::stop(directory, &call(args, Task::Stop))).transpose()?;
     match stopped.flatten() {
-        Some(exit) if exit.code == 0 => Ok(after(&format!("{who} has stopped"), exit)),
+        Some(exit) if exit.code == 0 => {
+            Ok(after(&format!("{} has stopped", subject(args, name, Some(&exit))), exit))
+        }
         Some(exit) => Ok(exit),
         None => {
-            _ = writeln!(io::stdout(), "{who} is not running");
+            _ = writeln!(io::stdout(), "{} is not running", subject(args, name, None));
             Ok(Exit::default())
         }
     }
@@ -284,13 +288,23 @@ fn status(
     }
     let line = match name {
         _ if json => serde_json::json!({ "running": false, "user": name }).to_string(),
-        Some(name) => format!("{name} is not running; decury start starts it"),
+        Some(_) => format!("{} is not running; decury start starts it", subject(args, name, None)),
         None => {
             "decury is not running; decury start starts it, and --name asks about a certain user".to_owned()
         }
     };
     _ = writeln!(io::stdout(), "{line}");
     Ok(Exit { code: NOT_YET, ..Exit::default() })
+}
+
+/// Returns who is running or not. A login name that may be derived would mean nothing to the user, so the program stands in.
+fn subject(args: &NodeArgs, login: Option<UserName>, exit: Option<&Exit>) -> String {
+    let told = exit.and_then(|exit| exit.display_name.as_ref());
+    if let Some(name) = told.or(args.name.as_ref().and_then(|name| name.display.as_ref())) {
+        return name.to_string();
+    }
+    let may_be_derived = |login: UserName| is_hashed_login(login) || login.as_str().contains('-');
+    login.filter(|login| !may_be_derived(*login)).map_or("decury".to_owned(), |login| login.to_string())
 }
 
 /// Puts the client's own words before those of the node.

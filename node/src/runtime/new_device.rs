@@ -23,7 +23,7 @@ pub(super) fn adopt(
     directory: Option<&Path>,
 ) -> Result<(), RunError> {
     let directory = directory.ok_or(identity::IdentityError::Memory)?;
-    print_status(&format!("asking the other computer of {} for the key", code.name));
+    print_status("asking your other computer for the key");
     let welcome =
         ask(args.bind, code, |digits| print_status(&format!("on that computer, type: !device {digits}")))?;
     keep(args, code, welcome, directory)
