@@ -7,6 +7,9 @@ use decury_model::GroupSummary;
 
 use super::model::Model;
 
+pub(super) const NO_ONE_NEARBY: &str = "no one else is nearby yet; people appear when they start Decury in this network\n\
+    (if they have, send them a group's !invite, or let firewalls allow UDP at the ports 7467 and 7468)";
+
 /// The users and groups of the last list.
 #[derive(Debug, Default)]
 pub(super) struct NearbyLines(Option<(BTreeSet<UserName>, BTreeSet<GroupName>)>);
@@ -22,11 +25,7 @@ impl NearbyLines {
         let now = (users.iter().copied().collect(), groups.iter().map(|group| group.name).collect());
         let before = self.0.replace(now);
         if before.is_none() && users.is_empty() {
-            return Some(
-                "no one else is nearby yet; people appear when they start Decury in this network\n\
-                 (if they have, send them a group's !invite, or let firewalls allow UDP at the ports 7467 and 7468)"
-                    .into(),
-            );
+            return Some(NO_ONE_NEARBY.to_owned());
         }
         let (had_users, had_groups) = before.unwrap_or_default();
         let is_member = |user: &UserName| model.groups().any(|(_, group)| group.members.contains(user));

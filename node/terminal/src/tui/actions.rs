@@ -11,7 +11,7 @@ use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
 use super::requests::Asked;
 use super::viewport::Viewport;
-use super::{App, Output, Purpose, menus};
+use super::{App, Output, Purpose, details, menus};
 use crate::line_editor::line_history::LINE_MAX;
 
 impl App {
@@ -53,9 +53,12 @@ impl App {
             Action::Person(user) => self.show(menus::person(&self.state, user)),
             Action::Answer(number) => {
                 let notice = self.state.scene.notices.iter().find(|notice| notice.number == number);
-                self.overlay = notice.map(menus::question).map(Overlay::Menu);
+                self.overlay = notice.map(|notice| Overlay::Menu(menus::question(&self.state, notice)));
             }
             Action::Receipts(text) => self.overlay = Some(Overlay::sheet("Who has the message", text)),
+            Action::Details => {
+                self.overlay = details::of_group(&self.state).map(|text| Overlay::sheet("Group info", text))
+            }
             Action::Ask(question) => self.ask(question),
             Action::Answered(text) => self.take_typed_answer(text),
             Action::Alerts => self.show(menus::alerts(&self.state)),

@@ -9,7 +9,8 @@ use decury_model::{
 
 use super::overlay::{Action, Kind, Menu, Overlay, Question};
 use super::requests::Asked;
-use super::{App, Output, menus};
+use super::{App, Output, menus, search};
+use crate::nearby_lines::NO_ONE_NEARBY;
 use crate::status_lines::entrance;
 
 impl App {
@@ -29,8 +30,9 @@ impl App {
         let is_notice = matches!(event, SessionEvent::Notice { .. });
         let asked = event.re().and_then(|re| self.requests.answer(re, is_notice));
         self.react_to(event);
-        let is_stored = matches!(event, SessionEvent::View { .. }) && !is_about_key;
-        if !is_stored && !asked.is_some_and(|asked| self.take_answer(asked, event)) {
+        // The header and the details say who is here.
+        let is_presence = matches!(event, SessionEvent::View { .. }) && !is_about_key;
+        if !is_presence && !asked.is_some_and(|asked| self.take_answer(asked, event)) {
             self.tell(event, words);
         }
     }
@@ -74,10 +76,9 @@ impl App {
         match (asked, event) {
             (Asked::Search, SessionEvent::Found { messages, .. }) => {
                 if let Some(Overlay::Menu(menu @ Menu { kind: Kind::Search, .. })) = &mut self.overlay {
-                    menu.items = menus::found(&self.state, messages);
+                    menu.items = search::results(&self.state, messages, &menu.searched);
                     menu.index = 0;
-                    menu.intro =
-                        if messages.is_empty() { "No stored message contains that." } else { "" }.to_owned();
+                    menu.intro = if messages.is_empty() { "No messages found." } else { "" }.to_owned();
                     self.refill();
                 }
             }
@@ -119,7 +120,7 @@ impl App {
         let is_answer = event.re().is_some();
         match (event, words) {
             (SessionEvent::Found { messages, .. }, None) => {
-                self.show(Menu::new(Kind::Answer, "Found", "", menus::found(&self.state, messages)));
+                self.show(Menu::new(Kind::Answer, "Found", "", search::results(&self.state, messages, "")));
             }
             (SessionEvent::History { chat, messages, .. }, None) => {
                 self.switch(*chat);
@@ -162,6 +163,10 @@ impl App {
             }
             (_, None) | (SessionEvent::Current { .. } | SessionEvent::Talking { .. }, _) => {}
             (SessionEvent::Joined { .. } | SessionEvent::Titled { .. }, _) => {}
+            // The list and the switcher show who is nearby. Until anyone is, the words have advice.
+            (SessionEvent::Nearby { users, .. }, _) if !users.is_empty() => {
+                self.notices.remove(NO_ONE_NEARBY)
+            }
             // The first screen says how to begin.
             (SessionEvent::Ready { .. }, _)
                 if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers => {}
@@ -208,15 +213,17 @@ impl App {
     }
 
     fn show_code(&mut self, words: String, text: &str) {
+        let words = self.state.with_labels(&words);
         self.overlay = Some(Overlay::Code { words, text: text.to_owned(), shows_text: false });
     }
 }
 
-/// Whether a notice only says that the user's computers work together as they should.
+/// Whether a notice only says that computers work together as they should.
 fn is_routine(notice: &Notice) -> bool {
     match notice {
         Notice::Device(notice) => matches!(notice, DeviceNotice::Following(..) | DeviceNotice::SignedIn),
         Notice::Synced(progress) => progress.source.is_none(),
+        Notice::PeerBack { .. } => true,
         _ => false,
     }
 }

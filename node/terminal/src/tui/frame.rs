@@ -1,7 +1,5 @@
 //! Lays the screen out, and draws the panes around the conversation.
 
-use std::collections::BTreeSet;
-
 use decury::base::id::UserName;
 use decury_model::Chat;
 use decury_model::rows::Key;
@@ -14,8 +12,8 @@ use ratatui::widgets::Widget as _;
 
 use super::log::{is_link, summary, welcome};
 use super::overlay::{Action, Areas};
-use super::state::counted;
-use super::wrap::{colour_of, cut, width, wrap};
+use super::state::{away, counted};
+use super::wrap::{colour_of, cut, draw_row, width, wrap};
 use super::{App, Purpose, SIZE_MIN, order};
 
 /// The columns from which the list of conversations is shown, and that of the members.
@@ -74,7 +72,7 @@ impl App {
     fn prompt(&self, columns: u16) -> String {
         let name = match self.state.open {
             None => String::new(),
-            Some(Chat::Group(group)) => format!("#{group}"),
+            Some(chat @ Chat::Group(_)) => self.state.label(chat),
             Some(Chat::User(user)) => format!("@{}", self.state.name(user)),
         };
         format!(" {}> ", cut(&name, usize::from(columns / 3)))
@@ -86,7 +84,7 @@ impl App {
         let short = |words: String| Line::raw(cut(&words, columns));
         let mut rows = Vec::new();
         if let Some(flash) = &self.flash {
-            let words = Span::raw(format!(" {}", flash.text));
+            let words = Span::raw(format!(" {}", self.state.with_labels(&flash.text)));
             rows = wrap(&[if flash.is_error { words.red().bold() } else { words }], columns, 1);
             rows.truncate(usize::from(screen.height / 3));
         }
@@ -98,7 +96,7 @@ impl App {
             (Some(Purpose::Edit(..)), _) => Some(short(" ╭ Edit your message".to_owned()).cyan()),
             (None, knock) => knock.and_then(|(notice, name)| {
                 let words = format!(" F3: {name} wants to join {}", self.state.label(notice.chat?));
-                Some(short(words).yellow().bold())
+                Some(short(words).cyan().bold())
             }),
         });
         rows
@@ -169,7 +167,7 @@ impl App {
         }
         for (rows, area) in [(self.list(list), list), (self.members(members.width.into()), members)] {
             for ((row, action), area) in rows.into_iter().zip(area.rows()) {
-                row.render(area, buffer);
+                draw_row(&row, area, buffer);
                 self.areas.clicks.extend(action.map(|action| (area, action)));
             }
         }
@@ -183,7 +181,7 @@ impl App {
         let [header, banner, log] = middle.layout(&Layout::vertical(heights));
         Text::from(notices).render(banner, buffer);
         self.areas.clicks.push((banner, Action::Notices));
-        self.header(header.width.into(), has_members).render(header, buffer);
+        draw_row(&self.header(header.width.into(), has_members), header, buffer);
         self.areas.clicks.push((header, Action::Menu));
         self.areas.log = log;
         if let Some(group) = self.state.group().filter(|_| self.shows_order) {
@@ -195,7 +193,7 @@ impl App {
             self.areas.links = self.log().links(log);
         }
         for ((id, row), area) in rows.into_iter().zip(log.rows().rev()) {
-            row.render(area, buffer);
+            draw_row(&row, area, buffer);
             self.areas.clicks.extend(id.map(|id| (area, Action::Choose(id))));
             self.areas.messages.extend(id.map(Key::Message));
         }
@@ -208,13 +206,13 @@ impl App {
         let mut facts: Vec<String> = Vec::new();
         let name = match state.open {
             None => {
-                facts.extend(state.model.me().map(|me| format!("you are {}", state.model.name(me))));
+                facts.extend(state.model.me().map(|me| format!("you are {}", state.name(me))));
                 "Decury".to_owned()
             }
             Some(Chat::User(user)) => {
                 facts.push("private".to_owned());
                 facts.extend(state.is_blocked(user).then(|| "blocked".to_owned()));
-                state.model.name(user)
+                state.name(user)
             }
             Some(Chat::Group(name)) => {
                 match state.group().map(|group| (group.membership, group)) {
@@ -224,6 +222,8 @@ impl App {
                     Some((Membership::Invited, _)) => facts.push("waiting for a member to answer".to_owned()),
                     Some((Membership::Member, group)) => {
                         facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
+                        let away = away(group).len();
+                        facts.extend((!has_members && away > 0).then(|| format!("{away} away")));
                         facts.push(if group.is_secret { "by invitation" } else { "open to all" }.to_owned());
                         match group.members.iter().filter_map(|user| state.person(*user)?.host).count() {
                             0 => {}
@@ -231,19 +231,18 @@ impl App {
                             visitors => facts.push(format!("{visitors} visitors")),
                         }
                         facts.extend(state.join_links.contains(&name).then(|| "visitors may ask".to_owned()));
-                        facts.push(group.order.to_string());
+                        facts.extend(self.shows_order.then(|| group.order.to_string()));
                     }
                 }
-                state.group().and_then(|group| group.title.as_ref()).map_or(format!("#{name}"), |title| {
-                    format!("#{name} {}", cut(title.as_str(), columns / 3))
-                })
+                cut(&state.label(Chat::Group(name)), columns / 2)
             }
         };
         // The list is drawn by now. It may be folded away, or longer than the window.
         let is_listed = |chat| {
             self.areas.clicks.iter().any(|(area, action)| !area.is_empty() && *action == Action::Open(chat))
         };
-        let hidden = self.listed().into_iter().filter(|chat| Some(*chat) != state.open && !is_listed(*chat));
+        let chats = state.scene.conversations.iter().map(|it| it.chat);
+        let hidden = chats.filter(|chat| Some(*chat) != state.open && !is_listed(*chat));
         let unread: usize = hidden.map(|chat| state.unread(chat).count).sum();
         let elsewhere = if unread > 0 { format!(" {} unread ", counted(unread)) } else { String::new() };
         let room = columns - elsewhere.len();
@@ -264,31 +263,30 @@ impl App {
                 0 if !self.drafts.contains_key(&Some(chat)) => "".into(),
                 0 => "✎".dim(),
                 _ if unread.mentions > 0 || matches!(chat, Chat::User(_)) => {
-                    format!("@{}", counted(unread.count)).yellow().bold()
+                    format!("@{}", counted(unread.count)).cyan().bold()
                 }
                 _ => counted(unread.count).bold(),
             };
             let row = sides(if unread.count > 0 { name.bold() } else { name }, count, columns);
             (if is_open { row.reversed() } else { row }, Some(Action::Open(chat)))
         };
-        let (groups, private): (Vec<_>, Vec<_>) =
-            self.listed().into_iter().partition(|chat| matches!(chat, Chat::Group(_)));
-        let nearby = state.scene.nearby.iter().map(|group| {
-            let name = state.label(group.chat);
-            let row = sides(format!(" {name}").into(), format!("{} here", group.members).dim(), columns);
-            (row, Some(Action::Run(format!("!j {name}"))))
-        });
-        let parts: [(&str, Vec<Row>); 3] = [
-            ("Groups", groups.into_iter().map(own).collect()),
-            ("Private", private.into_iter().map(own).collect()),
-            ("Nearby", nearby.collect()),
-        ];
-        let mut rows = Vec::new();
-        for (heading, part) in
-            parts.into_iter().filter(|(heading, part)| *heading == "Groups" || !part.is_empty())
-        {
-            rows.push((Line::raw(format!(" {heading}")).dim(), Some(Action::Switcher)));
-            rows.extend(part);
+        let heading = |words| (Line::raw(words).dim(), Some(Action::Switcher));
+        let mut rows = vec![heading(" Chats")];
+        let listed = self.listed();
+        rows.extend(listed.iter().copied().map(own));
+        let mut strangers = state.strangers_nearby();
+        strangers.retain(|user| !listed.contains(&Chat::User(*user)));
+        if !state.scene.nearby.is_empty() || !strangers.is_empty() {
+            rows.push(heading(" Nearby"));
+        }
+        for group in &state.scene.nearby {
+            let name = format!(" {}", state.label(group.chat));
+            let row = sides(name.into(), format!("{} here", group.members).dim(), columns);
+            rows.push((row, Some(Action::Run(format!("!j {}", String::from(group.chat))))));
+        }
+        for user in strangers {
+            let row = sides(format!(" {}", state.name(user)).into(), "".into(), columns);
+            rows.push((row, Some(Action::Open(Chat::User(user)))));
         }
         let open = rows.iter().position(|(_, action)| *action == state.open.map(Action::Open));
         rows.split_off(open.map_or(0, |at| (at + 2).saturating_sub(area.height.into())).min(rows.len()))
@@ -316,9 +314,8 @@ impl App {
         };
         let mut here = group.members.clone();
         here.sort_unstable();
-        let away: BTreeSet<UserName> =
-            group.away.iter().map(|(user, _)| *user).chain(group.absent.iter().copied()).collect();
-        let mut rows = vec![(Line::raw(" Here").dim(), None)];
+        let away = away(group);
+        let mut rows = vec![(Line::raw(" Here").dim(), Some(Action::Details))];
         for user in here.iter().chain(&away) {
             if away.first() == Some(user) && !group.away.is_empty() {
                 rows.extend([(Line::default(), None), (Line::raw(" Away since").dim(), None)]);
@@ -326,7 +323,9 @@ impl App {
             rows.push(row(user));
             if let Some(host) = state.person(*user).and_then(|it| it.host) {
                 let words = format!("   visitor of {}", state.name(host));
-                rows.extend(wrap(&[words.dim()], columns, 3).into_iter().map(|row| (row, None)));
+                rows.extend(
+                    wrap(&[words.dim()], columns, 3).into_iter().map(|row| (row, Some(Action::Details))),
+                );
             }
         }
         rows
@@ -335,7 +334,7 @@ impl App {
 
 /// Returns a row with one text at each end. The left one gives way.
 fn sides(left: Span<'static>, right: Span<'static>, columns: usize) -> Line<'static> {
-    let room = columns.saturating_sub(right.width() + 1);
+    let room = columns.saturating_sub(width(&right.content) + 1);
     let name = cut(&left.content, room.saturating_sub(1));
     let gap = " ".repeat(room.saturating_sub(width(&name)));
     Line::from_iter([Span::styled(name, left.style), gap.into(), right])

@@ -265,7 +265,7 @@ impl App {
     }
 
     fn step_through_list(&mut self, by: isize) {
-        let chats = Vec::from_iter(self.listed());
+        let chats = self.listed();
         let next = |at: usize| (at as isize + by).rem_euclid(chats.len() as isize) as usize;
         if let Some(chat) =
             chats.get(chats.iter().position(|chat| Some(*chat) == self.state.open).map_or(0, next))

@@ -18,9 +18,8 @@ use unicode_segmentation::UnicodeSegmentation as _;
 use super::picture::Link;
 use super::state::State;
 use super::viewport::{Anchor, Viewport, id_of};
-use super::wrap::{cell, colour_of, cut, rule, styled, width, wrap};
+use super::wrap::{cell, colour_of, cut, row_width, rule, styled, width, wrap};
 use crate::file_lines::{progress, waiting_for};
-use crate::status_lines::marks;
 
 /// The columns of the time, and of the marks of delivery.
 const TIME: usize = 6;
@@ -174,7 +173,7 @@ impl<'a> Log<'a> {
         };
         if block == viewport.items.len() && viewport.has_end() {
             for (_, words) in state.group().into_iter().flat_map(|group| &group.held) {
-                rows.extend(wrap(&[format!("┄ {words} ┄").yellow()], columns, 2));
+                rows.extend(wrap(&[format!("┄ {words} ┄").dim()], columns, 2));
             }
         }
         rows
@@ -192,9 +191,10 @@ impl<'a> Log<'a> {
         }
         rows.extend(match &item.content {
             Content::Message(message) => self.message(item, message),
-            Content::System(words) => wrap(&[format!("    · {words}").dim()], columns, TIME),
-            Content::Gap(words) => wrap(&[format!("    ! {words}").yellow()], columns, TIME),
-            Content::UnreadMarker => vec![rule("new", columns).red()],
+            Content::System(words) | Content::Gap(words) => {
+                wrap(&[format!("    · {words}").dim()], columns, TIME)
+            }
+            Content::UnreadMarker => vec![rule("new", columns).cyan()],
         });
         rows
     }
@@ -207,7 +207,7 @@ impl<'a> Log<'a> {
         let name = self.state.name(message.author);
         let gap = " ".repeat(self.names.saturating_sub(width(&name)) + 2);
         let mut spans = vec![
-            if has(Flag::Mention) { time.yellow().reversed() } else { time.dim() },
+            if has(Flag::Mention) { time.cyan().reversed() } else { time.dim() },
             if is_chosen { "▸".bold() } else { " ".into() },
             Span::styled(name + &gap, colour_of(message.author)),
         ];
@@ -231,7 +231,7 @@ impl<'a> Log<'a> {
                 None => spans.extend(styled(message)),
             },
         }
-        spans.push(marks(false, has(Flag::NotUniform), !has(Flag::Unproven)).yellow());
+        spans.extend(has(Flag::Unproven).then(|| " (unverified)".yellow()));
         spans.extend(has(Flag::Edited).then(|| " (edited)".dim()));
         for (emoji, users) in &message.reactions {
             spans.push(format!("  {emoji}\u{a0}{}", users.len()).cyan());
@@ -240,7 +240,7 @@ impl<'a> Log<'a> {
         if let Some((last, delivery)) =
             rows.last_mut().zip(message.delivery).filter(|_| !has(Flag::Withdrawn))
         {
-            let gap = " ".repeat((self.columns + 1 - MARK).saturating_sub(last.width()));
+            let gap = " ".repeat((self.columns + 1 - MARK).saturating_sub(row_width(last)));
             last.extend([gap.into(), mark(delivery)]);
         }
         rows.into_iter().map(|row| if is_chosen { row.reversed() } else { row }).collect()
@@ -281,7 +281,9 @@ impl<'a> Log<'a> {
             (FileState::Complete, Some(by)) => format!("\n{by} has it"),
             (_, Some(_)) => String::new(),
             (FileState::Offered, None) if is_mine && file.path.is_some() => String::new(),
-            (FileState::Offered, None) => format!("  {}Enter: get", if is_chosen { "" } else { "Tab, " }),
+            (FileState::Offered, None) => {
+                format!("  {}Enter: download", if is_chosen { "" } else { "Tab, " })
+            }
             (FileState::Complete, None) => {
                 file.path.as_ref().map_or(String::new(), |path| format!("\nsaved as {path}"))
             }

@@ -1,15 +1,13 @@
 //! What each menu offers. Most items stand for a command that the user could type.
 
-use std::collections::BTreeSet;
-
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury_model::journal_record::FoundMessage;
-use decury_model::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
+use decury_model::timeline::{Delivery, Flag, Membership, Message, Standing};
 use decury_model::{Alerts, Chat, FileState, NoticeChoice, fold};
 
+use super::details;
 use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
-use super::state::{State, counted};
+use super::state::{State, away, counted};
 use crate::lists::receipt_line;
 
 const EMOJI: [&str; 6] = ["👍", "❤️", "😂", "😮", "😢", "👎"];
@@ -19,7 +17,7 @@ Enter        send; Alt-Enter or Ctrl-J begins a new line
 Ctrl-K       another conversation; Alt-↑ and Alt-↓ go through them
 F5, Alt-A    the next unread messages
 Tab          complete; in an empty line, choose a message with ↑ ↓,
-             then Enter: reply, react, edit, copy, get its file
+             then Enter: reply, react, edit, copy, download
 PgUp, PgDn   scroll; Esc goes back to the end
 Ctrl-F       search all conversations
 F2           how the messages found their order
@@ -41,28 +39,31 @@ fn run(label: &str, line: String) -> (String, Action) {
 }
 
 /// Returns the conversations, groups and people that fit a query. Those with unread messages come first.
-pub(super) fn conversations(state: &State, listed: BTreeSet<Chat>, query: &str) -> Items {
-    let mut listed = Vec::from_iter(listed);
+pub(super) fn conversations(state: &State, mut listed: Vec<Chat>, query: &str) -> Items {
+    let wanted = fold(query.trim().trim_start_matches('@'));
+    let fits =
+        |chat: Chat| fold(&state.label(chat)).contains(&wanted) || String::from(chat).contains(&wanted);
+    let mut items = Items::new();
     listed.sort_by_key(|&chat| (state.open == Some(chat), state.unread(chat).count == 0));
-    let own = listed.iter().map(|&chat| {
-        let mut label = if let Chat::User(user) = chat { state.model.name(user) } else { state.label(chat) };
-        if let Some(title) = state.conversation(chat).and_then(|it| it.group.as_ref()?.title.as_ref()) {
-            label += &format!(" · {title}");
-        }
+    for &chat in listed.iter().filter(|chat| fits(**chat)) {
+        let mut label = state.label(chat);
         if let unread @ 1.. = state.unread(chat).count {
             label += &format!(" · {} new", counted(unread));
         }
-        (label, Action::Open(chat))
-    });
-    let groups = state.scene.nearby.iter().map(|group| {
-        let name = state.label(group.chat);
-        run(&format!("{name} · nearby, {} here", group.members), format!("!j {name}"))
-    });
-    let users = state.model.known_users().filter(|user| !listed.contains(&Chat::User(*user)));
-    let users = users.map(|user| (state.model.name(user), Action::Open(Chat::User(user))));
-    let wanted = fold(query.trim().trim_start_matches('@'));
-    let mut items: Items =
-        own.chain(groups).chain(users).filter(|(label, _)| fold(label).contains(&wanted)).collect();
+        items.push((label, Action::Open(chat)));
+    }
+    for group in state.scene.nearby.iter().filter(|group| fits(group.chat)) {
+        let label = format!("{} · nearby, {} here", state.label(group.chat), group.members);
+        items.push(run(&label, format!("!j {}", String::from(group.chat))));
+    }
+    for user in state.model.known_users() {
+        let chat = Chat::User(user);
+        // A key has a marked name until the user accepts it.
+        let is_former = state.is_continued(chat) || (user.is_marked() && state.person(user).is_none());
+        if fits(chat) && !listed.contains(&chat) && !is_former {
+            items.push((state.name(user), Action::Open(chat)));
+        }
+    }
     let is_offered = |chat| listed.contains(&chat) || state.scene.nearby.iter().any(|it| it.chat == chat);
     match query.trim().trim_start_matches('#').parse::<GroupName>() {
         Ok(group) if !is_offered(Chat::Group(group)) => items.extend([
@@ -74,18 +75,6 @@ pub(super) fn conversations(state: &State, listed: BTreeSet<Chat>, query: &str) 
     items
 }
 
-/// Returns the results of a search, the latest first.
-pub(super) fn found(state: &State, messages: &[FoundMessage]) -> Items {
-    let item = |FoundMessage { chat, message }: &FoundMessage| {
-        let time = state.local(message.text.written_at.unwrap_or(message.at)).strftime("%e %b %H:%M");
-        let sign = if matches!(chat, Chat::User(_)) { "@" } else { "" };
-        let (author, text) = message.quote().said?;
-        let label = format!("{time} {sign}{} {}: {text}", state.label(*chat), state.name(author));
-        Some((label, Action::Jump(*chat, message.id)))
-    };
-    messages.iter().rev().filter_map(item).collect()
-}
-
 pub(super) fn reactions(state: &State, id: MessageId, typed: &str) -> Items {
     if !typed.trim().is_empty() {
         return vec![run(typed, format!("!react {id} {typed}"))];
@@ -93,7 +82,7 @@ pub(super) fn reactions(state: &State, id: MessageId, typed: &str) -> Items {
     let reactions = state.viewport.message(id).into_iter().flat_map(|message| &message.reactions);
     let has_own = reactions.flat_map(|(_, users)| users).any(|user| Some(*user) == state.model.me());
     let usual = EMOJI.map(|emoji| run(emoji, format!("!react {id} {emoji}")));
-    usual.into_iter().chain(has_own.then(|| run("Take mine back", format!("!react {id} -")))).collect()
+    usual.into_iter().chain(has_own.then(|| run("Remove my reaction", format!("!react {id} -")))).collect()
 }
 
 pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
@@ -103,12 +92,12 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
         // The user's own file may be on another computer.
         let is_offered_here = is_mine && message.file.as_ref().is_some_and(|file| file.path.is_some());
         items.extend(match here.state {
-            FileState::Running => Some(run("Stop getting the file", format!("!cancel {number}"))),
+            FileState::Running => Some(run("Cancel the download", format!("!cancel {number}"))),
             FileState::Offered if is_offered_here => {
                 Some(run("Stop offering the file", format!("!cancel {number}")))
             }
             FileState::Complete => None,
-            _ => Some(item("Get the file", Action::Fetch(number))),
+            _ => Some(item("Download", Action::Fetch(number))),
         });
     }
     if let Some(invitation) = &message.invitation {
@@ -131,17 +120,13 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
     } else if state.joined_group().is_some() {
         items.push(run("See who has it", format!("!info {id}")));
     }
-    let mut reactions = Vec::new();
-    for (emoji, users) in &message.reactions {
-        reactions.extend(users.iter().map(|user| format!("{emoji}\u{a0}{}", state.name(*user))));
-    }
-    Menu::new(Kind::Plain, summary(state, id), reactions.join("  "), items)
+    Menu::new(Kind::Plain, summary(state, id), details::of_message(state, message), items)
 }
 
 pub(super) fn person(state: &State, user: UserName) -> Menu {
-    let name = state.model.name(user);
+    let name = state.name(user);
     let mut items = vec![
-        item("Write in private", Action::Open(Chat::User(user))),
+        item("Send a message", Action::Open(Chat::User(user))),
         run("Compare codes", format!("!verify {user}")),
     ];
     for conversation in &state.scene.conversations {
@@ -150,43 +135,50 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
         };
         if !group.members.contains(&user) && group.away.iter().all(|(away, _)| *away != user) {
             let name = state.label(conversation.chat);
-            items.push(run(&format!("Invite to {name}"), format!("!invite {name} @{user}")));
+            items.push(run(
+                &format!("Invite to {name}"),
+                format!("!invite {} @{user}", String::from(conversation.chat)),
+            ));
         }
+    }
+    for earlier in state.all_conversations().filter(|it| it.continues_in == Some(Chat::User(user))) {
+        items.push(item("Earlier messages", Action::Open(earlier.chat)));
     }
     items.push(match state.is_blocked(user) {
         true => run("Unblock", format!("!unblock {user}")),
         false => run("Block", format!("!block {user}")),
     });
     items.extend(state.joined_group().filter(|(_, group)| group.is_secret).map(|(group, _)| {
-        let question = format!("Remove {name} from #{group}?");
+        let question = format!("Remove {name} from {}?", state.label(Chat::Group(group)));
         item("Remove from the group", Action::Confirm(question, format!("!remove {user}")))
     }));
     Menu::new(Kind::Plain, name, "", items)
 }
 
 /// Offers the choices of a notice. The first item is the harmless one, because the user may be about to press Enter.
-pub(super) fn question(notice: &Standing) -> Menu {
+pub(super) fn question(state: &State, notice: &Standing) -> Menu {
     let choices = notice.choices.iter().map(|NoticeChoice { label, command }| match command.ends_with(' ') {
         true => item(label, Action::Begin(command.clone())),
         false => run(label, command.clone()),
     });
     let items = [item("Decide later", Action::Close)].into_iter().chain(choices).collect();
     let kind = Kind::Standing(notice.number);
-    match knock(notice) {
+    match knock(state, notice) {
         Some(intro) => Menu::new(kind, "A visitor", intro, items),
-        None => Menu::new(kind, "A question", notice.text.clone(), items),
+        None => Menu::new(kind, "A question", notice.page_text.clone(), items),
     }
 }
 
 /// Describes the person who asks to join, if the notice is about one.
-fn knock(notice: &Standing) -> Option<String> {
+fn knock(state: &State, notice: &Standing) -> Option<String> {
     let (name, seat) = notice.knock.as_ref()?;
-    let (user, group) = (notice.user?, notice.chat?.group()?);
-    Some(match seat {
-        None => format!("{name} wants to join #{group} as {user}."),
+    let group = state.label(notice.chat?);
+    Some(match *seat {
+        None => format!("{name} wants to join {group}."),
         Some(seat) => format!(
-            "{name} wants to join #{group}, and has the name of your visitor {seat}. Admit gives that seat back, \
-             with its groups and private messages. Someone else joins as {user}."
+            "{name} wants to join {group}, and has the name of your visitor {}. Admit makes this person that \
+             visitor, with the groups and private messages.",
+            state.name(seat)
         ),
     })
 }
@@ -195,7 +187,7 @@ fn knock(notice: &Standing) -> Option<String> {
 fn answering(state: &State, notice: &Standing) -> (String, Action) {
     let label = match (&notice.knock, notice.user) {
         (Some((name, _)), _) => format!("Answer {name}"),
-        (None, Some(user)) => format!("Answer the question about {}", state.model.short_name(user)),
+        (None, Some(user)) => format!("Answer the question about {}", state.name(user)),
         (None, None) => "Answer the question".to_owned(),
     };
     item(&label, Action::Answer(notice.number))
@@ -231,7 +223,8 @@ pub(super) fn alerts(state: &State) -> Menu {
         let mark = if choice == present { " ✓" } else { "" };
         run(&format!("{label}{mark}"), format!("!notify {} {target}", choice.as_ref()))
     });
-    Menu::new(Kind::Plain, format!("Notifications {target}"), "", items.into())
+    let name = conversation.map(|it| state.label(it.chat)).unwrap_or_default();
+    Menu::new(Kind::Plain, format!("Notifications {name}"), "", items.into())
 }
 
 /// Returns all that concerns the open conversation, and the program.
@@ -240,24 +233,26 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
     let questions = state.scene.notices.iter().filter(|notice| !notice.choices.is_empty());
     let mut items: Items = questions.map(|notice| answering(state, notice)).collect();
     match (state.open, state.joined_group()) {
-        (_, Some((group, Group { members, absent, .. }))) => {
+        (_, Some((group, its))) => {
+            let name = state.label(Chat::Group(group));
             items.extend([
                 run("Invite someone who has Decury", "!invite".to_owned()),
                 run("Let phones and browsers in", "!visitors on".to_owned()),
                 run("Let them in with HTTPS", "!visitors on --https".to_owned()),
                 begin("Send a file", &format!("!send #{group} ")),
-                begin("Set the title", "!topic "),
+                begin("Rename the group", "!topic "),
+                item("Group info", Action::Details),
             ]);
             if state.join_links.contains(&group) {
-                items.push(run("Let no more visitors in", "!visitors off".to_owned()));
+                items.push(run("Turn off the code for visitors", "!visitors off".to_owned()));
             }
-            let others = members.iter().chain(absent).filter(|user| Some(**user) != state.model.me());
-            items.extend(
-                others.map(|user| (format!("Member: {}", state.model.name(*user)), Action::Person(*user))),
-            );
+            let away = away(its);
+            let others = its.members.iter().chain(&away).filter(|user| Some(**user) != state.model.me());
+            items
+                .extend(others.map(|user| (format!("Member: {}", state.name(*user)), Action::Person(*user))));
             items.push(item(
-                &format!("Leave #{group}"),
-                Action::Confirm(format!("Leave #{group}?"), "!e".to_owned()),
+                &format!("Leave {name}"),
+                Action::Confirm(format!("Leave {name}?"), "!e".to_owned()),
             ));
         }
         (Some(Chat::User(user)), _) => {

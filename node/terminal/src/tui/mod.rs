@@ -11,6 +11,7 @@
 
 mod actions;
 pub mod attached;
+mod details;
 pub mod display;
 mod draft;
 mod events;
@@ -24,12 +25,14 @@ mod order;
 mod overlay;
 mod picture;
 mod requests;
+mod search;
 mod state;
 pub mod threads;
 mod upkeep;
 mod viewport;
 mod wrap;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -215,7 +218,7 @@ impl App {
         if let Some((knock, _)) = self.state.knocks().find(|(knock, _)| knock.number > last_knock) {
             self.outputs.push_back(Output::Bell);
             if self.draft.text().is_empty() && matches!(self.overlay, None | Some(Overlay::Code { .. })) {
-                self.overlay = Some(Overlay::Menu(menus::question(knock)));
+                self.overlay = Some(Overlay::Menu(menus::question(&self.state, knock)));
             }
         }
     }
@@ -267,10 +270,16 @@ impl App {
         }
     }
 
-    /// Returns the conversations of the list: those of the scene, the open one, and the private ones with a draft.
-    fn listed(&self) -> BTreeSet<Chat> {
-        let begun = self.drafts.keys().flatten().copied().filter(|chat| matches!(chat, Chat::User(_)));
-        self.state.scene.conversations.iter().map(|it| it.chat).chain(self.state.open).chain(begun).collect()
+    /// Returns the list, the latest first: the scene's conversations, the open one, and the private ones with a draft.
+    fn listed(&self) -> Vec<Chat> {
+        let state = &self.state;
+        let present = state.scene.conversations.iter().filter(|it| it.continues_in.is_none());
+        let mut chats: BTreeSet<Chat> = present.map(|it| it.chat).collect();
+        chats.extend(state.open);
+        chats.extend(self.drafts.keys().flatten().filter(|chat| matches!(chat, Chat::User(_))));
+        let mut chats = Vec::from_iter(chats);
+        chats.sort_by_cached_key(|&chat| Reverse(state.conversation(chat).and_then(|it| it.latest_at)));
+        chats
     }
 
     /// Lines come last, so that the node knows what is read before it quits.

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use decury_model::timeline::Standing;
 use ratatui::style::Stylize as _;
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use super::state::State;
 use super::wrap::{rule, wrap};
@@ -13,6 +13,20 @@ const NEWS_MAX: usize = 200;
 /// The microseconds after which news leaves the banner, and after which a user who types has seen it.
 const SHOWN_FOR: u64 = 20_000_000;
 const SEEN_AFTER: u64 = 2_000_000;
+/// The kinds of notices which say that the wrong person may read along, or that messages may be lost.
+const DANGERS: [&str; 9] = [
+    "key_changed",
+    "key_retired",
+    "key_conflict",
+    "own_key_retired",
+    "own_key_refused",
+    "rekey_awaited",
+    "left_out",
+    "device_asks",
+    "store_trouble",
+];
+/// Those which only say who is not here. The header shows that.
+const ABSENCES: [&str; 2] = ["peer_suspected", "alone"];
 
 #[derive(Debug, Default)]
 pub(super) struct Notices {
@@ -53,12 +67,12 @@ impl Notices {
     /// Returns at most `room` rows of notices, and a line that counts the others.
     pub(super) fn banner(&self, state: &State, columns: usize, room: usize) -> Vec<Line<'static>> {
         let lasting = standing(state).filter(|it| !self.hidden.contains(&it.number));
-        let lasting = lasting.map(|notice| format!("! {}", notice.text).yellow());
+        let lasting = lasting.map(|notice| in_banner(state, notice));
         let is_fresh = |at| state.open.is_none() || state.now < at + SHOWN_FOR;
         let fresh = self.news.range(..self.unseen).filter(|(at, _)| is_fresh(at));
         let mut others = standing(state).count() + self.unseen;
         let mut rows = Vec::new();
-        for words in lasting.chain(fresh.map(|(_, text)| format!("· {text}").into())) {
+        for words in lasting.chain(fresh.map(|(_, text)| format!("· {}", state.with_labels(text)).into())) {
             let its = wrap(&[words], columns, 2);
             if room == 0 || (rows.len() + its.len() > room && !rows.is_empty()) {
                 break;
@@ -81,17 +95,33 @@ impl Notices {
     pub(super) fn listed(&self, state: &State) -> String {
         let mut text = String::new();
         for notice in state.scene.notices.iter().rev() {
-            text += &format!("now   {}\n", notice.text);
+            text += &format!("now   {}\n", worded(state, notice));
         }
         for (at, news) in &self.news {
+            let news = state.with_labels(news);
             text += &format!("{} {}\n", state.local(*at).strftime("%H:%M"), news.replace('\n', "\n      "));
         }
         if text.is_empty() { "There are no notices.".to_owned() } else { text }
     }
 }
 
-/// Returns the standing notices, the latest first, except knocks and those of another conversation.
+/// Words a notice. A question needs no commands, because the menu has its answers.
+fn worded(state: &State, notice: &Standing) -> String {
+    if notice.choices.is_empty() {
+        state.with_labels(&notice.text)
+    } else {
+        format!("{} Press F3 to answer.", notice.page_text)
+    }
+}
+
+fn in_banner(state: &State, notice: &Standing) -> Span<'static> {
+    let words = worded(state, notice);
+    if DANGERS.contains(&notice.kind) { format!("! {words}").yellow() } else { format!("· {words}").into() }
+}
+
+/// Returns the standing notices, the latest first, except knocks, absences and those of another conversation.
 fn standing(state: &State) -> impl Iterator<Item = &Standing> {
     let is_here = |chat| state.open == Some(chat) || state.conversation(chat).is_none();
-    state.scene.notices.iter().rev().filter(move |it| it.knock.is_none() && it.chat.is_none_or(is_here))
+    let notices = state.scene.notices.iter().rev().filter(move |it| it.chat.is_none_or(is_here));
+    notices.filter(|it| it.knock.is_none() && !ABSENCES.contains(&it.kind))
 }

@@ -13,7 +13,8 @@ use ratatui::text::{Line, Text};
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
 
 use super::picture::Link;
-use super::wrap::{cut, width, wrap};
+use super::search::marked;
+use super::wrap::{cut, draw_row, row_width, width, wrap};
 
 /// The columns of the text beside a QR code.
 const BESIDE_MIN: usize = 22;
@@ -52,6 +53,7 @@ pub(super) enum Action {
     /// Opens the choices about notifications, or about the user's computers and data.
     Alerts,
     Computers,
+    Details,
     FirstUnread,
     Notices,
     Switcher,
@@ -170,12 +172,9 @@ impl Menu {
         let room = usize::from(inner.height).saturating_sub(rows.len()).max(1);
         let shown = self.items.iter().enumerate().skip((self.index + 1).saturating_sub(room)).take(room);
         for ((at, (label, action)), area) in shown.zip(inner.rows().skip(rows.len())) {
-            let row = Line::raw(format!(
-                "{} {}",
-                if at == self.index { '▸' } else { ' ' },
-                cut(label, columns - 2)
-            ));
-            if at == self.index { row.reversed() } else { row }.render(area, buffer);
+            let text = format!("{} {}", if at == self.index { '▸' } else { ' ' }, cut(label, columns - 2));
+            let row = marked(&text, &self.searched);
+            draw_row(&if at == self.index { row.reversed() } else { row }, area, buffer);
             areas.clicks.push((area, action.clone()));
         }
         Text::from(rows).render(inner, buffer);
@@ -198,7 +197,7 @@ impl Overlay {
                 let columns = usize::from(buffer.area.width.min(100) - 4);
                 let rows: Vec<_> = text.lines().flat_map(|line| wrap(&[line.into()], columns, 4)).collect();
                 let more = rows.len().saturating_sub(usize::from(buffer.area.height) - 2);
-                let size = (rows.iter().map(Line::width).max().unwrap_or(0).max(30), rows.len());
+                let size = (rows.iter().map(row_width).max().unwrap_or(0).max(30), rows.len());
                 *top = more.min(*top);
                 let inner = frame(
                     buffer,

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::Chat;
 use decury_model::rows::{UNREAD_MAX, Unread};
 use decury_model::timeline::{Conversation, Group, Membership, Person, Scene, Standing};
+use decury_model::{Chat, ScreenNames};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
@@ -53,6 +53,13 @@ impl State {
         self.scene.people.iter().find(|person| person.user == user)
     }
 
+    /// Returns the people in reach who are in none of the user's groups.
+    pub(super) fn strangers_nearby(&self) -> Vec<UserName> {
+        let nearby =
+            self.scene.people.iter().filter(|it| it.is_nearby && it.route.is_none() && !it.is_blocked);
+        nearby.map(|it| it.user).filter(|user| self.model.me() != Some(*user)).collect()
+    }
+
     pub(super) fn is_blocked(&self, user: UserName) -> bool {
         self.person(user).is_some_and(|person| person.is_blocked)
     }
@@ -62,11 +69,43 @@ impl State {
         self.person(user).map_or_else(|| self.model.short_name(user), |person| person.name.clone())
     }
 
+    /// Names a conversation. A title keeps the `#`, so that no group can pass for a person.
     pub(super) fn label(&self, chat: Chat) -> String {
         match chat {
-            Chat::Group(group) => format!("#{group}"),
+            Chat::Group(group) => {
+                format!("#{}", self.title(chat).unwrap_or(group.as_str()).trim_start_matches('#'))
+            }
             Chat::User(user) => self.name(user),
         }
+    }
+
+    fn title(&self, chat: Chat) -> Option<&str> {
+        match self.all_conversations().find(|it| it.chat == chat) {
+            Some(conversation) => conversation.title.as_deref(),
+            None => self.scene.nearby.iter().find(|it| it.chat == chat)?.title.as_deref(),
+        }
+    }
+
+    /// Returns the present conversations and the former ones.
+    pub(super) fn all_conversations(&self) -> impl Iterator<Item = &Conversation> {
+        self.scene.conversations.iter().chain(&self.scene.former)
+    }
+
+    /// Whether a conversation is an earlier part of another one with the same person.
+    pub(super) fn is_continued(&self, chat: Chat) -> bool {
+        self.all_conversations().any(|it| it.chat == chat && it.continues_in.is_some())
+    }
+
+    /// Puts the screen's names into a sentence of line mode. Its commands keep their handles.
+    pub(super) fn with_labels(&self, sentence: &str) -> String {
+        let mut names = ScreenNames::default();
+        for person in &self.scene.people {
+            names.set_name(person.user, person.name.clone(), self.model.names());
+        }
+        for group in self.all_conversations().filter_map(|it| it.chat.group()) {
+            names.set_title(group, self.label(Chat::Group(group)));
+        }
+        names.reword(sentence)
     }
 
     /// Returns the notices about people in a browser who wait for an answer, each with the name that they have typed.
@@ -85,6 +124,11 @@ impl State {
         let then = self.local(at);
         then.strftime(if then.date() == self.local(self.now).date() { "%H:%M" } else { "%-d %b" }).to_string()
     }
+}
+
+/// Returns the members of a group who are not here.
+pub(super) fn away(group: &Group) -> BTreeSet<UserName> {
+    group.away.iter().map(|(user, _)| *user).chain(group.absent.iter().copied()).collect()
 }
 
 /// Formats a number of unread messages.

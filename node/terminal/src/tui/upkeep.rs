@@ -35,7 +35,7 @@ impl App {
                 "Make a backup",
                 "Choose a pass phrase. Without one, anyone who has the file can act as you.",
             ),
-            Question::SameAgain(_) => ("Make a backup", "Type the pass phrase again."),
+            Question::SameAgain(_) => ("Make a backup", "Repeat the pass phrase."),
             Question::BackupFile => ("Restore a backup", "Type the path of the file."),
             Question::PassPhraseOf(_) => (
                 "Restore a backup",

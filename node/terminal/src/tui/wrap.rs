@@ -3,7 +3,8 @@
 use decury::base::id::UserName;
 use decury_model::markup;
 use decury_model::timeline::Message;
-use ratatui::buffer::CellWidth as _;
+use ratatui::buffer::{Buffer, CellWidth as _};
+use ratatui::layout::Rect;
 use ratatui::style::{Color, Style, Stylize as _};
 use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation as _;
@@ -17,6 +18,8 @@ const GRAPHEME_MAX: usize = 64;
 pub(super) fn cell(grapheme: &str) -> &str {
     match grapheme {
         "\t" => "    ",
+        // The timeline isolates right-to-left names. Some terminals would draw these marks.
+        "\u{2068}" | "\u{2069}" => "",
         _ if grapheme.contains(char::is_control) => "",
         _ if grapheme.len() > GRAPHEME_MAX => "\u{fffd}",
         _ => grapheme,
@@ -24,8 +27,20 @@ pub(super) fn cell(grapheme: &str) -> &str {
 }
 
 /// Returns the columns of a text without control characters.
+///
+/// `ratatui` counts a ligature such as the Arabic lam-alef as one column, but each of its letters takes a cell.
 pub(super) fn width(text: &str) -> usize {
-    usize::from(text.cell_width())
+    text.graphemes(true).map(|grapheme| usize::from(grapheme.cell_width())).sum()
+}
+
+pub(super) fn row_width(row: &Line<'_>) -> usize {
+    row.iter().map(|span| width(&span.content)).sum()
+}
+
+/// Draws a row cell by cell. As a widget, it would lose a letter for each ligature.
+pub(super) fn draw_row(row: &Line<'_>, area: Rect, buffer: &mut Buffer) {
+    buffer.set_style(area, row.style);
+    buffer.set_line(area.x, area.y, row, area.width);
 }
 
 /// Breaks text into rows, at spaces where it can. All but the first are indented, so that none looks like a new message.

@@ -49,12 +49,12 @@ fn two_people_talk_react_and_exchange_a_file() {
 
     std::fs::write(&file, "north").unwrap();
     bob.types(&format!("!send lobby {}", file.display()));
-    ann.shows("Enter: get");
+    ann.shows("Enter: download");
     ann.press("\t\r\r");
     ann.shows("saved as");
     assert_eq!(std::fs::read_to_string(downloads.join("_map_ 2.txt")).unwrap(), "north");
     ann.press("\r\rthanks\r");
-    ann.shows("╭ bob: file: _map_ 2.txt");
+    ann.shows("╭ bob: _map_ 2.txt");
     ann.press(F2);
     ann.shows("bob-");
 
@@ -375,7 +375,7 @@ fn a_knock_is_answered_from_its_menu() {
     let (_, secret) = screen.lines().next().unwrap().split_once('#').unwrap();
     let mut pia = SocketPage::at(&format!("http://{address}"), secret.trim());
     pia.types(r#"{"knock":"Pia"}"#);
-    ann.shows("Pia wants to join #camp as pia.");
+    ann.shows("Pia wants to join #camp.");
     ann.press("\t\r");
     ann.shows("· 1 visitor");
     ann.hides("wants to join");

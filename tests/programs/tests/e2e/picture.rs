@@ -74,7 +74,7 @@ fn conversation() -> Vec<Run> {
     cleo.types("loud and clear. my battery is at 1 %");
     ann.shows("loud and clear");
     cleo.kill();
-    ann.shows("cleo lost the connection");
+    ann.shows("○ cleo");
 
     ann.press("quick, who bakes her birthday cake?\r");
     bob.hears("ship", "ann", "quick, who bakes her birthday cake?");

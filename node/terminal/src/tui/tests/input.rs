@@ -329,7 +329,7 @@ fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
     let mut stage = Stage::after(0);
     stage.knocks("pia2", "Pia", Some(user("pia")));
     assert_eq!(stage.outputs, [Output::Bell]);
-    stage.shows("Admit gives that seat back");
+    stage.shows("Admit makes this person that visitor");
     stage.types("\t\r");
     let admit = decury_model::DoorRequest::Admit("pia".to_owned());
     assert_eq!(*stage.last_command(), Command::People(PeopleCommand::Door(admit)));

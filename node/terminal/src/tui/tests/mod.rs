@@ -1,5 +1,6 @@
 //! The screen without a terminal. `UPDATE_EXPECT=1 cargo test` writes the pictures in `screens/` again.
 
+mod calm;
 mod input;
 mod pictures;
 mod reading;
@@ -87,7 +88,7 @@ fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
         knock: None,
         codes: Vec::new(),
         choices: Vec::new(),
-        page_text: String::new(),
+        page_text: text.to_owned(),
     }
 }
 

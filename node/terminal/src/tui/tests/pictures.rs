@@ -43,7 +43,7 @@ fn camp() -> Stage {
     own.delivery = Some(Delivery::Delivered);
     own.receipts = ["bob", "cleo", "dev"].map(|name| (user(name), Receipt::Delivered)).into();
     stage.items().extend([
-        Item { key: Key::Line(1), at: Some(NOW), content: Content::System("dev lost the connection".into()) },
+        Item { key: Key::Line(1), at: Some(NOW), content: Content::System("eve and fay left".into()) },
         Item { key: Key::Unread, at: None, content: Content::UnreadMarker },
     ]);
     stage.stores(camp, "bob", "I have one");

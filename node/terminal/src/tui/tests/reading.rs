@@ -121,11 +121,11 @@ fn news_passes_a_state_stands_and_both_can_be_read_again() {
     stage.lacks("alone");
     stage.app.state.now += 60_000_000;
     stage.settle();
-    stage.shows("! no tracker");
+    stage.shows("· no tracker");
     stage.shows("F4 shows 1 more");
     stage.key(KeyCode::Escape);
     stage.types("!w ops\r");
-    stage.shows("! alone");
+    stage.shows("· alone");
     stage.lacks("no tracker");
     stage.key(KeyCode::Function(4));
     stage.shows("now   no tracker");

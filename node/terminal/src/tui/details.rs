@@ -1,0 +1,56 @@
+//! What a conversation leaves out: who can read a group, and how a message has come here.
+
+use decury_model::timeline::{Flag, Message};
+
+use super::state::{State, away};
+
+/// Describes the open group.
+pub(super) fn of_group(state: &State) -> Option<String> {
+    let (handle, group) = state.joined_group()?;
+    let access = if group.is_secret {
+        "Only people with an invitation can join."
+    } else {
+        "Anyone who can reach this group can join."
+    };
+    let mut lines = vec![format!("{access} New members see recent messages."), String::new()];
+    let mut visitors = Vec::new();
+    let away = away(group);
+    for &user in group.members.iter().filter(|user| !away.contains(user)).chain(&away) {
+        let name = state.name(user);
+        lines.push(match group.away.iter().find(|(other, _)| *other == user) {
+            Some(&(_, seen)) => format!("{name}: away since {}", state.since(seen)),
+            None if away.contains(&user) => format!("{name}: away"),
+            None => format!("{name}: here"),
+        });
+        if let Some(host) = state.person(user).and_then(|person| person.host) {
+            visitors.push(format!("{name} is a visitor of {}, in a browser.", state.name(host)));
+        }
+    }
+    if !visitors.is_empty() {
+        lines.push(String::new());
+        lines.append(&mut visitors);
+        lines.push("A host's computer can read all that its visitors write.".to_owned());
+        lines.push("Unless the host uses HTTPS, their network can read this group.".to_owned());
+    }
+    lines.push(format!("\nIn commands, this group is #{handle}. Its order is {}.", group.order));
+    Some(lines.join("\n"))
+}
+
+/// Says what is unusual about a message, and who has reacted to it.
+pub(super) fn of_message(state: &State, message: &Message) -> String {
+    let remarks = [
+        (Flag::Unproven, "Unverified: another member passed it on, and could have changed it."),
+        (Flag::CaughtUp, "Written earlier, while you were not here."),
+        (Flag::NotUniform, "Members who lost the connection may lack it."),
+    ];
+    let remarks = remarks.into_iter().filter(|(flag, _)| message.flags.contains(flag));
+    let mut lines = Vec::from_iter(remarks.map(|(_, words)| words.to_owned()));
+    let mut reactions = Vec::new();
+    for (emoji, users) in &message.reactions {
+        reactions.extend(users.iter().map(|user| format!("{emoji}\u{a0}{}", state.name(*user))));
+    }
+    if !reactions.is_empty() {
+        lines.push(reactions.join("  "));
+    }
+    lines.join("\n")
+}
