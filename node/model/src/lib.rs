@@ -80,7 +80,7 @@ pub use error_code::ErrorCode;
 pub use fault_rule::{BadFaultRule, FaultRule, FaultSource};
 pub use file_offer::{CAPTION_MAX, FileHash, FileNote, FileOffer, UPLOADS, file_name, size};
 pub use file_report::{FileReport, FileState};
-pub use fold::fold;
+pub use fold::{Sieve, fold};
 pub use front_end::FrontEnd;
 pub use host_name::{BadHost, HostName, TRACKER_PORT};
 pub use invitation::{
