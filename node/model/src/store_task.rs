@@ -26,6 +26,8 @@ pub enum StoreTask {
     /// Find earlier messages, including all records before this task. [`StoreReply::History`] answers it.
     Query(HistoryQuery),
     /// Find messages by their words, including all records before this task. [`StoreReply::Found`] answers it.
+    ///
+    /// Later tasks may be done first. A message that they add or delete is not found.
     Search(SearchQuery),
     /// Find one message, including all records before this task. [`StoreReply::LookedUp`] answers it.
     Lookup(Lookup),

@@ -17,6 +17,7 @@ use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 use super::limit::PRIVATE_CHATS_MAX;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
+use super::search::Search;
 use super::{comparing, offered_files, receipts, restoring, rows, serving};
 
 /// The number of conversations whose rows are cached.
@@ -109,7 +110,9 @@ impl<'a> Batch<'a> {
                 // An export follows the commit, since its file cannot be rolled back.
                 StoreTask::Export(_) => continue,
                 StoreTask::Query(query) => StoreReply::History(Ok(reading::query(db, query)?)),
-                StoreTask::Search(query) => StoreReply::Found(Ok(reading::search(db, query)?)),
+                StoreTask::Search(query) => {
+                    StoreReply::Found(Ok(Search::start(db, query.clone())?.finish(db)?))
+                }
                 StoreTask::Lookup(lookup) => StoreReply::LookedUp(Ok(reading::look_up(db, self.me, lookup)?)),
                 StoreTask::Rows(query) => StoreReply::Rows(Ok(rows::read(db, query)?)),
                 StoreTask::Quote(chat, id, hidden) => {

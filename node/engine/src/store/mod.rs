@@ -36,6 +36,9 @@ mod receipts;
 mod restoring;
 mod row;
 mod rows;
+mod search;
+#[cfg(test)]
+mod search_tests;
 mod serving;
 mod shiviz;
 pub mod snapshot;

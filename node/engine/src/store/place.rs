@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use decury::base::id::{Incarnation, MemberId, MessageId};
 use rusqlite::{Error, Row};
 
 /// The columns by which messages are ordered for reading.
@@ -22,6 +23,14 @@ impl Place {
 
     pub(super) fn of_line(sort_time: i64, number: i64) -> Place {
         Place([sort_time, i64::MAX, i64::MAX, number])
+    }
+
+    /// Returns the id of the message at this place, unless it is the place of a system line.
+    pub(super) fn message_id(self) -> Option<MessageId> {
+        let [_, incarnation, joined, count] = self.0;
+        let sender =
+            MemberId { incarnation: Incarnation(incarnation.cast_unsigned()), join: joined.try_into().ok()? };
+        Some(MessageId { sender, count: count.cast_unsigned() })
     }
 
     pub(super) fn sort_time(self) -> i64 {

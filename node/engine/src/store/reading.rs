@@ -1,16 +1,13 @@
 //! Reads the lines of conversations as they are shown: with their amendments, and without hidden users.
 
-use std::cmp::Reverse;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::journal_record::{
-    FoundMessage, HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup, SearchQuery,
-};
+use decury_model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup};
 use decury_model::payload;
 use decury_model::payload::extra::Extra;
 use decury_model::rows::{Placement, Quote};
-use decury_model::{Amending, Chat, HistoryPart, MessageRef, fold};
+use decury_model::{Amending, Chat, HistoryPart, MessageRef};
 use rusqlite::types::FromSql;
 use rusqlite::{Connection, Error, OptionalExtension as _, Params, Row, params, params_from_iter};
 
@@ -201,30 +198,6 @@ pub(super) fn query(
         }
     }
     Ok(None)
-}
-
-/// Returns the latest messages that match, oldest first.
-///
-/// It reads each conversation from its end. An index (SQLite's FTS5) would cost time and room with every delivery, for a
-/// request that is rare.
-pub(super) fn search(db: &Connection, query: &SearchQuery) -> Result<Vec<FoundMessage>, Error> {
-    let has_all_words = |line: &HistoryEntry| {
-        let folded = fold(&line.text.safe());
-        !line.text.is_withdrawn() && query.words.iter().all(|word| folded.contains(word.as_str()))
-    };
-    let mut found = Vec::new();
-    for talk in Talk::all(db)?.into_iter().rev() {
-        // Each conversation keeps its order. Times only interleave different ones, since a clock can be wrong: a
-        // message counts as no newer than those that follow it.
-        let mut at = u64::MAX;
-        for mut message in talk.latest(query.last, &query.hidden, has_all_words)? {
-            at = at.min(message.at);
-            talk.add_quote(&mut message, &query.hidden)?;
-            found.push((at, FoundMessage { chat: talk.chat, message }));
-        }
-    }
-    found.sort_by_key(|(at, _)| Reverse(*at));
-    Ok(found.into_iter().take(query.last).rev().map(|(_, found)| found).collect())
 }
 
 pub(super) fn look_up(db: &Connection, me: UserName, lookup: &Lookup) -> Result<LookedUp, Error> {

@@ -1,5 +1,6 @@
 //! The store as the main loop uses it: a thread that works on the database.
 
+use std::collections::VecDeque;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -32,7 +33,7 @@ pub struct Store {
     queued: Arc<AtomicUsize>,
     replies: Receiver<StoreReply>,
     loop_waker: Arc<LoopWaker>,
-    /// Tells the thread to give up an export.
+    /// Tells the thread to give up an export or a search.
     is_closing: Arc<AtomicBool>,
     /// Disconnected once the thread has ended.
     pub(super) ended: Receiver<()>,
@@ -92,6 +93,7 @@ impl Store {
             replies: sender,
             loop_waker: loop_waker.clone(),
             waiting: Vec::new(),
+            history_answers: VecDeque::new(),
             failed: None,
             is_drained: true,
         };

@@ -1,16 +1,22 @@
 //! The thread that writes the file. Tasks that arrive during one batch form the next one.
 //!
 //! No one waits for the messages of groups, so these gather for a moment after a commit. Any other task ends that pause.
+//!
+//! A search gets one slice after each batch, and all the time in which the thread would otherwise wait. Only while writing
+//! fails does it run at once, because the unsaved records exist just for the length of one transaction.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
+use decury_model::journal_record::{ExportRequest, SearchQuery};
 use decury_model::wake::LoopWaker;
 use decury_model::{Chat, JournalRecord, StoreReply, StoreTask};
 
 use super::database::Database;
+use super::search::Search;
 use super::unsaved::{self, is_request, trouble};
 
 /// Largest number of tasks in one transaction.
@@ -32,15 +38,23 @@ pub(super) struct Worker {
     pub(super) hurried: Receiver<()>,
     /// Number of bytes waiting in `tasks`.
     pub(super) queued: Arc<AtomicUsize>,
-    /// Whether the program ends, so that an export must not continue.
+    /// Whether the program ends, so that an export or a search must not continue.
     pub(super) is_closing: Arc<AtomicBool>,
     pub(super) replies: Sender<StoreReply>,
     pub(super) loop_waker: Arc<LoopWaker>,
     /// Tasks that are not written yet.
     pub(super) waiting: Vec<(u64, StoreTask)>,
+    /// The search under way, and the answers that the session expects after it.
+    pub(super) history_answers: VecDeque<HistoryAnswer>,
     pub(super) failed: Option<Failed>,
     /// Whether the last batch took all tasks, so that a later urgent one comes with a new signal.
     pub(super) is_drained: bool,
+}
+
+/// The answer to a search, a history request or an export. These are sent in the order of their tasks.
+pub(super) enum HistoryAnswer {
+    Searching(Search),
+    Ready(StoreReply),
 }
 
 /// State while writing fails.
@@ -61,8 +75,9 @@ impl Worker {
                 self.hold();
             }
             self.loop_waker.wake();
+            self.advance_search();
             if self.is_drained {
-                _ = self.hurried.recv_timeout(PAUSE);
+                self.pause();
             }
         }
         if !self.waiting.is_empty() {
@@ -70,8 +85,39 @@ impl Worker {
         }
     }
 
+    /// Lets tasks gather until one of them is urgent, or the pause is over.
+    fn pause(&mut self) {
+        let until = Instant::now() + PAUSE;
+        while self.is_searching() && self.hurried.is_empty() && Instant::now() < until {
+            self.advance_search();
+        }
+        _ = self.hurried.recv_deadline(until);
+    }
+
+    fn is_searching(&self) -> bool {
+        !self.history_answers.is_empty() && !self.is_closing.load(Ordering::Relaxed)
+    }
+
+    /// Reads one slice of the oldest search. If that completes it, sends its answer and those that have waited for it.
+    fn advance_search(&mut self) {
+        let Some(HistoryAnswer::Searching(search)) = self.history_answers.front_mut() else { return };
+        let Some(found) = search.advance(&self.database.connection).transpose() else { return };
+        self.history_answers.pop_front();
+        _ = self.replies.send(StoreReply::Found(found.map_err(|error| trouble(&error))));
+        for answer in std::mem::take(&mut self.history_answers) {
+            match answer {
+                HistoryAnswer::Ready(reply) => self.reply(reply),
+                HistoryAnswer::Searching(_) => self.history_answers.push_back(answer),
+            }
+        }
+        self.loop_waker.wake();
+    }
+
     /// Collects the tasks that have arrived, or waits for one. Returns false at the end.
     fn gather(&mut self) -> bool {
+        while self.is_searching() && self.tasks.is_empty() {
+            self.advance_search();
+        }
         let first = match &self.failed {
             None => self.tasks.recv().map_err(|_| RecvTimeoutError::Disconnected),
             Some(failed) => self.tasks.recv_deadline(failed.retry_at),
@@ -84,8 +130,8 @@ impl Worker {
         self.is_drained = false;
         _ = self.hurried.try_recv();
         for _ in 1..BATCH {
-            // An export follows its batch, so it must be the last task in it.
-            if matches!(self.waiting.last(), Some((_, StoreTask::Export(_)))) {
+            // An export or a search follows its batch, so it must be the last task in it.
+            if matches!(self.waiting.last(), Some((_, StoreTask::Export(_) | StoreTask::Search(_)))) {
                 break;
             }
             let Ok(task) = self.tasks.try_recv() else {
@@ -104,7 +150,11 @@ impl Worker {
 
     /// Writes everything that waits. Queries are answered once all records before them are safe.
     fn write(&mut self) {
-        match self.database.commit(&self.waiting) {
+        let batch = match &self.waiting[..] {
+            [before @ .., (_, StoreTask::Search(_))] => before,
+            all => all,
+        };
+        match self.database.commit(batch) {
             Ok(answers) => {
                 let last = self.waiting.drain(..).next_back();
                 for answer in answers {
@@ -114,13 +164,10 @@ impl Worker {
                     log::info!("the data file is writable again");
                     self.reply(StoreReply::Working { lost });
                 }
-                if let Some((_, StoreTask::Export(request))) = last {
-                    self.loop_waker.wake();
-                    let exported = self.database.export(&request, &self.is_closing);
-                    self.reply(
-                        exported
-                            .unwrap_or_else(|error| StoreReply::Exported(Err(trouble(&error).to_string()))),
-                    );
+                match last {
+                    Some((_, StoreTask::Export(request))) => self.export(&request),
+                    Some((_, StoreTask::Search(query))) => self.start_search(query),
+                    _ => {}
                 }
             }
             // Damage that only a request meets must not keep the records from being saved.
@@ -141,6 +188,19 @@ impl Worker {
                 self.failed = Some(Failed { retry_at: Instant::now() + RETRY_EVERY, lost });
                 self.hold();
             }
+        }
+    }
+
+    fn export(&mut self, request: &ExportRequest) {
+        self.loop_waker.wake();
+        let exported = self.database.export(request, &self.is_closing);
+        self.reply(exported.unwrap_or_else(|error| StoreReply::Exported(Err(trouble(&error).to_string()))));
+    }
+
+    fn start_search(&mut self, query: SearchQuery) {
+        match Search::start(&self.database.connection, query) {
+            Ok(search) => self.history_answers.push_back(HistoryAnswer::Searching(search)),
+            Err(error) => self.reply(StoreReply::Found(Err(trouble(&error)))),
         }
     }
 
@@ -184,9 +244,15 @@ impl Worker {
         }
     }
 
-    /// Sends an answer. If the session's thread has ended already, no one needs it.
-    fn reply(&self, reply: StoreReply) {
-        _ = self.replies.send(reply);
+    /// Sends an answer in its turn. If the session's thread has ended already, no one needs it.
+    fn reply(&mut self, reply: StoreReply) {
+        let is_history =
+            matches!(reply, StoreReply::History(_) | StoreReply::Found(_) | StoreReply::Exported(_));
+        if is_history && !self.history_answers.is_empty() {
+            self.history_answers.push_back(HistoryAnswer::Ready(reply));
+        } else {
+            _ = self.replies.send(reply);
+        }
     }
 }
 
@@ -204,28 +270,75 @@ pub(super) fn size(task: &StoreTask) -> usize {
 #[cfg(test)]
 mod tests {
     use crossbeam_channel::unbounded;
+    use decury_model::journal_record::HistoryQuery;
     use decury_model::rows::{MessageRange, Receipt, SystemLine};
-    use decury_model::sample;
+    use decury_model::{Change, HistoryPart, sample};
 
-    use super::super::tests::{StoreDir, delivered, history, id, texts};
+    use super::super::search_tests::{amended, haystack, search_for};
+    use super::super::tests::{StoreDir, delivered, history, id, name, texts};
     use super::*;
 
-    #[test]
-    fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
-        let scratch = StoreDir::new();
-        let ((_, tasks), (replies, _)) = (unbounded(), unbounded());
-        let mut worker = Worker {
-            database: scratch.open(u64::MAX),
+    fn worker(database: Database) -> (Worker, Sender<(u64, StoreTask)>, Receiver<StoreReply>) {
+        let (sender, tasks) = unbounded();
+        let (replies, receiver) = unbounded();
+        let worker = Worker {
+            database,
             tasks,
             queued: Arc::default(),
             is_closing: Arc::default(),
             replies,
             loop_waker: LoopWaker::new(|| {}),
             waiting: Vec::new(),
+            history_answers: VecDeque::new(),
             failed: None,
             hurried: unbounded().1,
             is_drained: true,
         };
+        (worker, sender, receiver)
+    }
+
+    /// Runs a worker on the haystack until it ends, and returns its replies.
+    fn replies_to(tasks: Vec<StoreTask>, is_closing: bool) -> Vec<StoreReply> {
+        let (worker, sender, replies) = worker(haystack());
+        worker.is_closing.store(is_closing, Ordering::Relaxed);
+        for task in tasks {
+            sender.send((0, task)).unwrap();
+        }
+        drop(sender);
+        worker.run();
+        replies.iter().collect()
+    }
+
+    #[test]
+    fn other_tasks_overtake_a_search_and_requests_for_the_history_do_not() {
+        use StoreReply::{Found, History, Holdings, Stored};
+        let chats = vec![Chat::Group(name("a"))];
+        let tasks = vec![
+            StoreTask::Search(search_for("needle")),
+            StoreTask::Query(HistoryQuery { chats, last: 1, part: HistoryPart::Latest, hidden: Vec::new() }),
+            StoreTask::Search(search_for("thread")),
+            StoreTask::Append(amended(1, Change::Unsend)),
+            StoreTask::Holdings(name("a")),
+        ];
+        let replies = replies_to(tasks, false);
+        let [.., Stored(1), Holdings(..), Found(Ok(needles)), History(_), Found(Ok(threads))] = &replies[..]
+        else {
+            panic!("{replies:?}")
+        };
+        assert_eq!((needles.len(), threads.len()), (2, 0));
+    }
+
+    #[test]
+    fn a_store_that_closes_saves_its_records_and_gives_up_a_search() {
+        let record = StoreTask::Append(delivered("a", id(3, 0, 1), "bye"));
+        let replies = replies_to(vec![StoreTask::Search(search_for("needle")), record], true);
+        assert_eq!(replies, [StoreReply::Stored(0), StoreReply::Stored(1)]);
+    }
+
+    #[test]
+    fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
+        let scratch = StoreDir::new();
+        let (mut worker, ..) = worker(scratch.open(u64::MAX));
         worker.database.set_full(true);
         let from = "bob".parse().unwrap();
         let private = sample::received(from, id(2, 0, 1), "psst".into());
