@@ -10,6 +10,8 @@ use crate::session::context::{Core, Part};
 
 /// The number of history requests under way. At this limit, the session accepts no input.
 const QUERIES_MAX: usize = 2;
+/// The same for searches. Each screen has one under way while its user types, and four of those must not stop other input.
+const SEARCHES_MAX: usize = 5;
 
 /// An unanswered history request or search.
 #[derive(Clone, Debug)]
@@ -18,6 +20,7 @@ struct PendingQuery {
     re: Option<u64>,
     /// The conversations that may have the history. A search is in all of them.
     chats: Vec<Chat>,
+    is_search: bool,
 }
 
 /// The unanswered requests, oldest first. The store answers them in this order.
@@ -36,14 +39,17 @@ impl HistoryQueries {
 
     /// Whether there is room for another history request.
     pub(crate) fn has_room(&self) -> bool {
-        self.queries.len() < QUERIES_MAX && !self.is_exporting
+        let searches = self.queries.iter().filter(|query| query.is_search).count();
+        let others = self.queries.len() - searches;
+        searches < SEARCHES_MAX && others < QUERIES_MAX && !self.is_exporting
     }
 
     /// Passes a query, a search or an export to the store. Call this only if there is room.
     pub(crate) fn ask(&mut self, core: &mut Core, re: Option<u64>, task: StoreTask) {
         self.is_exporting |= matches!(task, StoreTask::Export(_));
         let chats = if let StoreTask::Query(query) = &task { query.chats.clone() } else { Vec::new() };
-        self.queries.push_back(PendingQuery { re, chats });
+        let is_search = matches!(task, StoreTask::Search(_));
+        self.queries.push_back(PendingQuery { re, chats, is_search });
         core.journal.request(task);
     }
 
@@ -66,7 +72,7 @@ impl HistoryQueries {
     }
 
     pub(crate) fn handle_history(&mut self, core: &mut Core, answer: HistoryResult) {
-        let Some(PendingQuery { re, chats }) = self.queries.pop_front() else { return };
+        let Some(PendingQuery { re, chats, .. }) = self.queries.pop_front() else { return };
         let is_mine = |chat: &Chat| chat.group().is_some_and(|group| core.groups.is_member(group));
         match answer {
             Ok(Some((chat, messages))) => core.emit(SessionEvent::History { re, chat, messages }),

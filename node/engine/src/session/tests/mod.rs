@@ -24,6 +24,7 @@ mod reachability;
 mod returning;
 mod routes;
 mod screen_names;
+mod searches;
 mod secret;
 mod shown;
 mod shutdown;
