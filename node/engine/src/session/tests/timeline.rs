@@ -70,10 +70,19 @@ fn conversation(world: &mut SessionWorld, node: usize) -> Vec<String> {
 fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
     world.is_sealed = true;
     world.has_accounts = true;
-    super::people::start(&mut world, "ann", None);
+    if !world.trackers.is_empty() {
+        world.start_tracker();
+    }
+    let users = [("ann", None), ("bob", None), ("pia", Some(BOB)), ("zoe", Some(BOB))];
+    let [_, mut host, pia, zoe] = users.map(|(name, host)| super::people::start(&mut world, name, host));
+    let mut visitors = [pia, zoe];
+    world.pass(5 * SECOND);
     world.answer(ANN, join);
-    let mut host = enter(&mut world, "bob", ANN, None);
-    let mut visitors = ["pia", "zoe"].map(|name| enter(&mut world, name, host, Some(host)));
+    let invitation = super::invitation::invite(&mut world, ANN);
+    for node in [host, pia, zoe] {
+        super::invitation::accept(&mut world, node, &invitation);
+        world.pass(SECOND);
+    }
     super::stories::run(&mut world, host, "!topic Camp");
     write(&mut world, ANN, 1);
     let before = [ANN, host, visitors[0], visitors[1]].map(|node| conversation(&mut world, node));
@@ -95,7 +104,13 @@ fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
 fn ten_restarts_of_a_member_with_two_visitors_leave_no_line() {
     for join in ["!j camp", "!j camp --secret"] {
         assert_restarts_leave_no_line(super::invitation::strangers(&[]), join);
-        assert_restarts_leave_no_line(SessionWorld::with(&[]), join);
+    }
+}
+
+#[test]
+fn ten_restarts_leave_no_line_with_a_tracker() {
+    for join in ["!j camp", "!j camp --secret"] {
+        assert_restarts_leave_no_line(SessionWorld::deserted(), join);
     }
 }
 
@@ -436,12 +451,12 @@ fn a_removed_user_sees_no_one_leave_and_keeps_one_history_after_trying_the_old_i
 }
 
 #[test]
-fn a_stranger_nearby_has_a_display_name_unless_it_looks_like_a_known_one() {
+fn a_stranger_nearby_has_a_display_name_that_differs_from_the_known_ones() {
     let mut world = super::invitation::strangers(&[]);
     (world.discover, world.lists_nearby, world.is_sealed) = (true, true, true);
     super::people::start(&mut world, "ann", None);
     // The second name has a Cyrillic A.
-    for (login, name, shown) in [("u1", "Борис", "Борис"), ("u2", "Аnn", "u2")] {
+    for (login, name, shown) in [("u1", "Борис", "Борис"), ("u2", "Аnn", "Аnn (2)")] {
         world.peers = vec![world::address(ANN)];
         let stranger = super::people::start(&mut world, login, None);
         ask(&mut world, stranger, PeopleCommand::Nick(name.parse().ok()));
