@@ -9,7 +9,7 @@ use decury_model::{
 
 use super::overlay::{Action, Kind, Menu, Overlay, Question};
 use super::requests::Asked;
-use super::{App, Output, menus, search};
+use super::{App, Output, menus};
 use crate::nearby_lines::NO_ONE_NEARBY;
 use crate::status_lines::entrance;
 
@@ -76,7 +76,7 @@ impl App {
         match (asked, event) {
             (Asked::Search, SessionEvent::Found { messages, .. }) => {
                 if let Some(Overlay::Menu(menu @ Menu { kind: Kind::Search, .. })) = &mut self.overlay {
-                    menu.items = search::results(&self.state, messages, &menu.searched);
+                    menu.items = menus::found(&self.state, messages, &menu.searched);
                     menu.index = 0;
                     menu.intro = if messages.is_empty() { "No messages found." } else { "" }.to_owned();
                     self.refill();
@@ -120,7 +120,7 @@ impl App {
         let is_answer = event.re().is_some();
         match (event, words) {
             (SessionEvent::Found { messages, .. }, None) => {
-                self.show(Menu::new(Kind::Answer, "Found", "", search::results(&self.state, messages, "")));
+                self.show(Menu::new(Kind::Answer, "Found", "", menus::found(&self.state, messages, "")));
             }
             (SessionEvent::History { chat, messages, .. }, None) => {
                 self.switch(*chat);

@@ -1,12 +1,14 @@
 //! What each menu offers. Most items stand for a command that the user could type.
 
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury_model::journal_record::FoundMessage;
 use decury_model::timeline::{Delivery, Flag, Membership, Message, Standing};
 use decury_model::{Alerts, Chat, FileState, NoticeChoice, fold};
 
 use super::details;
 use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
+use super::search::{begins_with_match, excerpt};
 use super::state::{State, away, counted};
 use crate::lists::receipt_line;
 
@@ -73,6 +75,21 @@ pub(super) fn conversations(state: &State, mut listed: Vec<Chat>, query: &str) -
         _ => {}
     }
     items
+}
+
+/// Returns the results of a search, the latest first.
+pub(super) fn found(state: &State, messages: &[FoundMessage], query: &str) -> Items {
+    let item = |FoundMessage { chat, message }: &FoundMessage| {
+        let time = state.local(message.text.written_at.unwrap_or(message.at)).strftime("%e %b %H:%M");
+        let sign = if matches!(chat, Chat::User(_)) { "@" } else { "" };
+        let (author, mut text) = message.quote().said?;
+        if !begins_with_match(&text, query) {
+            text = excerpt(&message.text.safe(), query).unwrap_or(text);
+        }
+        let label = format!("{time} {sign}{} {}: {text}", state.label(*chat), state.name(author));
+        Some((label, Action::Jump(*chat, message.id)))
+    };
+    messages.iter().rev().filter_map(item).collect()
 }
 
 pub(super) fn reactions(state: &State, id: MessageId, typed: &str) -> Items {

@@ -1,15 +1,12 @@
-//! The results of a search, with the words that were found.
+//! Shows where a result of a search has the words that were found.
 
 use std::ops::Range;
 
-use decury_model::journal_record::FoundMessage;
-use decury_model::{Chat, fold};
+use decury_model::fold;
 use ratatui::style::Stylize as _;
 use ratatui::text::{Line, Span};
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::overlay::Action;
-use super::state::State;
 use super::wrap::cut;
 
 /// The columns of a text that a result shows in a usual window, and the most that it shows in any.
@@ -18,23 +15,13 @@ const COLUMNS_MAX: usize = 100;
 /// The characters to show before a word that lies beyond those.
 const LEAD: usize = 8;
 
-/// Returns the results of a search, the latest first.
-pub(super) fn results(state: &State, messages: &[FoundMessage], query: &str) -> Vec<(String, Action)> {
-    let item = |FoundMessage { chat, message }: &FoundMessage| {
-        let time = state.local(message.text.written_at.unwrap_or(message.at)).strftime("%e %b %H:%M");
-        let sign = if matches!(chat, Chat::User(_)) { "@" } else { "" };
-        let (author, mut text) = message.quote().said?;
-        if matches(&cut(&text, VISIBLE), query).is_empty() {
-            text = excerpt(&message.text.safe(), query).unwrap_or(text);
-        }
-        let label = format!("{time} {sign}{} {}: {text}", state.label(*chat), state.name(author));
-        Some((label, Action::Jump(*chat, message.id)))
-    };
-    messages.iter().rev().filter_map(item).collect()
+/// Whether a result that shows a text from its beginning shows a word of the query.
+pub(super) fn begins_with_match(text: &str, query: &str) -> bool {
+    !matches(&cut(text, VISIBLE), query).is_empty()
 }
 
 /// Returns a text from shortly before the first word of the query that it has.
-fn excerpt(text: &str, query: &str) -> Option<String> {
+pub(super) fn excerpt(text: &str, query: &str) -> Option<String> {
     let found = matches(text, query).first()?.start;
     let start = text[..found].grapheme_indices(true).nth_back(LEAD - 1).map_or(0, |(at, _)| at);
     Some(format!("{}{}", if start > 0 { "…" } else { "" }, cut(&text[start..], COLUMNS_MAX)))
