@@ -92,9 +92,15 @@ fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
             if round % 2 == 0 { stop(&mut world, node) } else { world.kill(node) }
         }
         // In some rounds the others notice before the host is back.
-        world.pass(round % 3 * 10 * SECOND);
-        host = come_back(&mut world, host, None);
-        visitors = visitors.map(|visitor| come_back(&mut world, visitor, Some(host)));
+        world.pass(round % 3 * 4 * SECOND);
+        world.peers = vec![world::address(ANN)];
+        host = world.restart(host);
+        super::people::boot(&mut world, host, None);
+        for visitor in &mut visitors {
+            *visitor = world.restart(*visitor);
+            super::people::boot(&mut world, *visitor, Some(host));
+        }
+        world.pass(8 * SECOND);
         assert_eq!(open(&mut world, ANN, "#camp").conversations[0].group.as_ref().unwrap().members.len(), 4);
     }
     assert_eq!([ANN, host, visitors[0], visitors[1]].map(|node| conversation(&mut world, node)), before);
