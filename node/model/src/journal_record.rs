@@ -497,7 +497,7 @@ pub struct Restored {
     pub backlogs: BTreeMap<(GroupName, UserName), StoredBacklog>,
     /// What is known about people.
     pub people: Vec<Person>,
-    /// What is known about the groups that this node had not left.
+    /// What is known about each group. Of one that the user has left, only the title and the founder remain.
     pub facts: BTreeMap<GroupName, StoredFacts>,
     /// The times of the messages in `former`.
     pub times: BTreeMap<MessageId, Times>,
