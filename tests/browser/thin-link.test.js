@@ -14,6 +14,8 @@ import { ip, isolate } from './namespace.js';
 const SEED = process.env.SEED ?? '1';
 const PHOTO_KB = Number(process.env.PHOTO_KB ?? 40);
 const TIMEOUT_MS = 120_000 + 2000 * PHOTO_KB;
+/** Bytes on the link, with all headers and retransmissions. */
+const FIRST_LOAD_MAX = 180_000;
 const HOST = '192.168.7.1';
 const SHAPE = 'root tbf rate 100kbit burst 1600 latency 1s';
 
@@ -105,13 +107,15 @@ await isolate('a phone on a thin link', import.meta.url, async () => {
     const report = (step) => {
       const [, bytes] = shell('tc -s qdisc show dev wlan0').match(/Sent (\d+)/);
       t.diagnostic(`${step}: ${(Date.now() - began) / 1000} s, ${bytes} bytes to the phone, ${resets.rounds} resets`);
+      return Number(bytes);
     };
     // The screen is so tall that the page holds the whole conversation, which each new connection brings again.
     const options = { ...PHONE, screen: { width: 375, height: 3000 }, prepare: (page) => page.setDefaultTimeout(TIMEOUT_MS) };
     const phone = await abroad.page({ url: 'about:blank' }, options);
     await phone.goto(url, { waitUntil: 'commit' });
     await phone.getByRole('textbox').fill('Pia');
-    report('loaded');
+    const loaded = report('loaded');
+    assert.ok(loaded <= FIRST_LOAD_MAX, `the first load has taken ${loaded} bytes`);
     await phone.keyboard.press('Enter');
     await node.says(/"knock"/, TIMEOUT_MS);
     node.types('!admit pia');

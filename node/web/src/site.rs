@@ -40,7 +40,11 @@ impl Site {
         let version = HEXLOWER.encode(&hash.finish().as_ref()[..6]);
         let mut files = Vec::new();
         for &(name, source) in sources {
-            let content = if name == INDEX { index(source, sources, &version) } else { source.to_vec() };
+            let content = match name {
+                INDEX => index(source, sources, &version),
+                _ if name.ends_with(".js") => without_comments(&String::from_utf8_lossy(source)).into_bytes(),
+                _ => source.to_vec(),
+            };
             files.push(SiteFile { name, content, compressed: OnceLock::new() });
         }
         Site { files, version, loader_hash: BASE64.encode(digest(&SHA256, LOADER.as_bytes()).as_ref()) }
@@ -72,6 +76,27 @@ fn index(source: &[u8], sources: &[(&str, &[u8])], version: &str) -> Vec<u8> {
     page.into_bytes()
 }
 
+/// Empties the lines of a script that are only a comment, which saves a quarter of its compressed size. Line numbers stay true.
+///
+/// A minifier would need a build step. This needs no parser, because no string of our scripts spans lines.
+fn without_comments(script: &str) -> String {
+    let mut code = String::new();
+    let mut is_in_comment = false;
+    for mut line in script.lines() {
+        if is_in_comment || line.trim_start().starts_with("/*") {
+            let rest = line.split_once("*/").map(|(_, rest)| rest);
+            is_in_comment = rest.is_none();
+            line = rest.unwrap_or_default();
+        }
+        if !line.trim_start().starts_with("//") {
+            debug_assert!(line.matches('`').count() % 2 == 0, "a template literal spans lines: {line}");
+            code.push_str(line);
+        }
+        code.push('\n');
+    }
+    code
+}
+
 impl SiteFile {
     pub(super) fn media_type(&self) -> &'static str {
         match self.name.rsplit('.').next() {
@@ -94,4 +119,15 @@ pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     // Writing into memory cannot fail.
     encoder.write_all(bytes).and_then(|()| encoder.finish()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_loses_its_comments_and_keeps_its_code_and_lines() {
+        let script = "// a\n/**\n * b\n */\nf('//', '/*');\n  /** @type {T} */ (x).y = 2\n  * 3;\n";
+        assert_eq!(without_comments(script), "\n\n\n\nf('//', '/*');\n (x).y = 2\n  * 3;\n");
+    }
 }
