@@ -9,6 +9,7 @@ use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury_model::payload::note::Note;
 use decury_model::retirement::Retirement;
+use decury_model::visit::HostTag;
 
 use crate::session::context::{Core, Effect};
 pub(crate) use renewal::Renewal;
@@ -25,12 +26,18 @@ struct Told {
     user: UserName,
     /// The number of retirements that this node has gone through for it.
     count: usize,
-    is_unattended: bool,
+    relies_on_others: bool,
+}
+
+/// Whether a user cannot compare codes: an unattended node, or a visitor of this user.
+fn relies_on_others(core: &Core, user: UserKey) -> bool {
+    let host = core.people.get(user).and_then(|person| person.host);
+    core.people.is_unattended(user) || host == Some(HostTag::of(core.me))
 }
 
 /// Returns what a user may learn of a retirement. A retired key only learns of its own.
 ///
-/// An unattended node cannot compare codes, so it also learns which keys of its fellow members this user has accepted. And
+/// A user who cannot compare codes also learns which keys of fellow members this user has accepted. And
 /// a user who has started afresh learns the own former key, while that key learns that it is shut out.
 fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Note> {
     let Retirement { name, old, new, statement, .. } = *retirement;
@@ -40,9 +47,9 @@ fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Not
     if let Some(statement) = statement {
         return Some(Note::KeyChange(Box::new(statement)));
     }
-    let is_for_pi = core.people.is_unattended(reader) && core.rosters.companions(reader).contains(&new);
+    let is_advice = relies_on_others(core, reader) && core.rosters.companions(reader).contains(&new);
     let is_shut_out = reader == old && new != core.me && !core.people.keys.has_statement(old);
-    (is_for_pi || is_shut_out || reader == new).then_some(Note::Accepted(name, old, new))
+    (is_advice || is_shut_out || reader == new).then_some(Note::Accepted(name, old, new))
 }
 
 /// Whether a node understands the notes. Today's say so before their cards come, and so hear of their retirement before any receipt.
@@ -67,9 +74,9 @@ impl KeyNews {
             if !is_known || !reads_news(core, node.incarnation) {
                 continue;
             }
-            let new = Told { user: node.name, count: 0, is_unattended: core.people.is_unattended(key) };
+            let new = Told { user: node.name, count: 0, relies_on_others: relies_on_others(core, key) };
             let told = self.0.entry(node.incarnation).or_insert(new.clone());
-            if told.is_unattended != new.is_unattended {
+            if told.relies_on_others != new.relies_on_others {
                 *told = new;
             }
             for retirement in Vec::from_iter(core.people.keys.iter().skip(told.count).copied()) {

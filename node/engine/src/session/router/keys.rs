@@ -78,7 +78,7 @@ impl Session {
         }
     }
 
-    /// Handles that another user has accepted a key: this user's own, one in its place, or a member's if no person is here to
+    /// Handles that another user has accepted a key: this user's own, one in its place, or a member's if no one here can
     /// compare codes.
     pub(super) fn handle_accepted(
         &mut self,
@@ -89,16 +89,15 @@ impl Session {
     ) {
         let core = &mut self.core;
         let is_open = !core.people.keys.is_retired(new) && !core.people.keys.is_accepted(new);
+        // A visitor's host can read and write all of its messages, so the host's word adds no risk.
+        let is_host = core.config.host == Some(by);
+        let is_admin_of_pi = core.is_unattended() && self.facts.is_admin_over(by, old);
         if new == core.me {
             self.facts.note_predecessor(by, old);
             core.push(Effect::ShareFacts);
         } else if old == core.me {
             core.update_people(|people| people.note_refusal(from, by));
-        } else if name != core.config.name
-            && is_open
-            && core.is_unattended()
-            && self.facts.is_admin_over(by, old)
-        {
+        } else if name != core.config.name && is_open && (is_host || is_admin_of_pi) {
             let latest = core.latest_time();
             core.update_people(|people| people.accept_after(name, old, new, latest));
         }

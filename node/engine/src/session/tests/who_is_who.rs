@@ -279,6 +279,19 @@ fn a_pi_accepts_the_key_that_an_admin_has_accepted_and_no_other() {
 }
 
 #[test]
+fn a_visitor_accepts_the_key_that_its_host_has_accepted_and_no_other() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", CID, Some(CID));
+    run(&mut world, BOB, "!newkey");
+    accept_key(&mut world, ANN, "bob");
+    assert!(!has_notice(&world, pia, "verified"));
+    accept_key(&mut world, CID, "bob");
+    let scene = open(&mut world, pia, "#camp");
+    let members = &scene.conversations[0].group.as_ref().unwrap().members;
+    assert!(members.iter().any(|user| user.as_str() == "bob"), "{members:?}");
+}
+
+#[test]
 fn a_pi_follows_one_person_only_after_the_founder_has_been_away_for_a_week_and_a_laptop_never() {
     for has_typed in [false, true] {
         let mut world = camp();
