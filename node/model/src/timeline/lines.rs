@@ -67,7 +67,10 @@ pub(super) fn content(line: &SystemLine, rows: &[Row], names: &ScreenNames, bloc
         }
         SystemLine::Titled(user, None) => format!("{} removed the title", name_of(user)),
         SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
-        SystemLine::Notice(ref text) => names.reword_isolated(text),
+        SystemLine::Notice(_) => {
+            let notices = rows.iter().filter_map(presence::notice_of);
+            Vec::from_iter(notices.map(|(text, _)| names.reword_isolated(text))).join(". ")
+        }
     })
 }
 

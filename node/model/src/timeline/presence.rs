@@ -9,6 +9,8 @@ use crate::rows::SystemLine;
 
 /// The longest time between two lines that become one, in microseconds. The line shows only the date of the first.
 const TOGETHER_WITHIN: u64 = 12 * 3_600 * 1_000_000;
+/// The same for notices. One event, such as a removal, may leave several.
+const NOTICES_WITHIN: u64 = 5_000_000;
 /// The number of users that a list names. It counts the others.
 const NAMED_MAX: usize = 20;
 
@@ -66,8 +68,21 @@ fn step_of(row: &Row) -> Option<(UserName, Step, u64)> {
     }
 }
 
+/// Returns the words and the time of a notice.
+pub(super) fn notice_of(row: &Row) -> Option<(&str, Option<u64>)> {
+    match row {
+        Row::Line { line: SystemLine::Notice(text), at, .. } => Some((text, *at)),
+        _ => None,
+    }
+}
+
 /// Whether two adjacent rows are parts of one item.
 pub fn belong_together(row: &Row, next: &Row) -> bool {
+    if let Some((_, Some(at))) = notice_of(row)
+        && let Some((_, Some(next_at))) = notice_of(next)
+    {
+        return at.abs_diff(next_at) <= NOTICES_WITHIN;
+    }
     let Some(((.., at), (.., next_at))) = step_of(row).zip(step_of(next)) else { return false };
     at.abs_diff(next_at) <= TOGETHER_WITHIN
 }
@@ -116,6 +131,13 @@ mod tests {
         assert!(belong_together(&joined("bob", 0), &joined("cid", TOGETHER_WITHIN)));
         assert!(!belong_together(&joined("bob", 0), &joined("cid", 2 * TOGETHER_WITHIN)));
         assert!(!belong_together(&joined("bob", 0), &gap));
+    }
+
+    #[test]
+    fn only_the_notices_of_one_moment_are_one_item() {
+        let notice = |at| Row::Line { number: 0, at: Some(at), line: SystemLine::Notice(String::new()) };
+        assert!(belong_together(&notice(0), &notice(NOTICES_WITHIN)));
+        assert!(!belong_together(&notice(0), &notice(2 * NOTICES_WITHIN)));
     }
 
     #[test]

@@ -297,7 +297,8 @@ impl Groups {
         self.report_pending(core, group);
         let is_open = !core.secrets.contains(group);
         core.emit_when_stored(SessionEvent::Joined { re: intent.re, group, view, current, is_open });
-        if is_first {
+        // On a further computer, the line would stand below the whole conversation.
+        if is_first && !core.devices.are_in(id) {
             core.append(JournalRecord::Line {
                 group,
                 line: SystemLine::Notice(lines::access(group, is_open)),
