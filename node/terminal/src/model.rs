@@ -11,7 +11,7 @@ use decury_model::input::naming;
 use decury_model::mentions::Me;
 use decury_model::{Arrival, Chat, Names, Notice, Restored, SessionEvent};
 
-/// The number of remembered names of each kind, the same as the tracker's limit.
+/// The number of remembered names of each kind.
 const NAMES_MAX: usize = 4_096;
 
 /// The state behind a screen, derived only from events.

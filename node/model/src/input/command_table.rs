@@ -152,7 +152,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "list the members of a group",
         aliases: &["names"],
         usage: "!lm [GROUP]",
-        about: "list the members of a group (default: the current one), and how each is connected; multicast marks those whom yours reaches",
+        about: "list the members of a group (default: the current one), and how each is connected; \"multicast\" marks those who get your IP multicast",
         example: "!lm lobby",
         everyday: Some(9),
         is_for_visitors: true,
@@ -344,7 +344,7 @@ static COMMANDS: &[CommandSpec] = &[
         aliases: &["part"],
         usage: "!e [GROUP]",
         about: "leave a group (default: the current one), and do not rejoin it at the next start; members who are away get your \
-                last messages later, and a founder names a successor",
+                last messages later, and the last admin names a successor",
         example: "!e lobby",
         everyday: Some(15),
         is_for_visitors: true,
@@ -562,7 +562,7 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["secret"],
         brief: "continue a group as its founder",
-        usage: "!secret [USER]",
+        usage: "!secret [USER...]",
         about: "continue the current group as a secret one of yours, if it is open or its founder is gone; the members are asked \
                 to follow, except the users that you name or have blocked",
         example: "!secret eve",
@@ -608,7 +608,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["admit"],
         brief: "admit a visitor",
         usage: "!admit NAME",
-        about: "admit a person who wants to join from a browser, or a member whom a removal has left out",
+        about: "admit a person who wants to join from a browser, or a member who has not got the group's new key",
         example: "!admit pia",
         parse: Some(|arguments| arguments.door(DoorRequest::Admit)),
         ..PLAIN
@@ -617,7 +617,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["deny"],
         brief: "refuse a visitor",
         usage: "!deny NAME",
-        about: "refuse a person who wants to join from a browser or whom a removal has left out, or send a visitor away \
+        about: "refuse a person who wants to join from a browser or has not got the group's new key, or remove a visitor \
                 and delete that visitor's data",
         example: "!deny pia",
         parse: Some(|arguments| arguments.door(DoorRequest::Deny)),

@@ -144,7 +144,9 @@ impl Notice {
                 format!("{} goes on with the new key; the old one gets nothing more", names.of(*user))
             }
             Notice::LeftUnheard { group } => {
-                format!("left #{group} before the others confirmed your last messages; some may be lost")
+                format!(
+                    "left #{group} before the others confirmed it; if you have just written there, they may lack that"
+                )
             }
             Notice::HistoryGap { group } => format!("some earlier messages of #{group} are missing"),
             &Notice::Syncing(SyncProgress { chat, source, count, expected }) => {
