@@ -49,7 +49,7 @@ test('the page works without what iOS 15.0 lacks', async () => {
   await phone.keyboard.type('camp\n');
   await sees(phone, 'ann');
   await button(phone, 'Details').tap();
-  await phone.getByText('1 of 10 members').waitFor();
+  await phone.getByText('1 online').waitFor();
   await phone.goBack();
   await write(phone, 'hello');
   await says(phone, 'hello');

@@ -17,7 +17,7 @@ const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsSync);
 await isolate('Decury works by mouse alone', import.meta.url, async () => {
   ip('link add lan type veth peer name far', 'address add 192.0.2.1/24 dev lan', 'link set lan up', 'link set far up');
   const steps = await import('./steps.js');
-  const { attach, button, isAccessible, says, sees, write } = steps;
+  const { attach, button, isAccessible, says, sees, setting, write } = steps;
   const homes = mkdtempSync(join(tmpdir(), 'decury-homes-'));
   after(() => rmSync(homes, { recursive: true, force: true }));
   let count = 0;
@@ -41,14 +41,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await page.getByRole('heading', { name: title, exact: true }).waitFor();
   }
 
-  async function setting(page, name) {
-    await page.keyboard.press('Escape');
-    await button(page, 'Settings').click();
-    await button(dialog(page), name).click();
-  }
-
   async function pair(first, second) {
-    await setting(first, 'Add a computer');
+    await setting(first, 'Devices', 'Add a computer');
     await second.getByLabel('Code', { exact: true }).fill(await dialog(first).locator('code').textContent());
     await Promise.all([isAccessible(first), isAccessible(second)]);
     await second.keyboard.press('Enter');
@@ -57,9 +51,9 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
   }
 
   async function backUp(page, phrase) {
-    await setting(page, 'Make a backup');
-    await page.getByLabel('Pass phrase').fill(phrase);
-    await page.getByLabel('The same again').fill(phrase);
+    await setting(page, 'Security', 'Make a backup');
+    await page.getByLabel('Pass phrase', { exact: true }).fill(phrase);
+    await page.getByLabel('Repeat the pass phrase').fill(phrase);
     await isAccessible(page);
     const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Save the backup').click()]);
     const path = steps.world.path(download.suggestedFilename());
@@ -79,7 +73,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     const [first, ann] = await begin(t, 'Ann Müller');
     const [, bob] = await begin(t, 'bob');
     await startGroup(ann, 'Summer camp');
-    await button(ann.locator('#people'), 'Invite bob').click();
+    await button(ann.locator('#conversations'), 'Invite bob').click();
     await bob.getByRole('status').getByText('invites you to Summer camp').waitFor();
     await isAccessible(bob);
     await button(bob.getByRole('status'), 'Join').click();
@@ -101,13 +95,13 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await setting(laptop, 'Quit');
     await button(dialog(laptop), 'Quit').click();
     await laptop.getByRole('heading', { name: 'Decury has quit' }).waitFor();
-    await setting(ann, 'Restore a backup');
+    await setting(ann, 'Security', 'Restore a backup');
     await restore(ann, backup, 'wrong');
     await ann.getByRole('alert').getByText('Wrong pass phrase').waitFor();
     await isAccessible(ann);
     await ann.getByLabel('Pass phrase').fill('grüne Wiese');
     await Promise.all([ann.waitForEvent('load'), ann.keyboard.press('Enter')]);
-    await button(ann, 'Summer camp').click();
+    await button(ann, /^Summer camp/).click();
     await Promise.all([showsPhoto(ann), sees(ann, 'Ann Müller', 'bob')]);
     assert.equal(await button(ann, 'Later').count(), 0);
     assert.equal((await first.open()).url, ann.url());
@@ -143,9 +137,9 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     };
     const bomb = gzipSync(Buffer.concat([entry('decury-backup-1', 3), Buffer.from('ann'.padEnd(512, '\0')), entry('node.db', 9 * 2 ** 30)]));
     const before = readdirSync(join(own.home, '.local/state/decury/ann'));
-    await setting(ann, 'Restore a backup');
+    await setting(ann, 'Security', 'Restore a backup');
     for (const [path, words] of [
-      [PHOTO, 'no backup of Decury'],
+      [PHOTO, 'not a backup of Decury'],
       [file('cut.decury', sound.subarray(0, -20)), 'is damaged'],
       [file('large.decury', sound, 9 * 2 ** 30), 'larger than 8 GiB'],
       [file('bomb.decury', bomb), 'more than 8 GiB'],
@@ -184,7 +178,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     const [own, ann] = await begin(t, 'ann');
     const [, bob] = await begin(t, 'bob');
     await startGroup(bob, 'Camp');
-    await button(bob.locator('#people'), 'Invite ann').click();
+    await button(bob.locator('#conversations'), 'Invite ann').click();
     await button(ann.getByRole('status'), 'Join').click();
     await sees(bob, 'ann', 'bob');
     const laptop = await steps.world.page(await computer(t).open());
@@ -193,7 +187,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await pair(ann, laptop);
     await button(laptop, 'Camp').waitFor();
     const stolen = ann.url();
-    await setting(ann, 'Replace my key');
+    await setting(ann, 'Security', 'Replace my key');
     await button(ann, 'Replace my key').click();
     await button(bob.getByRole('status'), 'It is ann').waitFor();
     assert.doesNotMatch(await bob.getByRole('status').textContent() + await ann.getByRole('status').textContent(), /![a-z]/);
@@ -209,7 +203,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await says(ann, 'welcome back');
 
     await laptop.getByRole('status').getByText('Your key was replaced').waitFor();
-    await setting(laptop, 'Connect to my other computer');
+    await setting(laptop, 'Devices', 'Connect to my other computer');
     await pair(ann, laptop);
     await button(laptop, 'Camp').click();
     await says(laptop, 'welcome back');
@@ -235,7 +229,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     const [, cid] = await begin(t, 'cid');
     await startGroup(ann, 'Mum & Dad');
     for (const [name, page] of Object.entries({ bob, cid })) {
-      await button(ann.locator('#people'), `Invite ${name}`).click();
+      await button(ann.locator('#conversations'), `Invite ${name}`).click();
       await button(page.getByRole('status'), 'Join').click();
     }
     await sees(bob, 'ann', 'bob', 'cid');
@@ -260,7 +254,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await write(bob, 'after');
     await says(cid, 'after');
 
-    await setting(bob, 'Replace my key');
+    await setting(bob, 'Security', 'Replace my key');
     await button(bob, 'Replace my key').click();
     const stranger = button(cid.getByRole('navigation'), /bob~.*1 new/);
     await stranger.waitFor();
@@ -282,6 +276,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     const plain = await dialog(ann).getByText(/^http:/).textContent();
     await ann.getByLabel('Encrypt the connection').click();
     const url = await dialog(ann).getByText(/^https:\/\/192.0.2.1:/).textContent();
+    await dialog(ann).getByText('Learn more').click();
     await dialog(ann).getByText('does not stop an attacker').waitFor();
     await isAccessible(ann);
     await (await steps.world.page({ url: plain })).getByRole('heading', { name: 'This code no longer works' }).waitFor();
@@ -298,7 +293,10 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     assert.equal(own.read('.local/state/decury/ann/visitors/%certificate.pem'), certificate);
 
     await button(pia, 'Settings').click();
-    assert.deepEqual(await dialog(pia).getByRole('button').allTextContents(), ['', 'Save', 'Help', 'Advanced']);
+    const labels = async () => (await dialog(pia).getByRole('button').allInnerTexts()).map((text) => text.split('\n')[0]).filter(Boolean);
+    assert.deepEqual(await labels(), ['Save', 'Notifications', 'Security', 'Advanced', 'Help']);
+    await button(pia, 'Security').click();
+    assert.deepEqual(await labels(), []);
     await write(await closed(ann), '!link --https');
     const phone = await steps.world.page({ url: await dialog(ann).getByText(/^https:/).textContent() });
     await sees(phone, 'ann', 'Pia');
@@ -333,7 +331,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await page.keyboard.type('fox\n');
     await click('#log ::-p-text(New group)');
     await page.keyboard.type('Summer camp\n');
-    await click('#people .invite');
+    await click('#conversations .invite');
     await button(bob.getByRole('status'), 'Join').click();
     await page.waitForSelector('header ::-p-text(bob, fox)');
     await page.evaluate((bytes) => {

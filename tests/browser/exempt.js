@@ -1,7 +1,6 @@
 // The files that are older than `npm run lint`, from the project's root. All others are checked. Add none.
 
 export const EXEMPT = [
-  'node/web/src/page/dialogs.js',
   'node/web/src/page/dom.js',
   'node/web/src/page/keys.js',
   'node/web/src/page/markup.js',

@@ -20,7 +20,7 @@ test('a photo answers a message, has a caption, and is large on a click', async 
   const photo = bob.locator('.msg.mention', { has: bob.locator('.picture') });
   assert.deepEqual([await photo.locator('q').textContent(), await photo.locator('.caption').textContent()], ['bob: Show me the tent', 'Here, bob: a/b']);
   assert.equal(await bob.locator('#log q').count(), 1, 'the quote does not move to the next text');
-  assert.equal(await photo.locator('img').evaluate((image) => getComputedStyle(image).objectFit), 'contain');
+  assert.equal(await photo.locator('img').evaluate((image) => getComputedStyle(image).objectFit), 'cover');
   await photo.locator('img').click();
   await bob.getByRole('dialog').getByText('Here, bob: a/b').waitFor();
   await isAccessible(bob);
@@ -76,12 +76,12 @@ test('a group that was left keeps its messages, the list has times, and Join sta
   await sees(page, 'ann');
   await write(page, 'last words');
   await says(page, 'last words');
-  await page.locator('#groups .end [data-latest*=":"]').waitFor();
+  await page.locator('#conversations .end [data-latest*=":"]').waitFor();
   await button(page, 'Details').click();
   assert.doesNotMatch(await page.getByRole('dialog').textContent(), /causal|\bms\b|![a-z]/);
   await button(page, 'Leave').click();
   await button(page, 'Leave').click();
-  await button(page.locator('#former'), '# camp').click();
+  await button(page.locator('#conversations'), '# camp').click();
   await page.getByText('You are no longer in this group').waitFor();
   assert.deepEqual([await log(page), await page.getByRole('textbox').count()], [['last words'], 0]);
   await isAccessible(page);
@@ -89,5 +89,5 @@ test('a group that was left keeps its messages, the list has times, and Join sta
   await page.keyboard.type('cmap\n');
   await page.getByRole('alert').getByText('No open group has this name').waitFor();
   await isAccessible(page);
-  assert.equal(await page.locator('#groups li').count(), 0);
+  assert.equal(await page.locator('#conversations li').count(), 1);
 });

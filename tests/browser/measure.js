@@ -22,6 +22,14 @@ try {
   await page.locator('#line').pressSequentially('The quick brown fox jumps over the lazy dog. '.repeat(5), { delay: 20 });
   await report(page, `${HISTORY} messages in the history, typing`);
 
+  for (const words of ['old', 'old 777', 'nowhere']) {
+    const times = [];
+    for (let turn = 0; turn < 21; turn++) times.push(await page.evaluate(search, words));
+    times.sort((a, b) => a - b);
+    console.log(`  ms for the search "${words}": median ${times[10].toFixed(1)}, longest ${times[20].toFixed(1)}`);
+  }
+  await page.evaluate(() => { window.figures.frames = []; });
+
   await page.locator('#log').hover();
   for (let turn = 0; turn < 300; turn++) {
     await page.mouse.wheel(0, -1500);
@@ -74,6 +82,20 @@ function watch() {
     requestAnimationFrame(next);
   };
   requestAnimationFrame(next);
+}
+
+/** Runs in the page: returns the time from a change of the search until its results are laid out. */
+async function search(words) {
+  const input = document.querySelector('#search');
+  const list = document.querySelector('#found');
+  const type = (text) => Object.assign(input, { value: text }).dispatchEvent(new Event('input'));
+  const began = performance.now();
+  type(words);
+  await new Promise((resolve) => new MutationObserver(() => list.ariaBusy === 'false' && resolve()).observe(list, { attributes: true }));
+  list.getBoundingClientRect();
+  const taken = performance.now() - began;
+  type('');
+  return taken;
 }
 
 async function report(page, what) {

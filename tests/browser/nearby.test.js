@@ -24,11 +24,11 @@ test('people and open groups nearby are listed, and a click joins one', async ()
     update.nearby = [{ op: 'reset', values: isAlone ? [{ chat: '#camp', members: 1 }] : [] }];
   });
   const ann = await world.page(await world.node('ann'), { prepare, viewport: { width: 375, height: 700 } });
-  await ann.locator('#people').getByText('bob').waitFor();
+  await ann.locator('#conversations').getByText('bob').waitFor();
   await isAccessible(ann);
   await button(ann, '# camp').click();
   await about(ann, 'ann, bob · open to all');
-  assert.equal(await ann.locator('#nearby li').count(), 0);
+  assert.equal(await ann.locator('#conversations').getByText('Open group').count(), 0);
 });
 
 test('a new group is by invitation, and an open one is joined by its name', async () => {

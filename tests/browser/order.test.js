@@ -10,8 +10,7 @@ test('a killed member is named, and the conversation continues', async () => {
   const ann = await world.page(nodes[0]);
   await sees(ann, 'ann', 'bob', 'cid');
   await nodes[1].kill();
-  await ann.getByRole('status').getByText('bob is cut off.').waitFor();
-  await ann.getByRole('log').getByText('bob lost the connection').waitFor();
+  await ann.locator('header').getByText('bob is away').waitFor();
   await sees(ann, 'ann', 'cid');
   await write(ann, 'Where is bob?');
   await says(ann, 'Where is bob?');
@@ -23,7 +22,7 @@ test('five people see who is cut off, and get what was said meanwhile', async ()
   const [ann, eve] = await Promise.all([nodes[0], nodes[4]].map((node) => world.page(node)));
   await Promise.all([ann, eve].map((page) => sees(page, ...names)));
   nodes[4].types('!fault cut');
-  await ann.getByRole('log').getByText('eve lost the connection').waitFor();
+  await ann.locator('header').getByText('eve is away').waitFor();
   await sees(ann, 'ann', 'bob', 'cid', 'dan');
   await button(ann, /^eve away/).waitFor();
   await write(ann, 'Where is eve?');

@@ -17,7 +17,7 @@ async function linked(t) {
   ann.node.types('!link');
   const [, url] = await ann.node.says(/"url":"([^"]+)"/);
   const phone = await world.page({ url }, PHONE);
-  await phone.locator('#groups').getByText('camp').click();
+  await phone.locator('#conversations').getByText('camp').click();
   await sees(phone, 'ann');
   return { ...ann, phone, url };
 }

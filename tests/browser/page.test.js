@@ -3,20 +3,20 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { attach, button, isAccessible, lobby, log, says, sees, wholeLog, world, write } from './steps.js';
+import { attach, button, isAccessible, lobby, log, says, sees, setting, wholeLog, world, write } from './steps.js';
 
 test('a private message arrives, is counted, and is confirmed', async () => {
   const [, [ann, bob]] = await lobby('ann', 'bob');
   await button(ann, /^bob/).first().click();
   await write(ann, 'psst');
   await ann.getByRole('log').getByRole('img', { name: 'Delivered' }).waitFor();
-  const conversation = bob.locator('#private').getByRole('button', { name: 'ann 1 new' });
+  const conversation = bob.locator('#conversations').getByRole('button', { name: 'ann 1 new' });
   await conversation.waitFor();
   assert.match(await bob.title(), /^\(1\)/);
   await conversation.click();
   await says(bob, 'psst');
   await says(bob, '1 new');
-  await bob.waitForFunction(() => document.title === '@ann');
+  await bob.waitForFunction(() => document.title === 'ann');
 });
 
 test('a click on a conversation counts although a message arrives meanwhile', async () => {
@@ -141,14 +141,12 @@ test('search finds a message and shows it where it was said', async () => {
   const page = await world.page(nodes[0]);
   await button(page, 'Latest messages').click();
   await says(page, 'line 250');
-  await button(page, 'Search').click();
-  await page.keyboard.type('mooring');
-  await page.keyboard.press('Enter');
-  const found = button(page.locator('#search-dialog'), /The mooring is free/);
+  await page.getByRole('searchbox').pressSequentially('mooring');
+  const found = button(page.locator('#found'), /The mooring is free/);
   await found.waitFor();
   await isAccessible(page);
   await found.click();
-  await page.locator('.picked').getByText('The mooring is free.').waitFor();
+  await page.locator('.sought').getByText('The mooring is free.').waitFor();
   assert.ok((await log(page)).includes('line 2'));
   await button(page, 'Latest messages').click();
   await says(page, 'line 250');
@@ -175,7 +173,7 @@ test('one setting decides about notifications, and each comes once', { timeout: 
   const page = await world.page(ann, { prepare });
   const tab = await world.page(ann, { prepare, beside: page });
   await Promise.all([sees(page, 'ann', 'bob'), sees(tab, 'ann', 'bob')]);
-  await button(page, 'Settings').click();
+  await setting(page, 'Notifications');
   await page.getByLabel('Show notifications in this browser').check();
   await page.keyboard.press('Escape');
   const setAway = (isAway) => Promise.all([page, tab].map((each) => each.evaluate((isAway) => {
@@ -231,11 +229,11 @@ test('a file is offered, fetched and shown', async () => {
   });
   await button(ann, 'Send').click();
   await says(bob, 'zeros.bin (200.0 kB)');
-  await button(bob, 'Get this file').waitFor();
-  assert.equal(await bob.getByText('Saved as').count(), 0, 'only a small image is fetched before bob wants it');
+  await button(bob, 'Download').waitFor();
+  assert.equal(await bob.getByText('Saved in').count(), 0, 'only a small image is fetched before bob wants it');
   nodes[1].types('!fault from=ann,cut');
   await nodes[1].says(/"fault"/);
-  await button(bob, 'Get this file').click();
+  await button(bob, 'Download').click();
   await bob.getByRole('progressbar', { name: 'zeros.bin' }).waitFor();
   await isAccessible(bob);
   await button(bob, 'Cancel').click();
@@ -305,7 +303,7 @@ test('the keyboard searches, chooses, replies, and switches conversations', asyn
   bob.types('one\ntwo\n!p ann psst');
   await Promise.all([says(page, 'two'), button(page, 'bob 1 new').waitFor()]);
   await press('/');
-  await page.getByRole('searchbox').waitFor();
+  await page.locator('#search:focus').waitFor();
   await press('x', 'Escape');
   await page.keyboard.type('//etc/hosts');
   assert.equal(await line.inputValue(), '/etc/hosts');

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { button, isAccessible, lobby, log, says, sees, world, write } from './steps.js';
+import { button, isAccessible, lobby, log, says, sees, setting, world, write } from './steps.js';
 
 const choose = (page, text) => page.locator('.msg:not(.sending) .text').getByText(text, { exact: true }).click();
 const dialog = (page) => page.getByRole('dialog');
@@ -23,7 +23,7 @@ test('names, titles, reactions and edits reach everyone, and stay text', async (
   await isAccessible(ann);
   await ann.keyboard.press('Escape');
   await button(ann, 'Details').click();
-  await save(ann, 'Title', title);
+  await save(ann, 'Group name', title);
   await bob.getByRole('heading', { name: title, exact: true }).waitFor();
   await isAccessible(ann);
   await ann.keyboard.press('Escape');
@@ -96,7 +96,7 @@ test('a member is blocked, and removed from a group that is made secret for that
   const page = await world.page(nodes[0]);
   const about = async (user, ...choices) => {
     await button(page, 'Details').click();
-    await button(dialog(page), `@${user}`).click();
+    await button(dialog(page), user).click();
     for (const choice of choices) await button(dialog(page), choice).click();
   };
   await sees(page, 'ann', 'bob', 'eve');
@@ -106,9 +106,9 @@ test('a member is blocked, and removed from a group that is made secret for that
   await about('eve', 'Block', 'Block');
   await page.getByRole('log').getByText('spam').waitFor({ state: 'detached' });
   await page.reload();
-  await button(page, 'Settings').click();
-  await button(page, 'Unblock eve').click();
-  await page.getByText('Blocked people').waitFor({ state: 'detached' });
+  await setting(page, 'Security', 'Unblock eve');
+  await page.getByText('You have blocked no one').waitFor();
+  await button(page, /^Back$/).click();
   await button(page, 'Advanced').click();
   const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Export as JSON').click()]);
   assert.match(readFileSync(await download.path(), 'utf8'), /spam/);

@@ -30,3 +30,32 @@ export const inserted = (file, at, ...parts) => bytes(file.subarray(0, at), ...p
 
 /** @type {(file: Buffer, from: string, to: string) => Buffer} */
 export const replaced = (file, from, to) => bytes(file.toString('latin1').replace(from, to));
+
+/**
+ * Paints hills below a sun, as a file for `attach`.
+ * @param {import('playwright-core').Page} page
+ */
+export async function landscape(page, name, width, height, hue = 200) {
+  const address = await page.evaluate(([width, height, hue]) => {
+    const canvas = Object.assign(document.createElement('canvas'), { width, height });
+    const paint = canvas.getContext('2d');
+    const sky = paint.createLinearGradient(0, 0, 0, height);
+    sky.addColorStop(0, `hsl(${hue} 60% 55%)`);
+    sky.addColorStop(0.7, 'hsl(35 95% 78%)');
+    paint.fillStyle = sky;
+    paint.fillRect(0, 0, width, height);
+    paint.fillStyle = '#fff6d8';
+    paint.arc(width * 0.58, height * 0.45, Math.min(width, height) / 10, 0, 7);
+    paint.fill();
+    for (const ridge of [0, 1, 2]) {
+      paint.beginPath();
+      paint.moveTo(0, height);
+      for (let x = 0; x <= width; x += 4) paint.lineTo(x, height * (0.56 + 0.12 * ridge) + 30 * Math.sin(x / (70 + 30 * ridge) + hue + 2 * ridge));
+      paint.lineTo(width, height);
+      paint.fillStyle = `hsl(${hue - 20 * ridge} 30% ${48 - 13 * ridge}%)`;
+      paint.fill();
+    }
+    return canvas.toDataURL('image/jpeg');
+  }, [width, height, hue]);
+  return { name, mimeType: 'image/jpeg', buffer: Buffer.from(address.split(',')[1], 'base64') };
+}

@@ -18,8 +18,8 @@ async function start(name, ...options) {
 
 async function create(page, group) {
   await page.locator('#new-group').click();
-  await page.getByLabel('Anyone nearby').check();
-  await page.getByLabel('Name of the group').fill(group);
+  await page.getByLabel('Anyone on the same network').check();
+  await page.getByLabel('Group name').fill(group);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
@@ -42,7 +42,9 @@ test('--web alone leads to a group with a friend on another computer, also after
   const [, bob] = await start('bob', '--host=127.0.0.1:0');
   await join(bob, invitation);
   await says(bob, 'hello');
-  assert.equal(await bob.locator('.name').textContent(), 'ann written earlier');
+  assert.equal(await bob.locator('.name').textContent(), 'ann');
+  await bob.locator('#log .text').click();
+  await bob.getByText('Written while you were away').waitFor();
   node.types('!q');
   await node.says(/"bye"/);
   await node.kill();
@@ -107,7 +109,8 @@ test('an open group is joined by its name in any script, and keeps its title onc
   await says(bob, 'привет');
   await bob.getByRole('heading', { name: 'Наша семья', exact: true }).waitFor();
   for (const name of ['Details', 'Leave', 'Leave']) await button(bob, name).click();
-  await button(bob.locator('#former'), 'Наша семья').waitFor();
+  await bob.getByRole('heading', { name: 'You have left Наша семья' }).waitFor();
+  await button(bob.locator('#conversations'), 'Наша семья').waitFor();
 });
 
 test('the page is accessible before the node has answered', async () => {

@@ -59,13 +59,14 @@ test('each offer has its own state, which follows the disk', async () => {
     await says(page, `${name} (8 bytes)`);
   }
   const [one, two] = ['one.txt', 'two.txt'].map((name) => page.locator('.msg', { hasText: name }));
-  await button(one, 'Get this file').click();
+  await button(one, 'Download').click();
+  await one.getByText('Saved in Downloads').click();
   await one.getByText(`Saved as ${world.path('Downloads/one.txt')}`).waitFor();
-  await button(two, 'Get this file').waitFor();
+  await button(two, 'Download').waitFor();
   rmSync(world.path('Downloads/one.txt'));
   await page.reload();
-  await button(one, 'Get this file again').click();
-  await one.getByText('Saved as').waitFor();
+  await button(one, 'Download again').click();
+  await one.getByText('Saved in').waitFor();
   assert.ok(existsSync(world.path('Downloads/one.txt')));
 
   // A real drop, of a folder and a file.
@@ -123,6 +124,7 @@ test('the page works through a proxy, over plain HTTP and without storage, and s
   await page.getByText('others in the network can read this page').waitFor();
   await page.getByRole('status').getByText('The browser stores nothing').waitFor();
   await button(page, 'Settings').click();
+  await button(page, 'Notifications').click();
   await page.getByLabel('Show notifications in this browser').click();
   await page.getByRole('status').getByText('or over HTTPS').waitFor();
   await page.keyboard.press('Escape');

@@ -37,6 +37,13 @@ export async function attach(page, files, caption = '') {
   await write(page, caption);
 }
 
+/** Opens the settings, and presses these buttons in turn. */
+export async function setting(page, ...names) {
+  await page.keyboard.press('Escape');
+  await button(page, 'Settings').click();
+  for (const name of names) await button(page.getByRole('dialog'), name).click();
+}
+
 /** Opens the diagram of the order. */
 export async function showOrder(page) {
   for (const name of ['Details', 'Advanced', 'Order of messages']) await button(page, name).click();

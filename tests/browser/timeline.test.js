@@ -24,9 +24,8 @@ test('a message that no one has got has one tick, and ticks and joins outlast a 
   await row(page, 'heard').getByRole('img', { name: 'Delivered: bob has it' }).waitFor();
   const rows = await page.locator('#log .text, #log > p').allTextContents();
   assert.equal(rows[rows.indexOf('heard') - 1], 'bob joined');
-  await button(page, 'Search').click();
-  await page.keyboard.type('unheard\n');
-  await button(page.getByRole('dialog'), /unheard/).click();
+  await page.getByRole('searchbox').fill('unheard');
+  await button(page.locator('#found'), /unheard/).click();
   assert.equal(await row(page, 'unheard').getByRole('img').getAttribute('title'), 'Sent');
 });
 

@@ -135,6 +135,7 @@ test('over HTTPS, a service worker notifies, and the page has a manifest', async
   });
   const phone = await withNotifications.page(ann, { ...PHONE, prepare, permissions: ['notifications'] });
   await button(phone, 'Settings').tap();
+  await button(phone, 'Notifications').tap();
   await phone.getByLabel('Show notifications in this browser').tap();
   await phone.waitForFunction(() => Object.keys(localStorage).some((key) => key.includes('browser')));
   await button(phone, 'Close').tap();

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { PHONE, attach, host, knock, showCode, suitsFingers, visitor } from './phone.js';
-import { button, isAccessible, log, says, sees, world, write } from './steps.js';
+import { button, isAccessible, log, says, sees, setting, world, write } from './steps.js';
 
 const DOT = Buffer.from('R0lGODlhAQABAIAAAP8AAP///yH5BAAAAAAALAAAAAABAAEAAAICRAEAOw==', 'base64');
 const heading = (page, name) => page.getByRole('heading', { name }).waitFor();
@@ -13,8 +13,10 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   const { node, page, network } = await host(t, '--join', 'lobby');
   await sees(page, 'ann');
   const phone = await world.page({ url: await showCode(page) }, PHONE);
+  await page.getByText('others on this network can read the group').click();
   await page.getByText('This computer can read all that its visitors write').waitFor();
-  await phone.getByText(/computer of ann, which can read.*others in the network can read/).waitFor();
+  await phone.getByText('ann and others on this network can read your messages').waitFor();
+  assert.ok(await phone.getByText('computer of ann, which can read').isHidden());
   assert.deepEqual([await phone.evaluate('isSecureContext'), await phone.getByRole('textbox').count()], [false, 1]);
   await suitsFingers(phone);
   await phone.keyboard.type('Pia');
@@ -69,8 +71,11 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   await button(phone, /Show all conversations.*1 new/).tap();
   await suitsFingers(phone);
   await button(phone, 'Settings').tap();
+  await button(phone, 'Notifications').tap();
   await phone.getByText('A closed page gets no notifications').waitFor();
-  assert.equal(await button(phone, 'Open on my phone').count(), 0);
+  await suitsFingers(phone);
+  await button(phone, 'Back').tap();
+  assert.equal(await button(phone, 'Devices').count(), 0);
   await suitsFingers(phone);
   await button(phone, 'Help').tap();
   await suitsFingers(phone);
@@ -83,8 +88,8 @@ test('a visitor is the same person after a new code and a restart, until the hos
   const { node, page, start } = await host(t, '--join', 'lobby');
   const phone = await visitor(page);
   const old = await showCode(page);
-  await button(page, 'End this code').click();
-  await heading(page, 'The code has ended');
+  await button(page, 'Turn off this code').click();
+  await heading(page, 'The code is turned off');
   await page.keyboard.press('Escape');
   await heading(await world.page({ url: old }, PHONE), 'This code no longer works');
   const url = await showCode(page);
@@ -115,15 +120,14 @@ test('a visitor is the same person after a new code and a restart, until the hos
 
 test('the link opens my own page on my phone, until I end it', async (t) => {
   const { page } = await host(t, '--join', 'lobby');
-  await button(page, 'Settings').click();
-  await button(page, 'Open on my phone').click();
+  await setting(page, 'Devices', 'Open on my phone');
   const phone = await world.page({ url: await page.locator('#invitation').textContent() }, PHONE);
   await isAccessible(page);
   await button(phone, '# lobby').tap();
   await write(phone, 'it is me');
   await page.locator('.own').getByText('it is me').waitFor();
   await suitsFingers(phone);
-  await button(page, 'End this link').click();
+  await button(page, 'Turn off this link').click();
   await heading(phone, 'This code no longer works');
 });
 
@@ -138,7 +142,7 @@ test('a visitor whose browser has lost its storage gets her seat back', async (t
   await button(page, 'Someone else').waitFor({ state: 'detached' });
   await Promise.all([sees(phone, 'ann', 'Pia'), heading(old, 'Your visit has ended')]);
   await button(phone, /Show all conversations/).tap();
-  await phone.locator('#private').getByRole('button').tap();
+  await button(phone.getByRole('navigation'), /^ann/).tap();
   await says(phone, 'psst');
 });
 
@@ -174,7 +178,8 @@ test('members see who is a visitor, and whose', async (t) => {
   await write(phone, 'hello');
   await bob.locator('.msg', { hasText: 'hello' }).getByText('visitor of ann').waitFor();
   await button(bob, 'Details').tap();
-  await bob.getByRole('dialog').getByText('@pia · visitor of ann').waitFor();
+  await bob.getByRole('dialog').getByText('visitor of ann').waitFor();
+  await bob.getByRole('dialog').getByText('Learn more').tap();
   await bob.getByRole('dialog').getByText('Unless the host uses HTTPS').waitFor();
   await suitsFingers(bob);
 });

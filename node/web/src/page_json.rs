@@ -46,14 +46,7 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
     let mut line = plain(snapshot, at, event);
     let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
     let fields = match event {
-        SessionEvent::Message(arrival) => {
-            let mut fields = past(&arrival.message);
-            if let Some(line) = arrival.message.text.invitation() {
-                let about = json!({ "name": line.screen_name(), "code": line.invitation.to_string() });
-                fields.insert("invitation".to_owned(), about);
-            }
-            fields
-        }
+        SessionEvent::Message(arrival) => past(&arrival.message),
         SessionEvent::History { messages, .. } => return with_messages(line, messages.iter().map(past)),
         SessionEvent::Found { messages, .. } => {
             return with_messages(line, messages.iter().map(|found| past(&found.message)));
@@ -159,7 +152,15 @@ fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text
     let is_mention = Me::new(snapshot.me(), snapshot.names()).is_mentioned(from, text);
     let flags = [("mention", is_mention), ("first_of_view", snapshot.first_of_view.contains(&id))];
     let flags = flags.into_iter().filter(|(_, is_so)| *is_so).map(|(name, _)| (name.to_owned(), json!(true)));
-    flags.chain(if markup::applies_to(text) { parts(&safe) } else { None }).collect()
+    let mut fields: PageFields = flags.collect();
+    if markup::applies_to(text) {
+        fields.extend(parts(&safe));
+    }
+    if let Some(line) = text.invitation() {
+        let about = json!({ "name": line.screen_name(), "code": line.invitation.to_string() });
+        fields.insert("invitation".to_owned(), about);
+    }
+    fields
 }
 
 /// Returns the field `parts` of a text with markup: start, end and styles of each. Positions count UTF-16, as JavaScript does.

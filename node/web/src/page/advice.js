@@ -1,7 +1,7 @@
 // Gives the node's questions their buttons.
 
 import { showDeviceCode, showVerifyCode } from './computers.js';
-import { groupOf, scene } from './scene.js';
+import { awayFrom, groupOf, scene } from './scene.js';
 import { run } from './sheet.js';
 
 /** @import { NoticeChoice } from 'timeline' */
@@ -35,7 +35,7 @@ export const isDoubtful = (user) => scene.notices.some((notice) => notice.choice
  */
 export function openQuestions(chat) {
   const group = groupOf(chat);
-  const people = group ? [...group.members, ...group.absent, ...group.away.map(([user]) => user)] : [chat.slice(1)];
+  const people = group ? [...group.members, ...awayFrom(group)] : [chat.slice(1)];
   const concerning = scene.notices.filter((notice) => !notice.knock && (notice.chat ? notice.chat === chat : people.includes(notice.user ?? '')));
   return concerning.map(advise).filter(({ choices }) => choices);
 }

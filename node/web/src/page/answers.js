@@ -3,11 +3,12 @@
 import { showDeviceCode, showVerifyCode } from './computers.js';
 import { showLink, showVisitors } from './invite.js';
 import { plainEvent } from './markup.js';
-import { named, visitorMark } from './names.js';
+import { named, titled, visitorMark } from './names.js';
 import { notice } from './notices.js';
 import { personOf } from './scene.js';
 import { action, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
+import { isolated } from './words.js';
 
 /** @typedef {Record<string, any>} Answer An event of JSON mode. */
 /** @typedef {{ name: string, usage: string, brief: string, everyday: boolean, visitors: boolean, path: boolean }} Listed A command in the help. */
@@ -19,6 +20,7 @@ const BASICS = [
   ['*bold* _italic_ `code`', 'style your text'],
   ['Shift+Enter', 'begin a new line; on a touch screen, Enter does'],
   ['Alt+↑, Alt+↓', 'switch conversations'],
+  ['Page Up, Page Down', 'scroll the conversation'],
   ['/', 'search'],
 ];
 
@@ -50,9 +52,9 @@ const flat = (fields) => Object.entries(fields).filter(([name, value]) => !/^(ev
 /** @type {Record<string, [title: string, list: string, row: (item: Answer) => string[]]>} */
 const LISTS = {
   members: ['Members', 'members', (member) => [named(member.name), [member.reached === 'self' ? 'you' : reach(personOf(member.name), true), visitorMark(member.name)].filter(Boolean).join(' · ')]],
-  groups: ['Groups', 'groups', ({ name, members, limit, order }) => [`#${name}`, `${members} of ${limit} · ${order} order`]],
+  groups: ['Groups', 'groups', ({ name, members, limit, order }) => [titled(`#${name}`), `${members} of ${limit} · ${order} order`]],
   users: ['Users', 'users', ({ name, online }) => [named(name), online ? 'online' : 'away']],
-  files: ['Files', 'files', ({ number, name, from, state }) => [`${number}. ${name}`, `from ${named(from)} · ${state}`]],
+  files: ['Files', 'files', ({ number, name, from, state }) => [`${number}. ${isolated(name)}`, `from ${named(from)} · ${state}`]],
   held: ['Waiting messages', 'waiting', ({ from, for: what }) => [`from ${named(from)}`, `waits for ${what}`]],
   info: ['Who may lack the message', 'members', ({ name, state }) => [named(name), state]],
   history: ['Messages', 'messages', (message) => [named(message.from), plainEvent({ text: message.text, parts: message.parts })]],

@@ -11,7 +11,8 @@ import { postFile } from './outbox.js';
 import { withoutMetadata } from './photo.js';
 import { isFormer, me } from './scene.js';
 import { UNREADABLE } from './transfer.js';
-import { changed, view } from './view.js';
+import { canWrite, changed, view } from './view.js';
+import { isolated } from './words.js';
 
 /** @import { Entry, How } from './outbox.js' */
 /** @import { Item } from './sheet.js' */
@@ -60,8 +61,9 @@ function setAttachments(chat, all) {
 export const attachmentsOf = (chat) => attached.get(chat) ?? [];
 
 /** @param {File[]} files */
-function attach(files, chat = view.chat) {
-  if (!chat || isFormer(chat)) return notice({ text: 'Choose a conversation first. Nothing was sent.' });
+export function attach(files) {
+  const { chat } = view;
+  if (!chat || !canWrite()) return notice({ text: 'Choose a conversation first. Nothing was sent.' });
   for (const original of files) {
     prepare(async () => {
       const about = { kind: 'file', user: original.name };
@@ -70,8 +72,8 @@ function attach(files, chat = view.chat) {
         setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original }]);
       } catch (error) {
         const asItIs = () => setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file: original, original }]);
-        if (error instanceof DOMException) notice({ ...about, text: `${original.name}: ${UNREADABLE}` });
-        else notice({ ...about, text: `${original.name} was not attached: the browser cannot check it for a GPS position.`, choices: [['Attach the original', asItIs]] });
+        if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
+        else notice({ ...about, text: `${isolated(original.name)} was not attached: the browser cannot check it for a GPS position.`, choices: [['Attach the original', asItIs]] });
       }
     });
   }
@@ -137,42 +139,11 @@ export function fileSent(entry, number) {
   const sendOriginals = () => {
     for (const each of sent.splice(0)) postFile(entry.chat, each);
   };
-  if (sent.length === 1) notice({ kind: 'position', title: original.name, text: 'was sent without its GPS position, if any, and other hidden details.', choices: [['Send the original', sendOriginals]] });
+  if (sent.length === 1) notice({ kind: 'position', title: isolated(original.name), text: 'was sent without its GPS position, if any, and other hidden details.', choices: [['Send the original', sendOriginals]] });
   else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions, if any, and other hidden details.', choices: [['Send the originals', sendOriginals]] });
-}
-
-/**
- * Returns the files of a drop or a paste. Browsers list a folder like a file, and fail only when it is read.
- * @param {DataTransfer | null} transfer
- */
-function filesOf(transfer) {
-  const files = [];
-  for (const item of transfer?.items ?? []) {
-    const file = item.getAsFile();
-    if (!file) continue;
-    if (!item.webkitGetAsEntry()?.isDirectory) files.push(file);
-    else notice({ kind: 'file', user: file.name, text: `${file.name} is a folder, and was not sent. Pack it into one file first, such as a zip file.` });
-  }
-  return files;
 }
 
 $('#attach').onclick = () => {
   chooser = make('input', { type: 'file', multiple: '', onchange: () => attach([...chooser.files ?? []]) });
   chooser.click();
 };
-$('#line').onpaste = (/** @type {ClipboardEvent} */ { clipboardData }) => {
-  // A copied table is a text and an image.
-  const files = clipboardData?.getData('text') ? [] : filesOf(clipboardData);
-  if (files.length) attach(files);
-};
-
-/** @param {DragEvent} event */
-function drag(event) {
-  // Dragged text is left to the browser, which puts it into the line.
-  if (event.target === $('#line') && !event.dataTransfer?.types.includes('Files')) return;
-  event.preventDefault();
-  const files = event.type === 'drop' ? filesOf(event.dataTransfer) : [];
-  if (files.length) attach(files);
-}
-document.ondragover = drag;
-document.ondrop = drag;

@@ -4,9 +4,11 @@ import { make } from './dom.js';
 import { showRestart } from './door.js';
 import { download } from './download.js';
 import { ask, newId } from './link.js';
+import { nameOf } from './names.js';
 import { me } from './scene.js';
 import { form, labelled, paragraph, showSheet } from './sheet.js';
 import { dropUpload, takeExport, upload } from './transfer.js';
+import { isolated } from './words.js';
 
 /** The node takes no larger file. */
 const BACKUP_MAX = 8 * 2 ** 30;
@@ -23,14 +25,15 @@ export function showBackup() {
 
 function backupForm() {
   const [first, phrase] = labelled('Pass phrase', { type: 'password', autocomplete: 'new-password', autofocus: '' });
-  const [second, again] = labelled('The same again', { type: 'password', autocomplete: 'new-password' });
+  const [second, again] = labelled('Repeat the pass phrase', { type: 'password', autocomplete: 'new-password' });
   const advice = make('p', { class: 'soft' }, 'No one can open the backup if you forget it.');
   return form([first, second, advice], 'Save the backup', async () => {
     if (phrase.value !== again.value) throw { text: 'The two pass phrases differ.' };
-    const name = `${me.user}-${new Date().toLocaleDateString('sv')}.decury`;
-    await ask(JSON.stringify({ upkeep: { backup: { export: name, pass_phrase: phrase.value } } }));
-    download(await takeExport(name), name);
-    showSheet('Your backup is ready', () => [paragraph(`Your browser saves it as ${name}. Keep a copy away from this computer, such as on a USB stick.`)]);
+    const id = newId();
+    const name = `${nameOf(me.user)}-${new Date().toLocaleDateString('sv')}.decury`;
+    await ask(JSON.stringify({ upkeep: { backup: { export: id, pass_phrase: phrase.value } } }));
+    download(await takeExport(id), name);
+    showSheet('Your backup is ready', () => [paragraph(`Your browser saves it as ${isolated(name)}. Keep a copy away from this computer, such as on a USB stick.`)]);
   });
 }
 
@@ -60,7 +63,7 @@ export function restoreForm(line) {
   /** @param {File} file */
   const restore = async (file) => {
     const head = await headOf(file);
-    if (!head.startsWith(SEALED) && !head.startsWith(GZIP)) throw { text: 'This file is no backup of Decury. Nothing was changed.' };
+    if (!head.startsWith(SEALED) && !head.startsWith(GZIP)) throw { text: 'This file is not a backup of Decury. Nothing was changed.' };
     if (file.size > BACKUP_MAX) throw { text: 'This file is larger than 8 GiB. Nothing was changed.' };
     bar.hidden = false;
     id ||= newId();

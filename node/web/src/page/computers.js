@@ -26,7 +26,7 @@ export function showDeviceCode(code) {
   showSheet('Add a computer', () => {
     if (code && !scene.notices.some(({ kind }) => kind === 'device_asks')) {
       return [
-        paragraph('On the new computer, open Decury, choose “I already use Decury” or Settings, and paste this code under “Connect to my other computer”.'),
+        paragraph('On the new computer, open Decury, choose “I already use Decury” or Settings → Devices, and paste this code under “Connect to my other computer”.'),
         copyable(code),
         paragraph('Both computers must be in the same network. The code works for ten minutes, and only after you confirm here.', 'soft'),
         refuse,
@@ -54,7 +54,7 @@ export function showPairing() {
     });
   };
   showSheet('Connect to your other computer', () => [
-    paragraph('There, open Settings and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
+    paragraph('There, open Settings → Devices and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
     paragraph('Decury then restarts with the key of that computer. Your messages stay.', 'soft'),
     ['form', pairingForm],
   ]);

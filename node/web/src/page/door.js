@@ -40,12 +40,13 @@ export function hideDoor() {
 export function showDoor(event) {
   door = event;
   const [title, host] = [event.title ?? `#${event.group}`, isolated(event.host ?? 'the host')];
+  const [, makeReaders] = readersOfVisitor(host);
   document.title = title;
   showOutside(`${event.group} ${event.knocked}`, () => [
     avatar(`#${event.group}`, title),
     make('h2', {}, event.knocked ? `Waiting for ${host} to let you in` : `Join ${isolated(title)}`),
     event.knocked ? make('p', {}, 'The conversation opens here by itself.') : nameForm(),
-    make('p', { class: 'soft' }, readersOfVisitor(host)),
+    makeReaders(),
   ]);
 }
 

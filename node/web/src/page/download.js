@@ -1,6 +1,8 @@
 // Hands files and exports to the browser.
 
 import { make } from './dom.js';
+import { newId } from './link.js';
+import { titleOf } from './names.js';
 import { notice } from './notices.js';
 import { command } from './sheet.js';
 import { takeExport } from './transfer.js';
@@ -21,10 +23,11 @@ export function download(blob, name) {
 /**
  * Downloads an export that the node has written, and deletes it there.
  * @param {string} name
+ * @param {string} savedAs
  */
-export async function downloadExport(name) {
+export async function downloadExport(name, savedAs = name) {
   try {
-    download(await takeExport(name), name);
+    download(await takeExport(name), savedAs);
   } catch (error) {
     notice({ text: `The export failed: ${/** @type {{ text: string }} */ (error).text}` });
   }
@@ -35,6 +38,7 @@ export async function downloadExport(name) {
  * @param {'text' | 'json'} format
  */
 export async function exportChat(key, format) {
-  const name = `decury-${key.slice(1).replace(/[^\w-]/g, '-')}.${format === 'text' ? 'txt' : 'json'}`;
-  if (await command(`!export ${format} ${name}`, key)) await downloadExport(name);
+  const ending = format === 'text' ? 'txt' : 'json';
+  const name = `${newId()}.${ending}`;
+  if (await command(`!export ${format} ${name}`, key)) await downloadExport(name, `decury-${titleOf(key).replace(/^# /, '')}.${ending}`);
 }

@@ -1,11 +1,12 @@
 // What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
 import { $, make } from './dom.js';
+import { fileInWords } from './files.js';
 import { plain } from './markup.js';
 import { recall, remember } from './memory.js';
 import { completeMentions, endCompletion } from './mentions.js';
-import { named, titleOf } from './names.js';
-import { findMessage, groupOf, isFormer, isGroup, me } from './scene.js';
+import { named, titled } from './names.js';
+import { conversationOf, findMessage, groupOf, isFormer, me } from './scene.js';
 import { changed, view } from './view.js';
 import { direction, excerpt } from './words.js';
 
@@ -107,6 +108,12 @@ export function insert(text) {
   line.focus();
 }
 
+/** @param {string} text What was pasted or dropped outside of the line. */
+export function insertPasted(text) {
+  if (line.selectionStart === 0) draftOf(view.chat).isPasted = true;
+  insert(text);
+}
+
 export function drawDraft() {
   const { chat } = view;
   if (chat !== filled) {
@@ -120,14 +127,14 @@ export function drawDraft() {
   $('#closed').textContent = whyClosed(chat);
   $('#write').hidden = isClosed || (!chat && !view.reason);
   line.placeholder = chat ? 'Message' : 'Choose a conversation first';
-  line.setAttribute('aria-label', chat ? `Message ${isGroup(chat) ? chat : titleOf(chat)}` : 'Command');
+  line.setAttribute('aria-label', chat ? `Message ${titled(chat)}` : 'Command');
   const { answers, edits } = draftOf(chat);
   const chosen = edits ?? answers;
   $('#context').hidden = !chosen || isClosed;
   if (!chosen) return;
   const { author, file, text = '', parts = [] } = findMessage(chosen.key) ?? chosen;
-  const summary = file?.name ?? excerpt(plain({ text, parts }), 80);
-  $('#context q').replaceChildren(make('b', {}, edits ? 'Edit message' : `Reply to ${named(author)}`), make('bdi', {}, summary));
+  const summary = excerpt(file ? fileInWords(file) : plain({ text, parts }), 200);
+  $('#context q').replaceChildren(make('b', {}, edits ? 'Edit message' : `Reply to ${named(author)}`), make('bdi', { dir: direction(summary) }, summary));
   $('#drop-context').setAttribute('aria-label', edits ? 'Cancel the edit' : 'Cancel the reply');
 }
 
@@ -142,6 +149,7 @@ completeMentions(() => groupOf(view.chat)?.members.filter((user) => user !== me.
 
 /** @param {string} chat */
 function whyClosed(chat) {
-  if (!isGroup(chat)) return `You have accepted this key. Write on in your conversation with ${named(chat.slice(1).split('~')[0])}.`;
+  const present = conversationOf(chat)?.continues_in;
+  if (present) return `These messages came before you accepted the new key. To reply, open your conversation with ${titled(present)}.`;
   return `${groupOf(chat) ? 'You were removed from' : 'You are no longer in'} this group. Its messages stay here.`;
 }

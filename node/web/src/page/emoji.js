@@ -1,9 +1,18 @@
-// The choice of an emoji, for a reaction or for the line.
+// The emoji picker, for a reaction or for the line. It opens at its button.
 
-import { make } from './dom.js';
-import { closeSheet, field, heading, showSheet } from './sheet.js';
+import { $, make, update } from './dom.js';
+import { field, heading } from './sheet.js';
 
 /** @import { Item } from './sheet.js' */
+
+export const USUAL = ['❤️', '👍', '👎', '😂', '😮', '😢'];
+/** Pixels between the picker and its button, or the window's edge. */
+const GAP = 8;
+
+/** @type {HTMLElement} */
+const picker = $('#picker');
+/** @type {HTMLElement | undefined} The button of the open picker. */
+let opener;
 
 /** @type {[title: string, ranges: number[][]][]} Code points, from the first to the last. Old phones have all of these. */
 const KINDS = [
@@ -22,17 +31,48 @@ function emojiIn([first, last]) {
   return all.map((emoji) => (/\p{Emoji_Presentation}/u.test(emoji) ? emoji : `${emoji}\ufe0f`));
 }
 
-/** @type {(title: string, use: (emoji: string) => unknown) => void} */
-export function chooseEmoji(title, use) {
+/** @type {(button: HTMLElement, use: (emoji: string) => unknown) => void} */
+export function chooseEmoji(button, use) {
+  if (button === opener) return closePicker();
   /** @param {string} emoji */
   const choose = (emoji) => {
-    closeSheet();
+    closePicker();
     use(emoji);
   };
-  /** @type {(kind: string, ranges: number[][]) => Item} */
-  const grid = (kind, ranges) => [kind, () => make('div', { class: 'emojis' }, ...ranges.flatMap(emojiIn).map((emoji) => make('button', { onclick: () => choose(emoji) }, emoji)))];
-  showSheet(title, () => [
-    ...KINDS.flatMap(([kind, ranges]) => [heading(kind), grid(kind, ranges)]),
+  /** @type {(kind: string, all: string[]) => Item} */
+  const grid = (kind, all) => [kind, () => make('div', { class: 'emojis' }, ...all.map((emoji) => make('button', { onclick: () => choose(emoji) }, emoji)))];
+  closePicker();
+  update(picker, [
+    grid('Usual', USUAL),
+    ...KINDS.flatMap(([kind, ranges]) => [heading(kind), grid(kind, ranges.flatMap(emojiIn).filter((emoji) => !USUAL.includes(emoji)))]),
     field('Any emoji', { value: '', placeholder: '🎉' }, choose, 'Use'),
   ]);
+  opener = button;
+  picker.hidden = false;
+  place(button.getBoundingClientRect());
+  $('button', picker).focus();
 }
+
+/** @param {DOMRect} button The picker goes above it, or below if there is no room. */
+function place(button) {
+  const { offsetWidth: width, offsetHeight: height } = picker;
+  const above = button.top - GAP - height;
+  const centred = button.left + (button.width - width) / 2;
+  // The window may shrink, as when a phone shows its keyboard.
+  picker.style.top = `clamp(${GAP}px, ${above >= GAP ? above : button.bottom + GAP}px, 100% - ${height + GAP}px)`;
+  picker.style.left = `clamp(${GAP}px, ${centred}px, 100% - ${width + GAP}px)`;
+}
+
+export function closePicker() {
+  opener = undefined;
+  picker.hidden = true;
+  picker.replaceChildren();
+}
+
+/** @param {Event} event */
+function closeFromOutside({ target }) {
+  if (opener && target instanceof Node && !picker.contains(target) && !opener.contains(target)) closePicker();
+}
+document.addEventListener('pointerdown', closeFromOutside);
+document.addEventListener('focusin', closeFromOutside);
+addEventListener('popstate', closePicker);

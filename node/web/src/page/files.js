@@ -1,15 +1,16 @@
-// What stands below a file's name: its picture, how far it has come, and the ways to get it.
+// What a message shows of its file: the picture, how far it has come, and the ways to get it.
 
 import { $, make } from './dom.js';
 import { download } from './download.js';
 import { ask } from './link.js';
+import { plain } from './markup.js';
 import { named } from './names.js';
-import { notice } from './notices.js';
 import { me } from './scene.js';
-import { action, paragraph } from './sheet.js';
+import { action, paragraph, report } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
 import { changed } from './view.js';
 import { showPhoto } from './viewer.js';
+import { isolated } from './words.js';
 
 /** @import { File, Transfer } from 'timeline' */
 /** @import { Failure } from './link.js' */
@@ -35,6 +36,8 @@ import { showPhoto } from './viewer.js';
 const IMAGE_MAX = 20e6;
 /** Images up to this size are fetched without a click. */
 const SMALL_MAX = 8e6;
+/** A saved file up to this size can be copied through the browser's memory. */
+const COPYABLE_MAX = 256e6;
 /** Images that stay in memory although the screen no longer has them. */
 const KEPT_IMAGES = 12;
 /** Only these are shown. SVG can contain scripts. */
@@ -56,6 +59,21 @@ export const imageType = (name) => name.match(IMAGE)?.[1].toLowerCase().replace(
 /** @param {Pick<File, 'name' | 'bytes'>} file */
 export const isPicture = ({ name, bytes }) => IMAGE.test(name) && bytes <= IMAGE_MAX;
 
+/** @param {File} file */
+const isSmallPicture = (file) => isPicture(file) && file.bytes <= SMALL_MAX;
+
+/**
+ * Whether a message has a photo's frame. It has that before the picture is here, so nothing moves when it comes.
+ * @param {KeyedMessage} message
+ */
+export const isPhoto = ({ key, file }) => Boolean(file && isPicture(file)) && !copies.get(key)?.isBroken;
+
+/** @param {Pick<File, 'name'> & Partial<File>} file Returns what stands for it where there is room for one line. */
+export function fileInWords({ name, caption, caption_parts: parts = [] }) {
+  if (caption) return plain({ text: caption, parts });
+  return IMAGE.test(name) ? 'Photo' : name;
+}
+
 /** @type {(name: string, done: number, bytes: number) => Item} */
 export const progressBar = (name, done, bytes) => ['progress', () => make('progress', { max: bytes, 'aria-label': name }), (bar) => bar.setAttribute('value', `${done}`)];
 
@@ -75,36 +93,48 @@ export function fileParts({ key, at, author }, file) {
   // A visitor's own files come from the same device.
   const isLinked = !me.isLocal && !me.host;
   const image = picture(copy);
-  // The ticks say enough about a picture, once it is complete everywhere.
-  if (image) return [image, ...receivers.filter((_, index) => others[index].state !== 'complete')];
+  // The ticks say enough about a picture.
+  if (image) return [image];
   return [...(isLinked ? downloadParts(copy) : []), ...receivers];
 }
 
 /** @type {(copy: Copy, here: Transfer) => MaybeItem[]} */
 function receivedParts(copy, here) {
   const { file } = copy;
-  const isSmall = isPicture(file) && file.bytes <= SMALL_MAX;
+  const isSmall = isSmallPicture(file);
   advance(copy, here, isSmall);
   if (here.state === 'running') {
     return [progressBar(file.name, here.done, file.bytes), paragraph(progress(file, here)), action('Cancel', () => cancel(copy))];
   }
   // On the node's computer, the node saves a file itself, which works for any size.
   const isForBrowser = !me.isLocal || isSmall;
-  const accept = () => fetchToNode(copy, `!accept ${copy.number}`).catch(notice);
-  const get = isForBrowser ? action('Download', () => want(copy).catch(notice)) : action('Get this file', accept);
+  const accept = () => fetchToNode(copy, `!accept ${copy.number}`).catch(report);
+  const get = action('Download', isForBrowser ? () => want(copy).catch(report) : accept);
   if (here.state === 'offered') return [get];
   if (here.state === 'cancelled') return [paragraph('Cancelled'), get];
   if (here.state === 'failed') return [paragraph(here.why ? `Failed: ${here.why}` : 'Failed'), get];
   const image = picture(copy);
-  if (isForBrowser && image) return [image, copy.reading && progressBar(file.name, copy.reading.done, file.bytes)];
+  if (image) return [image, copy.reading && progressBar(file.name, copy.reading.done, file.bytes)];
   if (isForBrowser) return copy.isGone ? [get] : downloadParts(copy);
-  return copy.isGone ? [paragraph(`No longer at ${file.path}`), action('Get this file again', accept)] : [image, paragraph(`Saved as ${file.path}`)];
+  if (copy.isGone) return [paragraph('Moved or deleted'), action('Download again', accept)];
+  // The whole path is in the message's details.
+  const [folder] = file.path?.split(/[/\\]/).slice(-2) ?? [];
+  return [paragraph(folder ? `Saved in ${isolated(folder)}` : 'Saved'), ...(file.bytes <= COPYABLE_MAX ? downloadParts(copy, 'Save a copy') : [])];
 }
 
-/** @type {(copy: Copy) => Item[]} */
-function downloadParts(copy) {
+/**
+ * Says where the node has saved a file at the user's request.
+ * @param {File} file
+ */
+export function savedAt(file) {
+  const isSaved = me.isLocal && file.transfers[0]?.state === 'complete' && !isSmallPicture(file);
+  return isSaved && file.path ? `Saved as ${file.path}` : '';
+}
+
+/** @type {(copy: Copy, words?: string) => Item[]} */
+function downloadParts(copy, words = 'Download') {
   const { file, reading } = copy;
-  if (!reading) return [action('Download', () => save(copy))];
+  if (!reading) return [action(words, () => save(copy))];
   return [progressBar(file.name, reading.done, file.bytes), action('Cancel', () => reading.stop.abort())];
 }
 
@@ -144,7 +174,7 @@ async function fetchToNode(copy, line = JSON.stringify({ fetch: copy.number })) 
 /** @param {Copy} copy */
 function cancel(copy) {
   copy.isWanted = false;
-  ask(`!cancel ${copy.number}`).catch(notice);
+  ask(`!cancel ${copy.number}`).catch(report);
 }
 
 /** @param {Copy} copy */
@@ -161,7 +191,7 @@ async function save(copy) {
     download(await (copy.image ?? read(copy)), copy.file.name);
   } catch (error) {
     const failure = /** @type {Failure} */ (error);
-    if (failure.code !== 'cancelled') notice(failure);
+    if (failure.code !== 'cancelled') report(failure);
   }
 }
 
@@ -172,14 +202,14 @@ async function read(copy, type) {
   if (upload?.size === copy.file.bytes) return new Blob([upload], { type });
   const reading = { done: 0, stop: new AbortController() };
   /** @param {number} done */
-  const report = (done) => {
+  const advanced = (done) => {
     reading.done = done;
     changed();
   };
   copy.reading = reading;
   changed();
   try {
-    return await readFile(copy.number, { type, progress: report, signal: reading.stop.signal });
+    return await readFile(copy.number, { type, progress: advanced, signal: reading.stop.signal });
   } catch (error) {
     copy.isGone = /** @type {Failure} */ (error).code === 'no_such_file';
     throw error;
@@ -194,7 +224,7 @@ async function read(copy, type) {
  * @type {(file: File, transfer: Transfer) => string}
  */
 function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
-  if (author) return `Waiting for ${author}, since no one else who is here has it`;
+  if (author) return `Waiting for ${isolated(author)} to be online`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
   if (!speed) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
@@ -210,7 +240,7 @@ const picture = (copy) => isPicture(copy.file) && !copy.isGone && !copy.isBroken
     copy.isBroken = true;
     changed();
   };
-  const image = make('img', { alt: copy.file.name, onerror: fail });
+  const image = make('img', { alt: copy.file.name, src: copy.address, onerror: fail });
   const button = make('button', { class: 'picture', onclick: () => showPhoto(image) }, image);
   copy.image ??= read(copy, imageType(copy.file.name));
   copy.image.then((blob) => {

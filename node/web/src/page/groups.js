@@ -2,10 +2,12 @@
 
 import { make } from './dom.js';
 import { ask, query } from './link.js';
+import { titleOf } from './names.js';
 import { close } from './notices.js';
 import { groupOf } from './scene.js';
 import { closeSheet, command, drawSheet, form, heading, labelled, paragraph, run, showSheet } from './sheet.js';
 import { open } from './view.js';
+import { isolated } from './words.js';
 
 /** @import { Item } from './sheet.js' */
 /** @typedef {{ name: string, members: number, limit: number }} Listed */
@@ -58,21 +60,21 @@ export function askForNewGroup() {
 }
 
 function newGroupForm() {
-  const [label, name] = labelled('Name of the group', { required: '', autofocus: '', placeholder: 'Summer camp' });
+  const [label, name] = labelled('Group name', { required: '', autofocus: '', placeholder: 'Summer camp' });
   const invited = make('input', { type: 'radio', name: 'access', checked: '' });
   const access = make(
     'fieldset',
     {},
     make('legend', {}, 'Who can join?'),
     make('label', { class: 'check' }, invited, 'Only people with an invitation'),
-    make('label', { class: 'check' }, make('input', { type: 'radio', name: 'access' }), 'Anyone nearby, also in a café'),
-    make('p', { class: 'soft' }, 'New members see recent messages.'),
+    make('label', { class: 'check' }, make('input', { type: 'radio', name: 'access' }), 'Anyone on the same network'),
+    make('p', { class: 'soft' }, 'An open group is open on public Wi-Fi too. New members see recent messages.'),
   );
   const order = make('select', {}, ...ORDERS.map(([value, words]) => make('option', { value }, words)));
   const advanced = make('details', {}, make('summary', {}, 'Advanced'), make('label', {}, 'Messages appear', order));
   return form([label, access, advanced], 'Create', async () => {
     if (!name.value.replace('#', '').trim()) throw { text: 'Give the group a name.' };
-    if (mayBeInvitation(name.value)) throw { text: 'This looks like an invitation. Paste it at “Join a group”.' };
+    if (mayBeInvitation(name.value)) throw { text: 'This looks like an invitation. Paste it under “Join a group”.' };
     const namesake = await findGroup(name.value);
     if (namesake && isMember(namesake)) throw { text: 'You are in a group with this name already. Choose another name.' };
     if (namesake && !invited.checked) throw { text: 'An open group has this name already. Choose another name, or go to “Join a group”.' };
@@ -103,7 +105,7 @@ const listed = ({ name, members, limit }) => [`group ${name}`, () => {
     closeSheet();
     open(`#${name}`);
   };
-  return make('button', { onclick }, `# ${name} `, make('small', {}, `${members} of ${limit}`));
+  return make('button', { onclick }, `${isolated(titleOf(`#${name}`))} `, make('small', {}, `${members} of ${limit}`));
 }];
 
 function joinForm() {

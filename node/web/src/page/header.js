@@ -2,17 +2,17 @@
 
 import { isDoubtful, openQuestions } from './advice.js';
 import { showDetails } from './details.js';
-import { search } from './dialogs.js';
 import { $, make, update } from './dom.js';
 import { askForNewGroup, askToJoin } from './groups.js';
 import { invite } from './invite.js';
 import { isConnected } from './link.js';
-import { faceOf, named, titleOf, visitorMark } from './names.js';
+import { faceOf, named, titleOf, titled, visitorMark } from './names.js';
 import { readersOfPrivate } from './privacy.js';
-import { groupOf, isFormer, isGroup, me, personOf, scene, shown } from './scene.js';
+import { awayFrom, groupOf, isFormer, isGroup, me, personOf, scene, shown } from './scene.js';
 import { showSettings } from './settings.js';
-import { badge, counted } from './sidebar.js';
+import { badge, counted, reach } from './sidebar.js';
 import { view } from './view.js';
+import { listed } from './words.js';
 
 /** @import { Item } from './sheet.js' */
 
@@ -24,7 +24,7 @@ export function drawHeader() {
     all += conversation.unread.count;
     if (conversation.chat !== chat) elsewhere += conversation.unread.count;
   }
-  document.title = `${all ? `(${counted(all)}) ` : ''}${groupOf(chat)?.title || chat || 'Decury'}`;
+  document.title = `${all ? `(${counted(all)}) ` : ''}${chat ? titled(chat) : 'Decury'}`;
   $('header').hidden = false;
   update($('#elsewhere'), badge(elsewhere));
   update($('#face'), chat ? [[chat + titleOf(chat), () => faceOf(chat)]] : []);
@@ -42,14 +42,19 @@ function readersOf(chat) {
     const user = chat.slice(1);
     if (personOf(user)?.is_blocked) return 'private · blocked';
     if (isFormer(chat)) return 'private · from before you accepted this key';
-    if (isDoubtful(user)) return `private · has another key than the ${user.split('~')[0]} you know`;
-    return ['private', visitorMark(user)].filter(Boolean).join(' · ');
+    if (isDoubtful(user)) return 'private · may not be the person you know';
+    return listed(['private', reach(personOf(user), false), visitorMark(user)]);
   }
   const group = groupOf(chat);
   if (!group?.members.length) return isJoining(chat) ? 'joining …' : 'you are not in this group';
-  const readers = group.membership === 'invited' ? 'invitation pending' : [...group.members].sort().map(named).join(', ');
-  return `${readers} · ${group.is_secret ? 'by invitation' : 'open to all'}`;
+  const access = group.is_secret ? 'by invitation' : 'open to all';
+  if (group.membership === 'invited') return `invitation pending · ${access}`;
+  const silent = scene.notices.flatMap((notice) => (notice.kind === 'peer_suspected' && notice.chat === chat ? notice.user ?? [] : []));
+  return listed([[...group.members].sort().map(named).join(', '), those(silent, 'not responding'), those(awayFrom(group), 'away'), access]);
 }
+
+/** @type {(users: string[], state: string) => string | false} */
+const those = (users, state) => users.length > 0 && (users.length === 1 ? `${named(users[0])} is ${state}` : `${users.length} are ${state}`);
 
 /** @param {string} chat */
 const isJoining = (chat) => Boolean(me.host) || !shown() || groupOf(chat)?.membership === 'joining';
@@ -79,9 +84,9 @@ export function welcome() {
     const readers = me.host ? `Other members cannot read this, but the computer of ${named(me.host)} can.` : readersOfPrivate(chat.slice(1));
     return empty(`You and ${named(chat.slice(1))}`, readers);
   }
-  if (group && group.members.length > 1) return empty(`This is ${titleOf(chat)}`, 'Say hello.');
+  if (group && group.members.length > 1) return empty(`This is ${titled(chat)}`, 'Say hello.');
   if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
-  if (!group?.members.length) return empty(`You are not in ${chat}`, 'Join it to read and write here.', BEGINNINGS[1]);
+  if (!group?.members.length) return empty(`You are not in ${titled(chat)}`, 'Join it to read and write here.', BEGINNINGS[1]);
   if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
   return empty('No one else is here', 'Invite your friends, or write something for them to find.', ['Invite', () => invite(view.chat)]);
 }
@@ -89,7 +94,6 @@ export function welcome() {
 $('#new-group').onclick = askForNewGroup;
 $('#join').onclick = askToJoin;
 $('#settings').onclick = showSettings;
-$('#search').onclick = search;
 $('#invite').onclick = () => invite(view.chat);
 $('#details').onclick = () => showDetails(view.chat);
 $('#questions').onclick = () => showDetails(view.chat);

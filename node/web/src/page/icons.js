@@ -16,6 +16,7 @@ const PATHS = {
   invite: 'M9 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8M2 21c0-7 14-7 14 0M19 8v6M16 11h6',
   more: 'M12 4a1 1 0 1 0 .01 0M12 11a1 1 0 1 0 .01 0M12 18a1 1 0 1 0 .01 0',
   settings: 'M3 7h9M18 7h3M15 4a3 3 0 1 0 .01 0M3 17h3M12 17h9M9 14a3 3 0 1 0 .01 0',
+  file: 'M14 3H6v18h12V7zM14 3v4h4',
   attach: 'M12 5v14M5 12h14',
   send: 'M12 19V5M6 11l6-6l6 6',
   waiting: `${RING}M12 7v5l3 2`,

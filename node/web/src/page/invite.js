@@ -4,14 +4,14 @@ import { copyButton } from './clipboard.js';
 import { make, shape } from './dom.js';
 import { avatar, nameOf, named } from './names.js';
 import { isReadable } from './privacy.js';
-import { groupOf, me, scene } from './scene.js';
-import { action, closeSheet, command, heading, paragraph, run, showSheet, toggle } from './sheet.js';
+import { awayFrom, groupOf, me, scene } from './scene.js';
+import { action, closeSheet, command, explained, heading, paragraph, run, showSheet, toggle } from './sheet.js';
 
 /** @import { Person } from 'timeline' */
 /** @import { Item, MaybeItem } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
 
-const ABOUT_HTTPS = 'That stops others in the network from listening. It does not stop an attacker who redirects the traffic. '
+const ABOUT_HTTPS = 'HTTPS stops others on the network from listening. It does not stop an attacker who redirects the traffic. '
   + 'The phone’s browser warns that the connection is not private, because this computer has made its own certificate: choose to go on.';
 
 /**
@@ -19,7 +19,8 @@ const ABOUT_HTTPS = 'That stops others in the network from listening. It does no
  * @returns {Item}
  */
 export const copyable = (text) => [text, () => {
-  const code = make('code', { id: 'invitation' }, text);
+  // Someone may have to type an address, but no one types an invitation.
+  const code = make('code', { id: 'invitation', class: text.startsWith('http') ? null : 'long' }, text);
   return make('div', { class: 'row' }, code, copyButton(() => code));
 }];
 
@@ -40,7 +41,7 @@ const qrCode = (rows) => ['code', () => {
 export function canInvite(chat, { user, host, is_blocked: isBlocked }) {
   const group = groupOf(chat);
   if (group?.membership !== 'member' || me.host || host || isBlocked) return false;
-  return ![...group.members, ...group.absent, ...group.away.map(([away]) => away)].includes(user);
+  return ![...group.members, ...awayFrom(group)].includes(user);
 }
 
 /** @type {(chat: string, user: string) => HTMLButtonElement} */
@@ -66,7 +67,7 @@ export const invite = (chat) => run(`!invite ${chat}`).then((answer) => answer &
 export function showInvitation(text, chat) {
   const people = () => scene.people.filter((person) => canInvite(chat, person));
   /** @type {(person: Person) => Item} */
-  const row = ({ user }) => [`person ${nameOf(user)}`, () => {
+  const row = ({ user }) => [`person ${user} ${nameOf(user)}`, () => {
     const who = make('span', { class: 'entry' }, avatar(user), make('span', { class: 'lines' }, make('bdi', {}, nameOf(user))));
     return make('div', { class: 'row' }, who, inviteButton(chat, user));
   }];
@@ -74,7 +75,7 @@ export function showInvitation(text, chat) {
     people().length > 0 && heading('People who have Decury'),
     ...people().map(row),
     heading(people().length ? 'Anyone else who has Decury' : 'Friends who have Decury'),
-    paragraph('Send them this invitation, and they paste it at “Join a group”. It works while they can reach this computer.', 'soft'),
+    paragraph('Send them this invitation, and they paste it under “Join a group”. It works while they can reach this computer.', 'soft'),
     copyable(text),
     Boolean(chat) && heading('Friends without Decury'),
     Boolean(chat) && paragraph('People in your network scan a code and join through this computer. They install nothing.', 'soft'),
@@ -87,7 +88,7 @@ export function showInvitation(text, chat) {
  * @param {string} url
  * @param {{ on: string, off: string }} lines The commands that show and end the code.
  * @param {(entrance: Entrance) => void} show
- * @returns {MaybeItem[]}
+ * @returns {MaybeItem}
  */
 function encryption(url, { on, off }, show) {
   const isEncrypted = url.startsWith('https:');
@@ -98,8 +99,8 @@ function encryption(url, { on, off }, show) {
     if (answer) show(answer);
   };
   // With a certificate or a proxy of the user's own, there is nothing to choose.
-  if (isEncrypted && location.protocol === 'https:' && me.isLocal) return [];
-  return [toggle('Encrypt the connection (HTTPS)', isEncrypted, change), paragraph(ABOUT_HTTPS, 'soft')];
+  if (isEncrypted && location.protocol === 'https:' && me.isLocal) return false;
+  return toggle('Encrypt the connection (HTTPS)', isEncrypted, change);
 }
 
 /**
@@ -107,16 +108,21 @@ function encryption(url, { on, off }, show) {
  * @param {Entrance} entrance
  */
 export function showVisitors({ url, qr, group }) {
-  if (!url) return showSheet('The code has ended', () => [paragraph('No one else can ask to join with it. Admitted visitors stay.')]);
-  const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read that too, including all members’ messages.' : '';
+  if (!url) return showSheet('The code is turned off', () => [paragraph('No one else can ask to join with it. Admitted visitors stay.')]);
   const lines = { on: `!visitors on #${group}`, off: `!visitors off #${group}` };
+  const https = encryption(url, lines, showVisitors);
+  const readers = explained(
+    isReadable(new URL(url)) ? 'With a visitor, others on this network can read the group.' : 'This computer can read its visitors’ messages.',
+    'This computer can read all that its visitors write and get, private messages too, and must stay on for them.',
+    Boolean(https) && ABOUT_HTTPS,
+  );
   showSheet('Phones and browsers', () => [
     qr && qrCode(qr),
-    paragraph('Visitors scan this and type a name. You admit each one here.'),
+    paragraph('Friends scan this code, and you let them in.', 'centred'),
     copyable(url),
-    paragraph(`This computer can read all that its visitors write and get, and must stay on for them.${network}`, 'soft'),
-    ...encryption(url, lines, showVisitors),
-    action('End this code', () => command(lines.off).then((answer) => answer && showVisitors(answer))),
+    readers,
+    https,
+    action('Turn off this code', () => command(lines.off).then((answer) => answer && showVisitors(answer))),
   ]);
 }
 
@@ -125,15 +131,18 @@ export function showVisitors({ url, qr, group }) {
  * @param {Entrance} entrance
  */
 export function showLink({ url, qr }) {
-  if (!url) return showSheet('The link has ended', () => [paragraph('Phones that had it are disconnected.'), action('Done', closeSheet)]);
-  const network = isReadable(new URL(url)) ? ' The connection is not encrypted, so others in the network can read all your conversations, and take the link.' : '';
+  if (!url) return showSheet('The link is turned off', () => [paragraph('Phones that had it are disconnected.'), action('Done', closeSheet)]);
   const lines = { on: '!link', off: '!link off' };
-  showSheet('Your page on your phone', () => [
+  // On the phone, a new link would end the page's own.
+  const https = me.isLocal && encryption(url, lines, showLink);
+  const isOpen = isReadable(new URL(url));
+  showSheet('Open on my phone', () => [
     qr && qrCode(qr),
     copyable(url),
-    paragraph(`Anyone who has this link reads and writes as you, until you end it.${network}`, 'wrong'),
-    // On the phone, a new link would end the page's own.
-    ...(me.isLocal ? encryption(url, lines, showLink) : []),
-    action('End this link', () => command(lines.off).then((answer) => answer && showLink(answer))),
+    paragraph('Anyone with this link can read and write as you.', 'wrong'),
+    isOpen && explained('Others on this network can read along, and take the link.', ABOUT_HTTPS),
+    !isOpen && https && explained('Your phone may warn about the certificate.', ABOUT_HTTPS),
+    https,
+    action('Turn off this link', () => command(lines.off).then((answer) => answer && showLink(answer))),
   ]);
 }

@@ -1,65 +1,117 @@
-// The keyboard. It reaches everything that the mouse does.
+// The keyboard. It reaches everything that the mouse does, from anywhere, and begins at what the user sees.
 
 import { $ } from './dom.js';
 import { setContext, setDraft } from './drafts.js';
+import { closePicker } from './emoji.js';
 import { close } from './notices.js';
-import { me, messages, scene } from './scene.js';
-import { open, pick, view } from './view.js';
+import { isField } from './pasting.js';
+import { visibleKeys } from './reading.js';
+import { findMessage, me, messages } from './scene.js';
+import { beginSearch, endSearch } from './search.js';
+import { byTime } from './sidebar.js';
+import { canWrite, draw, open, pick, view } from './view.js';
 
 const STEPS = { ArrowUp: -1, ArrowDown: 1 };
+const PAGES = { PageUp: -0.9, PageDown: 0.9 };
 /** A keyboard on the screen has no Shift+Enter, so there Enter begins a line. */
 const touch = matchMedia('(pointer: coarse)');
 const [line, log] = [$('#line'), $('#log')];
+const search = $('#search');
 
 /** Whether a key belongs to an input method. Safari reports the Enter that ends a composition after its end. */
 const isComposing = (event) => event.isComposing || event.keyCode === 229;
 
 /** Returns what a key does, if anything. */
 function action({ key, altKey, shiftKey, target }) {
-  const [chat, step] = [view.chat, STEPS[key]];
-  if (key === '/' && !(target === line && line.value)) return () => $('#search').click();
-  if (key === 'Escape') return () => (!$('#context').hidden ? setContext({}) : view.picked ? pick(null) : close(({ kind }) => !/^(link|knock)$/.test(kind)));
-  if (target === line && key === 'Enter' && !shiftKey && !touch.matches) return () => $('#send').click();
-  if (step && altKey) {
-    const all = scene.conversations.map((conversation) => conversation.chat);
-    return all.length ? () => open(all[(all.indexOf(chat) + step + all.length) % all.length]) : null;
+  const step = STEPS[key];
+  if (key === 'Escape') return escape;
+  if (step && altKey) return () => switchConversation(step);
+  if ($('#picker').contains(target)) return null;
+  if (key === '/' && target === search && !search.value) return writeSlash;
+  if (key === '/' && !(isField(target) && target.value)) return beginSearch;
+  if (key === 'Enter' && target === search) return () => stepInList(1);
+  if (step && (target === search || $('#lists').contains(target))) return () => stepInList(step);
+  if (PAGES[key] && log.clientHeight && !shiftKey) return () => log.scrollBy(0, PAGES[key] * log.clientHeight);
+  if (target === line) {
+    if (key === 'Enter' && !shiftKey && !touch.matches) return () => $('#send').click();
+    return step < 0 && !line.value && $('#context').hidden ? editLast : null;
   }
-  if (!chat) return null;
-  if (target === line && step < 0 && !line.value) {
-    const last = messages().reverse().find(({ author, file, invitation, flags }) => author === me.user && !file && !invitation && !flags.includes('withdrawn'));
-    return last && $('#context').hidden ? () => setContext({ edits: last }) : null;
-  }
-  if (log.contains(target)) {
-    const all = messages();
-    const picked = all.find((message) => message.key === view.picked);
-    const next = picked ? all[all.indexOf(picked) + step] : all[all.length - 1];
-    if (step && next) {
-      log.focus();
-      return () => pick(next.key);
-    }
-    if (key === 'Enter' && target === log && picked && !picked.flags.includes('withdrawn')) return () => setContext({ answers: picked });
-  }
-  // Typing anywhere writes a message.
-  if (([...key].length === 1 || key === 'Dead') && !altKey && key !== ' ') line.focus();
+  if (step && log.clientHeight) return () => stepInLog(step);
+  const picked = findMessage(view.picked);
+  if (key === 'Enter' && target === log && picked && !picked.flags.includes('withdrawn')) return () => setContext({ answers: picked });
   return null;
+}
+
+/** Closes one thing, the topmost first. */
+function escape() {
+  if (!$('#picker').hidden) {
+    closePicker();
+    line.focus();
+  } else if (document.activeElement === search) leaveSearch();
+  else if (!$('#context').hidden) setContext({});
+  else if (view.picked) pick(null);
+  else if (search.value) leaveSearch();
+  else close(({ kind }) => !/^(link|knock)$/.test(kind));
+}
+
+function leaveSearch() {
+  endSearch();
+  draw();
+  line.focus();
+}
+
+/** A second slash begins a command or a path in the line. */
+function writeSlash() {
+  if (!view.chat) return;
+  if (!canWrite()) open(view.chat);
+  setDraft(view.chat, `${line.value}/`);
+  line.focus();
+}
+
+/** @param {number} step */
+function switchConversation(step) {
+  const all = byTime().map(({ chat }) => chat);
+  if (all.length) open(all[(all.indexOf(view.chat) + step + all.length) % all.length]);
+}
+
+/** @param {number} step */
+function stepInList(step) {
+  const all = [search, ...document.querySelectorAll('#lists .entry')];
+  all[all.indexOf(document.activeElement) + step]?.focus();
+}
+
+/** @param {number} step From the chosen message, unless the user has scrolled away from it. */
+function stepInLog(step) {
+  const all = messages().map(({ key }) => key);
+  const visible = visibleKeys();
+  const next = visible.includes(view.picked) ? all[all.indexOf(view.picked) + step] : visible.pop();
+  log.focus();
+  if (next) pick(next);
+}
+
+/** Edits the user's last message that is on the screen or above it. */
+function editLast() {
+  const all = messages();
+  const lowest = visibleKeys().pop();
+  const upward = all.slice(0, all.findIndex(({ key }) => key === lowest) + 1).reverse();
+  const last = upward.find(({ author, file, invitation, flags }) => author === me.user && !file && !invitation && !flags.includes('withdrawn'));
+  if (last) setContext({ edits: last });
+}
+
+/** @param {KeyboardEvent} event Windows reports AltGr as Ctrl and Alt. */
+function isTyping(event) {
+  const isShortcut = event.metaKey || (event.ctrlKey && !event.getModifierState('AltGraph'));
+  return !isShortcut && /^(\S|Dead|Process)$/u.test(event.key);
 }
 
 document.onkeydown = (event) => {
   if (event.target === line && event.key === 'Enter' && (event.ctrlKey || event.metaKey)) $('#send').click();
-  if ($('dialog[open], .outside') || event.ctrlKey || event.metaKey || isComposing(event)) return;
-  const act = action(event);
-  if (!act) return;
-  event.preventDefault();
-  act();
-};
-
-// Escape closes the search at once. So does a second slash, which begins a command or a path in the line.
-$('#search-dialog input').onkeydown = (event) => {
-  if (isComposing(event)) return;
-  if (event.key !== 'Escape' && (event.key !== '/' || event.target.value)) return;
-  event.preventDefault();
-  event.stopPropagation();
-  $('#search-dialog').close();
-  if (event.key === '/' && view.chat) setDraft(view.chat, `${line.value}/`);
-  line.focus();
+  if ($('dialog[open], .outside')) return;
+  const act = !event.ctrlKey && !event.metaKey && !isComposing(event) && action(event);
+  if (act) {
+    event.preventDefault();
+    act();
+  } else if (isTyping(event) && !isField(event.target)) {
+    (canWrite() ? line : search).focus();
+  }
 };

@@ -3,7 +3,7 @@
 // Each layer has an entry in the browser's history. One that is closed otherwise leaves its entry to the next layer.
 
 import { $ } from './dom.js';
-import { draw, narrow, view } from './view.js';
+import { narrow, showList, view } from './view.js';
 
 const { hash } = location;
 let depth = Number(history.state);
@@ -13,11 +13,6 @@ const coversList = () => narrow.matches && Boolean(view.chat || view.reason) && 
 function addEntries() {
   const layers = Number(coversList()) + Number(Boolean($('dialog[open]')));
   while (depth < layers) history.pushState(++depth, '');
-}
-
-function showList() {
-  document.body.classList.add('list');
-  draw();
 }
 
 /**
@@ -40,6 +35,7 @@ function imitate(dialog) {
 
 for (const dialog of document.querySelectorAll('dialog')) {
   if (!dialog.showModal) imitate(dialog);
+  $('.cancel', dialog).onclick = () => dialog.close();
   new MutationObserver(addEntries).observe(dialog, { attributeFilter: ['open'] });
 }
 $('#back').onclick = showList;

@@ -1,9 +1,10 @@
 // The conversation: its items in days and blocks, and the user's place among them.
 
 import { $, make, update } from './dom.js';
+import { isPhoto } from './files.js';
 import { welcome } from './header.js';
 import { isConnected } from './link.js';
-import { messageRow, waitingRow } from './message.js';
+import { albumRow, messageRow, waitingRow } from './message.js';
 import { pastOfPicked } from './order.js';
 import { waiting } from './outbox.js';
 import { drawReading } from './reading.js';
@@ -11,6 +12,7 @@ import { groupOf, isGroup, look, me, position, shown } from './scene.js';
 import { changed, view } from './view.js';
 
 /** @import { Item as TimelineItem } from 'timeline' */
+/** @import { Place } from './message.js' */
 /** @import { KeyedMessage } from './scene.js' */
 /** @import { Item } from './sheet.js' */
 
@@ -19,6 +21,8 @@ const AHEAD = 600;
 /** Pixels from the end within which the page follows new messages. */
 const NEAR_END = 40;
 const MENU_GAP = 4;
+/** More messages than this at once appear without a transition. */
+const ARRIVALS_MAX = 3;
 /** The time for which a message stands out after a jump to it. */
 const SOUGHT_MS = 2000;
 /** A message that follows within this time belongs to the same block. */
@@ -37,6 +41,8 @@ const storedRows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll(
 
 /** Where the page had scrolled to when it last followed the end, or 0. */
 let followedTop = 0;
+/** @type {string | undefined} The last row of the drawing before. */
+let lastKey;
 
 export function drawLog() {
   // The browser reports a scroll only with its next frame, and this drawing would undo it.
@@ -46,6 +52,7 @@ export function drawLog() {
   const top = box.scrollTop;
   const anchors = position?.around ? storedRows().map((row) => ({ row, y: row.offsetTop })).filter(({ row, y }) => y + row.offsetHeight >= top) : [];
   update(box, content());
+  markArrivals();
   // Rows that came or went above must not move what the user reads.
   const anchor = anchors.find(({ row }) => row.isConnected);
   const wanted = anchor ? top + anchor.row.offsetTop - anchor.y : box.scrollHeight;
@@ -54,6 +61,14 @@ export function drawLog() {
   reveal();
   placeMenu();
   followScroll();
+}
+
+/** Lets new messages fade in. A row that is only drawn anew must not, and the user's own were there while they waited. */
+function markArrivals() {
+  const last = storedRows().slice(-ARRIVALS_MAX - 1);
+  const known = last.findIndex(({ dataset }) => dataset.key === lastKey);
+  for (const row of known < 0 ? [] : last.slice(known + 1)) row.classList.toggle('arriving', !row.matches('.own'));
+  lastKey = last.pop()?.dataset.key;
 }
 
 /** Scrolls to the message that the user has asked for, once it is there. */
@@ -65,7 +80,7 @@ function reveal() {
   if (!isAnswered() && (!row || block !== 'nearest')) return;
   view.reveal = null;
   if (!row) return;
-  const above = row.previousElementSibling;
+  const above = row.closest('#log > *')?.previousElementSibling;
   if (block === 'start') box.scrollTop = (above instanceof HTMLElement && above.matches('.new') ? above : row).offsetTop;
   else row.scrollIntoView({ block });
   if (block !== 'center') return;
@@ -76,8 +91,13 @@ function reveal() {
 /** Puts a message's menu below it, or above it if there is no room. It covers other messages, and moves none. */
 function placeMenu() {
   const menu = $('.about', box);
+  box.classList.toggle('choosing', Boolean(menu));
   if (!menu) return;
   const row = menu.parentElement;
+  const body = $('.body', row);
+  const left = row.matches('.own') ? body.offsetLeft + body.offsetWidth - menu.offsetWidth : body.offsetLeft;
+  const rightmost = box.clientWidth - MENU_GAP - menu.offsetWidth - row.offsetLeft;
+  menu.style.left = `${Math.max(MENU_GAP - row.offsetLeft, Math.min(left, rightmost))}px`;
   const top = box.scrollTop - row.offsetTop;
   const lowest = top + box.clientHeight - menu.offsetHeight;
   const places = [row.offsetHeight + MENU_GAP, -menu.offsetHeight - MENU_GAP];
@@ -133,8 +153,11 @@ function itemRows(items) {
   let day = '';
   /** @type {KeyedMessage | undefined} */
   let previous;
+  /** @type {[KeyedMessage, Place][]} The photos of the last row. */
+  let photos = [];
   /** @type {(key: string, text: string, attributes?: object) => void} */
   const addLine = (key, text, attributes) => {
+    photos = [];
     rows.push([`${key} ${text}`, () => make('p', { class: 'soft', ...attributes }, text)]);
     // The marker comes and goes, and must not change the row below it.
     if (key !== 'unread') previous = undefined;
@@ -146,12 +169,16 @@ function itemRows(items) {
     }
     if (content.kind === 'message') {
       const message = { key, at, ...content.value };
-      rows.push(messageRow(message, { first: !previous || !isSameBlock(previous, message), past: past.includes(key) }));
+      const place = { first: !previous || !isSameBlock(previous, message), past: past.includes(key) };
+      if (!isPhoto(message) || place.first || message.quote || message.file?.caption) photos = [];
+      if (isPhoto(message)) photos.push([message, place]);
+      if (photos.length > 1) rows[rows.length - 1] = albumRow(photos);
+      else rows.push(messageRow(message, place));
       previous = message;
     } else if (content.kind === 'unread_marker') {
       addLine(key, shown()?.window.has_end ? `${items.slice(index).filter(isNews).length} new` : 'New', { class: 'new soft' });
     } else {
-      addLine(key, content.value, { class: content.kind === 'gap' ? 'soft wrong' : 'soft', 'data-key': at && key });
+      addLine(key, content.value, { 'data-key': at && key });
     }
   }
   return rows;
@@ -163,7 +190,7 @@ const isNews = ({ content }) => content.kind === 'message' && content.value.auth
 /** @type {(one: KeyedMessage, next: KeyedMessage) => boolean} */
 function isSameBlock(one, next) {
   const isSoon = !one.at || !next.at || Math.abs(next.at - one.at) <= BLOCK_US;
-  return isSoon && one.author === next.author && one.flags.includes('caught_up') === next.flags.includes('caught_up');
+  return isSoon && one.author === next.author;
 }
 
 /** @param {Date} date */

@@ -11,16 +11,19 @@ import './keys.js';
 import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
-import { recall, remember, rememberFor } from './memory.js';
+import { recall, rememberFor } from './memory.js';
+import { titled } from './names.js';
 import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
 import { openOutbox } from './outbox.js';
+import './pasting.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, me, scene, subscribe } from './scene.js';
+import { drawSearch } from './search.js';
 import { isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
 import { drawSheet, report } from './sheet.js';
-import { drawSidebar } from './sidebar.js';
+import { byTime, drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
 import { showDigits, showWelcome } from './welcome.js';
 import { answered, refused, understood } from './writing.js';
@@ -49,7 +52,7 @@ const INSIDE = {
     applyTheme();
     hideDoor();
     openOutbox(user, { changed, understood, answered, refused });
-    if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: `Your visit to ${view.chat} has ended`, text: CHOOSE });
+    if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: `Your visit to ${titled(view.chat)} has ended`, text: CHOOSE });
     subscribe();
     offerNotifications();
     keepCodeForInstalledPage(false);
@@ -59,12 +62,9 @@ const INSIDE = {
   timeline(update) {
     const began = performance.now();
     const wasIn = groupOf(view.chat)?.members.length;
-    const title = groupOf(view.chat)?.title ?? view.chat;
+    const title = titled(view.chat);
     apply(update);
     if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${title}`, text: CHOOSE });
-    for (const { chat, group } of scene.conversations) {
-      if (group?.members.length && group.title !== (recall(`title ${chat}`) ?? null)) remember(`title ${chat}`, group.title);
-    }
     showStanding();
     const first = !view.chat && !view.reason && firstChat();
     if (first) open(first);
@@ -93,7 +93,7 @@ function firstChat() {
   if (last.startsWith('@') || (!visited && groupOf(last))) return last;
   // On a phone, the list is a better start than any conversation.
   if (visited || narrow.matches) return visited;
-  return scene.conversations.find(({ group }) => group?.members.length)?.chat;
+  return byTime().find(({ group }) => group?.members.length)?.chat;
 }
 
 /** @param {string} name What another tab has remembered. */
@@ -154,6 +154,7 @@ addEventListener('draw', () => {
   if (!view.chat && !view.reason) classList.toggle('list', scene.conversations.length + scene.nearby.length > 0);
   drawOrder();
   drawSidebar();
+  drawSearch();
   drawSheet();
   drawHeader();
   drawDraft();

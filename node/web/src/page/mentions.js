@@ -2,6 +2,7 @@
 
 import { $, make } from './dom.js';
 import { avatar, nameOf } from './names.js';
+import { folded } from './words.js';
 
 /** @type {HTMLTextAreaElement} */
 const line = $('#line');
@@ -11,8 +12,6 @@ const list = $('#mentions');
 let offered = [];
 let chosen = 0;
 
-/** @param {string} text */
-const folded = (text) => text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
 const typed = () => line.value.slice(Math.max(0, line.selectionStart - 80), line.selectionStart).match(/(?:^|\s)@([^\s@]*)$/)?.[1];
 
 /** @param {string[]} users */
@@ -24,7 +23,6 @@ function offer(users, index = 0) {
     { id: `mention-${place}`, class: 'entry', role: 'option', 'aria-selected': place === index, onmousedown: () => false, onclick: () => complete(user) },
     avatar(user),
     make('bdi', {}, nameOf(user)),
-    make('small', {}, `@${user}`),
   )));
   for (const [name, id] of [['aria-controls', 'mentions'], ['aria-activedescendant', `mention-${index}`]]) {
     if (users.length) line.setAttribute(name, id);

@@ -1,21 +1,21 @@
-// The row of one message.
+// The row of one message, or of several photos.
 
 import { $, hue, make, update } from './dom.js';
 import { setContext } from './drafts.js';
-import { fileParts, progressBar } from './files.js';
+import { fileParts, isPhoto, progressBar, savedAt } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { isConnected } from './link.js';
 import { markup } from './markup.js';
 import { avatar, nameOf, named, visitorMark } from './names.js';
 import { discard, resend } from './outbox.js';
-import { choicesFor, reactionsTo } from './responses.js';
+import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
 import { groupOf, isFormer, isGroup, me } from './scene.js';
 import { action, paragraph } from './sheet.js';
 import { open, pick, seek, view } from './view.js';
-import { direction, isolated } from './words.js';
+import { direction, isolated, listed } from './words.js';
 
-/** @import { Delivery, Quote, Receipt } from 'timeline' */
+/** @import { Delivery, File, Flag, Quote, Receipt } from 'timeline' */
 /** @import { Entry } from './outbox.js' */
 /** @import { KeyedMessage } from './scene.js' */
 /** @import { Item } from './sheet.js' */
@@ -38,55 +38,105 @@ const RECEIPTS = {
   delivered: 'has it',
 };
 
-/** @type {(parts: unknown[]) => string} */
-const listed = (parts) => parts.filter(Boolean).join(' · ');
+/** @type {Partial<Record<Flag, string>>} What the details of a message say about its way here. */
+const REMARKS = {
+  caught_up: 'Written while you were away.',
+  unproven: 'Unverified: another member passed this on, and could have changed it.',
+  not_uniform: 'Members who were cut off may lack it.',
+};
+
+/**
+ * @typedef {object} Place
+ * @property {boolean} first Whether a message begins a block.
+ * @property {boolean} past Whether the chosen message follows it.
+ * @property {boolean} [tile] Whether it is in a grid, which shows the author, the quote and the caption.
+ */
 
 /** @type {(glyph: string, title: string) => Element} */
 const mark = (glyph, title) => make('span', { class: glyph, role: 'img', title, 'aria-label': title }, icon(glyph));
 
-/**
- * @param {KeyedMessage} message
- * @param {{ first: boolean, past: boolean }} place Whether it begins a block, and whether the chosen message follows it.
- * @returns {Item}
- */
+/** @type {(message: KeyedMessage, place: Place) => Item} */
 export function messageRow(message, place) {
   const { key, at, author, text, quote, reactions, flags, delivery, file } = message;
-  const states = { ...place, own: author === me.user, picked: key === view.picked, sending: !at, mention: flags.includes('mention'), unsent: flags.includes('withdrawn') };
+  const states = {
+    ...place,
+    own: author === me.user,
+    picked: key === view.picked,
+    sending: !at,
+    mention: flags.includes('mention'),
+    unsent: flags.includes('withdrawn'),
+    marked: flags.includes('unproven') || delivery === 'failed',
+    photo: isPhoto(message),
+    captioned: Boolean(file?.caption) && !place.tile,
+  };
   const classes = Object.entries(states).filter(([, isSo]) => isSo).map(([name]) => name);
   const names = [author, quote?.said?.[0] ?? '', ...reactions.flatMap(([, users]) => users)].map(nameOf);
-  const looks = JSON.stringify([view.chat, key, classes, text, quote, reactions, flags, names, visitorMark(author), new Date().getTimezoneOffset()]);
+  const looks = JSON.stringify([view.chat, isFormer(view.chat), key, classes, text, quote, reactions, flags, names, visitorMark(author), new Date().getTimezoneOffset()]);
   // The row outlasts any progress, so that a screen reader does not read it again.
   return [looks, () => row(message, classes), (element) => {
     const words = deliveryInWords(message);
     update($('.mark', element), delivery && !states.unsent ? [[words, () => mark(MARKS[delivery].glyph, words)]] : []);
     if (states.picked) $('.spread', element).textContent = words;
-    if (!file) return;
-    update($('.file', element), fileParts(message, file));
-    element.classList.toggle('pictured', Boolean($('.picture', element)));
+    if (file) update($('.file', element), fileParts(message, file));
   }];
+}
+
+/**
+ * Returns a grid of photos. Each stays a message, with its own menu, reactions and ticks.
+ * @param {[KeyedMessage, Place][]} photos Only the first may have a quote or a caption.
+ * @returns {Item}
+ */
+export function albumRow(photos) {
+  const [[{ key, author, quote, file }, { first }]] = photos;
+  const create = () => make(
+    'div',
+    { class: `album${first ? ' first' : ''}${author === me.user ? ' own' : ''}` },
+    first && authorButton(author),
+    first && authorName(author),
+    quote && quotation(quote),
+    make('div', { class: 'tiles' }),
+    file && caption(file),
+  );
+  const tiles = photos.map(([photo, { past }]) => messageRow(photo, { first: false, past, tile: true }));
+  const looks = JSON.stringify(['album', view.chat, key, first, quote, nameOf(author), visitorMark(author)]);
+  return [looks, create, (element) => update($('.tiles', element), tiles)];
+}
+
+/** @param {string} author Whether the side of a bubble leaves open who has written it. */
+const needsName = (author) => isGroup(view.chat) && author !== me.user;
+
+/** @param {string} author */
+function authorName(author) {
+  if (!needsName(author)) return make('span', { class: 'unseen' }, `${author === me.user ? 'You' : nameOf(author)}:`);
+  const remark = visitorMark(author);
+  return make('div', { class: 'name person', style: hue(author) }, make('bdi', {}, nameOf(author)), remark && make('small', {}, ` ${remark}`));
+}
+
+/** @param {string} author */
+function authorButton(author) {
+  return needsName(author) && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(author)}`, onclick: () => open(`@${author}`) }, avatar(author));
 }
 
 /** @param {KeyedMessage} message */
 function deliveryInWords({ at, delivery, receipts, clock, flags }) {
   if (!isGroup(view.chat)) {
     if (delivery === 'pending' && at) return 'Waiting until they can be reached';
-    return delivery ? MARKS[delivery].words : 'private';
+    return delivery ? MARKS[delivery].words : '';
   }
   const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && `${named(user)} ${RECEIPTS[receipt]}`));
   if (delivery) return each ? `${MARKS[delivery].words}: ${each}` : MARKS[delivery].words;
   // The clock names the members of its time. Nothing is known about those who came later.
   const wereAllThere = !flags.includes('caught_up') && groupOf(view.chat)?.members.every((user) => user in clock);
-  return each || (wereAllThere ? 'everyone here has it' : '');
+  return each || (wereAllThere ? 'Everyone here has it' : '');
 }
 
 /** @type {(message: KeyedMessage, classes: string[]) => Element} */
 function row(message, classes) {
   const { key, at, author, quote, flags, file } = message;
   const isFirst = classes.includes('first');
-  const isIntroduced = isFirst && isGroup(view.chat) && author !== me.user;
-  const remarks = listed([visitorMark(author), flags.includes('caught_up') && 'written earlier']);
+  const isTile = classes.includes('tile');
   const time = at && new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
-  const label = listed([flags.includes('edited') && 'edited', time, flags.includes('not_uniform') && 'others may lack this', flags.includes('unproven') && 'passed on']);
+  const label = listed([flags.includes('unproven') && 'unverified', flags.includes('edited') && 'edited', time]);
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */
@@ -110,18 +160,18 @@ function row(message, classes) {
   };
   const bubble = make(
     'div',
-    { class: isIntroduced || quote || file || message.invitation ? 'bubble stacked' : 'bubble' },
-    isIntroduced && make('div', { class: 'name person', style: hue(author) }, make('bdi', {}, nameOf(author)), remarks && make('small', {}, ` ${remarks}`)),
-    isFirst && !isIntroduced && make('span', { class: 'unseen' }, `${author === me.user ? 'You' : nameOf(author)}:`),
-    quote && quotation(quote),
+    { class: (isFirst && needsName(author)) || quote || file || message.invitation ? 'bubble stacked' : 'bubble' },
+    isFirst && authorName(author),
+    !isTile && quote && quotation(quote),
     ...body(message),
+    !isTile && file && caption(file),
     make('small', { class: 'meta' }, label, make('span', { class: 'mark', 'aria-live': 'off' })),
   );
   return make(
     'div',
     { class: `msg ${classes.join(' ')}`, 'data-key': at && key, onclick, oncontextmenu, ondblclick },
-    isIntroduced && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(author)}`, onclick: () => open(`@${author}`) }, avatar(author)),
-    bubble,
+    isFirst && authorButton(author),
+    make('div', { class: 'body' }, bubble, at && shortcutsFor(message)),
     reactionsTo(message),
     classes.includes('picked') && about(message),
   );
@@ -129,8 +179,9 @@ function row(message, classes) {
 
 /** @param {Quote} quote */
 function quotation({ key, said }) {
-  if (!said) return make('q', { dir: 'ltr' }, 'an earlier message');
-  const words = make('q', { dir: 'ltr' }, `${named(said[0])}: ${isolated(said[1])}`);
+  if (!said) return make('q', {}, 'An earlier message');
+  const [author, text] = said;
+  const words = make('q', {}, make('b', { dir: 'auto' }, nameOf(author)), make('span', { class: 'unseen' }, ': '), make('bdi', { dir: direction(text) }, text));
   return make('button', { class: 'quote', title: 'Show this message', onclick: () => seek(key, 'center') }, words);
 }
 
@@ -145,17 +196,21 @@ function body(message) {
   }
   if (!file) return [make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
   const [title] = text.split('\n', 1);
-  return [
-    make('div', { class: 'text about-file', dir: 'ltr' }, make('bdi', {}, file.name), title.slice(title.lastIndexOf(' ('))),
-    make('div', { class: 'file', 'aria-live': 'off' }),
-    file.caption && make('div', { class: 'text caption', dir: direction(file.caption) }, ...markup({ text: file.caption, parts: file.caption_parts })),
-  ];
+  const name = make('span', {}, make('bdi', {}, file.name), make('small', {}, title.slice(title.lastIndexOf(' ('))));
+  return [make('div', { class: 'frame' }, make('div', { class: 'text about-file' }, icon('file'), name), make('div', { class: 'file', 'aria-live': 'off' }))];
+}
+
+/** @param {File} file */
+function caption({ caption: text, caption_parts: parts }) {
+  return text && make('div', { class: 'text caption', dir: direction(text) }, ...markup({ text, parts }));
 }
 
 /** @param {KeyedMessage} message */
 function about(message) {
-  const reactors = listed(message.reactions.map(([emoji, users]) => `${isolated(emoji)} ${users.map(named).join(', ')}`));
-  return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), reactors && make('p', { class: 'soft' }, reactors));
+  const { reactions, flags, file } = message;
+  const reactors = listed(reactions.map(([emoji, users]) => `${isolated(emoji)} ${users.map(named).join(', ')}`));
+  const remarks = [...flags.map((flag) => REMARKS[flag]), file && savedAt(file), reactors].map((text) => text && make('p', { class: 'soft' }, text));
+  return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), ...remarks);
 }
 
 /**
@@ -168,7 +223,7 @@ export function waitingRow({ id, text, how, file, state }) {
   const why = isUnsure ? 'Decury has restarted, and may not have sent this.' : 'Waiting for the connection';
   const create = () => make('div', { class: 'msg own sending' }, make(
     'div',
-    { class: file || isStuck ? 'bubble stacked' : 'bubble' },
+    { class: file || isStuck ? 'body bubble stacked' : 'body bubble' },
     make('div', { class: 'text', dir: direction(text) }, text),
     make('div', { class: 'file', 'aria-live': 'off' }),
     how.caption && make('div', { class: 'text caption', dir: direction(how.caption) }, how.caption),

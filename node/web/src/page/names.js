@@ -2,7 +2,7 @@
 
 import { hue, make } from './dom.js';
 import { recall } from './memory.js';
-import { groupOf, isFormer, isGroup, personOf } from './scene.js';
+import { conversationOf, isFormer, isGroup, personOf, scene } from './scene.js';
 import { isolated } from './words.js';
 
 /** @param {string} user */
@@ -14,11 +14,25 @@ export const nameOf = (user) => personOf(user)?.name ?? user;
  */
 export const named = (user) => isolated(nameOf(user));
 
-/** @param {string} chat The node forgets the title of a group that the user has left. */
-const formerTitle = (chat) => (isFormer(chat) ? recall(`title ${chat}`) : undefined);
+/** The handle of a group whose name has other than Latin letters. It means nothing to a person. */
+const HASHED = /^#g[\da-f]{6}(-\d+)?$/;
 
 /** @param {string} chat */
-export const titleOf = (chat) => (isGroup(chat) ? groupOf(chat)?.title ?? formerTitle(chat) ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
+function groupTitle(chat) {
+  const known = conversationOf(chat) ?? scene.nearby.find((group) => group.chat === chat);
+  // Release 0.4 kept the title of a former group only in the browser.
+  const remembered = isFormer(chat) ? recall(`title ${chat}`) : undefined;
+  return known?.title ?? remembered ?? (HASHED.test(chat) ? 'Group' : undefined);
+}
+
+/** @param {string} chat */
+export const titleOf = (chat) => (isGroup(chat) ? groupTitle(chat) ?? `# ${chat.slice(1)}` : nameOf(chat.slice(1)));
+
+/**
+ * Returns what a sentence calls a conversation.
+ * @param {string} chat
+ */
+export const titled = (chat) => isolated(isGroup(chat) ? groupTitle(chat) ?? chat : titleOf(chat));
 
 /** @param {string} chat */
 export const faceOf = (chat) => avatar(chat.replace(/^@/, ''), titleOf(chat));

@@ -7,7 +7,7 @@ import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
 import { named } from './names.js';
 import { close, notice } from './notices.js';
-import { conversationOf, groupOf, me, scene } from './scene.js';
+import { conversationOf, me, personOf, scene } from './scene.js';
 import { isolated } from './words.js';
 
 /** @import { Conversation, Standing } from 'timeline' */
@@ -34,14 +34,8 @@ const awaitsUser = ({ kind, choices }) => Boolean(choices) || Boolean(kind?.star
 
 /** Shows the scene's new notices, and removes those that are over. */
 export function showStanding() {
-  const all = scene.notices.map(standingNotice);
-  for (const { group } of scene.conversations) {
-    // A node that is left alone has one notice for that.
-    if (!group || group.members.length < 2) continue;
-    for (const user of group.absent) {
-      all.push({ state: user, kind: 'cut_off', title: `${named(user)} is cut off.`, text: 'Messages follow when the connection is back.' });
-    }
-  }
+  // The header says who is here.
+  const all = scene.notices.filter(({ kind }) => kind !== 'peer_suspected').map(standingNotice);
   for (const one of all.filter(({ state }) => !known.has(state))) {
     notice(one);
     if (awaitsUser(one) && scene.alerts !== 'off') notify({ title: one.title ?? 'Decury', body: one.text, key: `${one.kind} ${one.user}` }).then(explain);
@@ -52,14 +46,9 @@ export function showStanding() {
 
 /** @type {(standing: Standing) => Notice} */
 function standingNotice(standing) {
-  const { number, kind, text, chat, user, knock } = standing;
+  const { number, kind, text, user } = standing;
   // The numbers begin anew when the node starts.
-  const common = { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, ...advise(standing) };
-  if (!knock) return common;
-  const [name, seat] = knock;
-  const group = groupOf(chat ?? '')?.title ?? chat;
-  const again = `${group}, and has the name of your visitor @${seat}. Admit makes this person that visitor, with the groups and private messages. Someone else joins as @${user}.`;
-  return { ...common, title: `${isolated(name)} wants to join`, text: seat ? again : `${group} as @${user}.` };
+  return { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, ...advise(standing) };
 }
 
 /**
@@ -77,7 +66,7 @@ export function showPassing(event) {
   if (kind === 'notify') return;
   if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
   else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
-  else if (kind === 'waiting_for') notice({ ...event, state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
+  else if (kind === 'waiting_for') notice({ ...event, ...advise(event), state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
   else notice({ ...event, ...advise(event) });
 }
 
@@ -100,5 +89,5 @@ export function askAboutInvitation({ from, id, display_name: name, invitation })
     acceptInvitation(invitation.code);
   };
   const choices = [['Join', join], ['Not now', () => {}]];
-  notice({ kind: 'invitation', user: from, title: name ? isolated(name) : named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
+  notice({ kind: 'invitation', user: from, title: name && !personOf(from) ? isolated(name) : named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
 }

@@ -9,6 +9,8 @@ import { icon } from './icons.js';
 const SHOWN_S = 12;
 /** Kinds that stay until the user closes them, beside those that the node calls `standing`. */
 const STAYING = /^(link|question|unsent|browser|invitation|page_address|key_replaced|recalled|successor_asked|farewell|namesake)$/;
+/** Kinds that look like a warning: someone else could read along, or messages could be lost. */
+const DANGER = /^(key_(changed|retired|conflict)|own_key_\w+|rekey_awaited|left_out|invited_again|device_asks|store_trouble|history_excess|unsent)$/;
 /** Kinds that only say that all is well. */
 const QUIET = /^((peer|tracker)_back|peer_met|settled|address_changed|outbox|progress|tracker_awaited|exported|admitted|denied|new_key|message_waits|device_(code|paired|off|here|gone)|following|verify_code|backed_up|restoring|paired|starts_(at_login|by_hand)|alerts|synced)$/;
 
@@ -27,7 +29,7 @@ export function notice({ event = 'error', kind = event, user, state, standing, t
   const buttons = choices.filter(Boolean).map(([words, act]) => make('button', { class: 'choice', onclick: () => { if (!standing) end(); act(); } }, words));
   const element = make(
     'div',
-    {},
+    { class: DANGER.test(kind) ? 'warning' : null },
     make('p', {}, title && make('b', {}, `${title} `), sentence, buttons.length > 0 && make('span', { class: 'choices' }, ...buttons)),
     kind !== 'knock' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
   );

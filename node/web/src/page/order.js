@@ -3,6 +3,7 @@
 import { $, hue, make, shape, update } from './dom.js';
 import { plain } from './markup.js';
 import { recall, remember } from './memory.js';
+import { nameOf, named } from './names.js';
 import { groupOf, isGroup, messages as storedMessages } from './scene.js';
 import { draw, pick, view } from './view.js';
 import { excerpt, isolated } from './words.js';
@@ -73,7 +74,7 @@ export function drawOrder() {
   const picked = all.find((message) => message.key === view.picked && hasClock(message));
   const focused = document.activeElement.dataset?.id;
   $('#diagram').setAttribute('viewBox', `0 0 ${WIDTH} ${TOP + messages.length * STEP + 4}`);
-  const shown = JSON.stringify([view.chat, names, messages, view.picked]);
+  const shown = JSON.stringify([view.chat, names.map(nameOf), messages, view.picked]);
   update($('#diagram'), [[shown, () => diagram(all, messages, names, picked)]]);
   if (focused && document.activeElement === document.body) $(`[data-id="${focused}"]`)?.focus();
   update($('#picked'), explain(all, picked).map((line) => [line, () => make('p', {}, line)]));
@@ -86,7 +87,7 @@ function diagram(all, messages, names, picked) {
   const letters = Math.floor(WIDTH / names.length / 8);
   const people = names.flatMap((name) => [
     shape('path', { class: 'life', d: `M${x(name)} ${TOP - 8}v${messages.length * STEP + 10}` }),
-    shape('text', { x: x(name), y: 14, class: 'person', style: hue(name) }, name.slice(0, letters)),
+    shape('text', { x: x(name), y: 14, class: 'person', style: hue(name) }, isolated(excerpt(nameOf(name), letters))),
   ]);
   const related = picked && relate(all, picked);
   const shown = new Set(related ? [picked, ...related.past, ...related.crossing] : messages);
@@ -107,7 +108,7 @@ function diagram(all, messages, names, picked) {
     const dot = shape(
       'g',
       { role: 'button', tabindex: 0, 'aria-pressed': isPicked, 'data-id': id, onclick: () => pick(id), onkeydown: ({ key }) => { if (key === 'Enter' || key === ' ') pick(id); } },
-      shape('title', {}, `${from}: ${isolated(excerpt(plain(message), 60))}`),
+      shape('title', {}, `${named(from)}: ${isolated(excerpt(plain(message), 60))}`),
       circle(12, 'around'),
       circle(isPicked ? 7 : 5),
     );
@@ -121,13 +122,13 @@ function explain(all, picked) {
   if (groupOf(view.chat)?.order === 'fifo') return ['In this group, messages do not show what their author had read.'];
   if (!picked) return ['Time runs down. Each large dot is a message, and its lines lead to the people who get it.', 'Choose a message to see what its author had read.'];
   const { crossing } = relate(all, picked);
-  const names = [...new Set(crossing.map(({ author }) => author))].join(' and ');
+  const names = [...new Set(crossing.map(({ author }) => named(author)))].join(' and ');
   const what = crossing.length === 1 ? `a message from ${names}` : `${crossing.length} messages from ${names}`;
   return [
-    `${picked.author}: “${isolated(excerpt(plain(picked), 60))}”`,
+    `${named(picked.author)}: “${isolated(excerpt(plain(picked), 60))}”`,
     crossing.length
       ? `It crossed ${what} on the way: neither author had read the other’s words.`
       : isCaughtUp(picked) ? 'It was written while you were away, so what its author had read is not known here.'
-      : `${picked.author} had read everything above when writing this.`,
+      : `${named(picked.author)} had read everything above when writing this.`,
   ];
 }

@@ -17,14 +17,19 @@ const unread = () => conversationOf(view.chat)?.unread ?? { count: 0, first: nul
 export function drawReading() {
   const isLooking = Boolean(shown()) && !view.reveal && box.clientHeight > 0 && isAttended() && !$('dialog[open]');
   drawJumps();
-  markRead(isLooking ? visibleKeys() : null);
+  markRead(isLooking ? keysOf(visibleRows().filter((row) => !row.matches('.own'))) : null);
 }
 
-function visibleKeys() {
+/** @param {HTMLElement[]} some */
+const keysOf = (some) => some.map(({ dataset }) => dataset.key ?? '');
+
+/** Returns the keys of the messages on the screen. */
+export const visibleKeys = () => keysOf(visibleRows());
+
+function visibleRows() {
   const top = box.scrollTop + VISIBLE_MIN;
   const bottom = box.scrollTop + box.clientHeight - VISIBLE_MIN;
-  const visible = rows().filter((row) => !row.matches('.own') && row.offsetTop <= bottom && row.offsetTop + row.offsetHeight >= top);
-  return visible.map(({ dataset }) => dataset.key ?? '');
+  return rows().filter((row) => row.offsetTop <= bottom && row.offsetTop + row.offsetHeight >= top);
 }
 
 function drawJumps() {

@@ -1,17 +1,17 @@
-// What people do with a message: reactions below it, and the choices that a tap opens.
+// What people do with a message: reactions below it, shortcuts beside it, and the choices that a tap opens.
 
 import { copyButton } from './clipboard.js';
 import { $, make } from './dom.js';
 import { draftOf, setContext, setDraft } from './drafts.js';
-import { chooseEmoji } from './emoji.js';
-import { named, titleOf } from './names.js';
-import { isFormer, me, scene } from './scene.js';
-import { action, afterClosing, command, confirmFirst, showSheet } from './sheet.js';
+import { USUAL, chooseEmoji } from './emoji.js';
+import { icon } from './icons.js';
+import { faceOf, named, titleOf } from './names.js';
+import { isFormer, me } from './scene.js';
+import { afterClosing, command, confirmFirst, showSheet } from './sheet.js';
+import { byTime } from './sidebar.js';
 import { open, pick, view } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
-
-const USUAL = ['❤️', '👍', '👎', '😂', '😮', '😢'];
 
 /**
  * Sets the user's reaction, or takes it back if it is this one already.
@@ -38,18 +38,40 @@ export function reactionsTo(message) {
 }
 
 /**
+ * Returns the buttons that show while the mouse is over a message. The keyboard reaches the same in its menu.
+ * @param {KeyedMessage} message
+ */
+export function shortcutsFor(message) {
+  const { chat } = view;
+  /** @type {(glyph: string, label: string, onclick: () => void) => HTMLElement} */
+  const button = (glyph, label, onclick) => make('button', { class: `icon ${glyph}`, tabindex: -1, title: label, 'aria-label': label, onclick }, icon(glyph));
+  const reacting = button('emoji', 'React', () => chooseEmoji(reacting, (emoji) => react(chat, message, emoji)));
+  const replying = button('reply', 'Reply', () => setContext({ answers: message }));
+  const responses = isFormer(chat) || message.flags.includes('withdrawn') ? [] : [reacting, replying];
+  return make('div', { class: 'shortcuts', 'aria-live': 'off' }, ...responses, button('more', 'More', () => pick(message.key)));
+}
+
+/**
  * Returns the rows of buttons for a chosen message.
  * @param {KeyedMessage} message
  */
 export function choicesFor(message) {
   const { chat } = view;
   if (message.flags.includes('withdrawn')) return [];
-  /** @type {(words: string, act: () => void, label?: string) => HTMLElement} */
-  const button = (words, act, label) => make('button', { 'aria-label': label, onclick: () => { pick(null); act(); } }, words);
-  const other = () => chooseEmoji('React', (emoji) => react(chat, message, emoji));
+  /** @type {(words: string, act: (pressed: HTMLElement) => void, label?: string) => HTMLElement} */
+  const button = (words, act, label) => {
+    const element = make('button', { 'aria-label': label }, words);
+    element.onclick = () => {
+      act(element);
+      pick(null);
+    };
+    return element;
+  };
+  /** @param {HTMLElement} pressed */
+  const other = (pressed) => chooseEmoji(pressed, (emoji) => react(chat, message, emoji));
   const question = { title: 'Delete this message for everyone?', text: 'People may have read or copied it already.', yes: 'Delete' };
   const isText = !message.file && !message.invitation;
-  const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.picked .text' : '.picked .caption'));
+  const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.text' : '.caption', $('.picked').closest('#log > *')));
   if (isFormer(chat)) return [make('div', { class: 'choices' }, copy)];
   const isOwn = message.author === me.user;
   return [
@@ -79,6 +101,8 @@ function forward(text) {
     // Another person's text must not run as a command.
     draftOf(chat).isForwarded = true;
   };
-  const targets = () => scene.conversations.filter(({ chat }) => !isFormer(chat));
-  showSheet('Forward to', () => targets().map(({ chat }) => action(titleOf(chat), afterClosing(() => to(chat)))));
+  /** @param {string} chat */
+  const target = (chat) => make('button', { class: 'entry', onclick: afterClosing(() => to(chat)) }, faceOf(chat), make('bdi', {}, titleOf(chat)));
+  const chats = byTime().map(({ chat }) => chat);
+  showSheet('Forward to', () => chats.filter((chat) => !isFormer(chat)).map((chat) => [chat, () => target(chat)]));
 }

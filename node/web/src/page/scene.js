@@ -2,7 +2,7 @@
 
 import { isConnected, request } from './link.js';
 
-/** @import { Diff, Item, Message, Position, Scene, Update, Window } from 'timeline' */
+/** @import { Diff, Group, Item, Message, Position, Scene, Update, Window } from 'timeline' */
 /** @typedef {Message & Pick<Item, 'key' | 'at'>} KeyedMessage */
 
 /** Items on each side of the user's place. Each new connection brings them again, so only a tall screen gets more. */
@@ -122,6 +122,11 @@ export const groupOf = (chat) => conversationOf(chat)?.group;
  * @param {string} chat
  */
 export const isFormer = (chat) => groupOf(chat)?.membership === 'removed' || scene.former.some((group) => group.chat === chat);
+
+/** @param {Group} group Returns its members who are not here. */
+export function awayFrom({ members, absent, away }) {
+  return [...new Set([...away.map(([user]) => user), ...absent])].filter((user) => !members.includes(user)).sort();
+}
 
 /** @param {string} user */
 export const personOf = (user) => scene.people.find((person) => person.user === user);

@@ -7,19 +7,21 @@ import { addComputer, replaceKey, showPairing } from './computers.js';
 import { make } from './dom.js';
 import { showQuit } from './door.js';
 import { exportChat } from './download.js';
+import { icon } from './icons.js';
 import { showLink } from './invite.js';
 import { ask, query } from './link.js';
 import { recall, remember } from './memory.js';
 import { nameOf, named, titleOf } from './names.js';
 import { explain } from './news.js';
 import { notice } from './notices.js';
+import { readersOfOwner, readersOfVisitor } from './privacy.js';
 import { conversationOf, me, scene } from './scene.js';
-import { action, actions, choice, command, confirmFirst, drawSheet, field, heading, paragraph, run, showSheet, toggle } from './sheet.js';
+import { action, actions, choice, command, confirmFirst, drawSheet, field, heading, paragraph, run, showSheet, table, toggle } from './sheet.js';
 import { view } from './view.js';
 
-/** @import { MaybeItem } from './sheet.js' */
+/** @import { Item, MaybeItem } from './sheet.js' */
 
-const THEMES = [['', 'As on this device'], ['light', 'Light'], ['dark', 'Dark']];
+const THEMES = [['', 'System'], ['light', 'Light'], ['dark', 'Dark']];
 const ALERTS = [['all', 'All'], ['mentions', 'Mentions'], ['off', 'Off']];
 
 /** @type {boolean | undefined} Unknown where the node cannot do that. */
@@ -38,33 +40,64 @@ export function notifications(chat = '') {
 }
 
 export function showSettings() {
-  const blocked = () => scene.people.filter(({ is_blocked }) => is_blocked);
   if (me.isLocal) query(JSON.stringify({ upkeep: { start_at_login: null } })).then(noteStart);
   showSheet('Settings', () => [
-    field('Your name', { value: nameOf(me.user) === me.user ? '' : nameOf(me.user).replace(` (${me.user})`, ''), placeholder: me.user }, (name) => command(`!nick ${name}`)),
-    paragraph(`Others mention you as @${named(me.user)}.`, 'soft'),
+    // The brackets that tell namesakes apart are no part of the name.
+    field('Your name', { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => command(`!nick ${name}`)),
     ['theme', theme],
-    notifications(),
-    paragraph('Private messages count as mentions. Each conversation can have a choice of its own, in its details.', 'soft'),
-    toggle('Show notifications in this browser', isNotifying(), () => switchNotifications().then(explain)),
-    !me.isLocal && paragraph('A closed page gets no notifications, and a phone may pause one that is not on its screen.', 'soft'),
-    ...(me.host ? [] : ownerItems()),
-    blocked().length > 0 && heading('Blocked people'),
-    ...blocked().map(({ user }) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
-    heading('Decury'),
     startsAtLogin !== undefined && toggle('Start at login', startsAtLogin, setStartAtLogin),
-    actions(['Help', help], ['Advanced', showAdvanced], !me.host && ['Quit', quit, 'danger']),
+    section('Notifications', 'Which messages alert you', notificationItems),
+    !me.host && section('Devices', 'Your phone and other computers', deviceItems),
+    section('Security', me.isLocal ? 'Backups, your key and blocked people' : 'Privacy and blocked people', securityItems),
+    section('Advanced', 'Exports and technical details', advancedItems),
+    actions(['Help', help], !me.host && ['Quit', quit, 'danger']),
   ]);
 }
 
+/** @type {(title: string, about: string, items: () => MaybeItem[]) => Item} */
+const section = (title, about, items) => [title, () => make(
+  'button',
+  { class: 'entry', onclick: () => showSheet(title, items, showSettings) },
+  make('span', { class: 'lines' }, make('span', {}, title), make('small', {}, about)),
+  icon('forward'),
+)];
+
 /** @returns {MaybeItem[]} */
-const ownerItems = () => [
-  heading('Your devices'),
+const notificationItems = () => [
+  notifications(),
+  paragraph('Private messages count as mentions. Each conversation can have its own setting, in its details.', 'soft'),
+  toggle('Show notifications in this browser', isNotifying(), () => switchNotifications().then(explain)),
+  !me.isLocal && paragraph('A closed page gets no notifications, and a phone may pause one that is not on its screen.', 'soft'),
+];
+
+/** @returns {MaybeItem[]} */
+const deviceItems = () => [
+  paragraph('Use your name, groups and messages on another device.', 'soft'),
   actions(['Add a computer', addComputer], ['Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))]),
+  me.isLocal && heading('If this is the new computer'),
   me.isLocal && action('Connect to my other computer', showPairing),
-  heading(me.isLocal ? 'Your data' : 'A lost computer'),
-  me.isLocal && actions(['Make a backup', showBackup], ['Restore a backup', showRestore]),
-  action('Replace my key', replaceKey),
+];
+
+/** @returns {MaybeItem[]} */
+function securityItems() {
+  const blocked = scene.people.filter(({ is_blocked }) => is_blocked);
+  return [
+    me.host ? readersOfVisitor(named(me.host)) : paragraph(readersOfOwner(me.isLocal), 'soft'),
+    me.isLocal && heading('Backups'),
+    me.isLocal && actions(['Make a backup', showBackup], ['Restore a backup', showRestore]),
+    !me.host && heading('If a computer is lost or stolen'),
+    !me.host && action('Replace my key', replaceKey),
+    heading('Blocked people'),
+    !blocked.length && paragraph('You have blocked no one.', 'soft'),
+    ...blocked.map(({ user }) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
+  ];
+}
+
+/** @returns {MaybeItem[]} */
+const advancedItems = () => [
+  scene.conversations.length > 0 && ['export', exporter],
+  !me.host && field('Look for a friend’s computer at an address', { value: '', placeholder: '192.0.2.7:7467' }, (address) => command(`!peer ${address}`), 'Connect'),
+  table([['Your name in commands', `@${me.user}`]]),
 ];
 
 /** @param {{ kind?: string }} answer */
@@ -87,13 +120,6 @@ function quit() {
   });
 }
 
-function showAdvanced() {
-  showSheet('Advanced', () => [
-    scene.conversations.length > 0 && ['export', exporter],
-    !me.host && field('Look for a friend’s computer at an address', { value: '', placeholder: '192.0.2.7:7467' }, (address) => command(`!peer ${address}`), 'Connect'),
-  ]);
-}
-
 function theme() {
   const onchange = () => {
     remember('theme', select.value);
@@ -105,7 +131,7 @@ function theme() {
 }
 
 function exporter() {
-  const select = make('select', {}, ...[...scene.conversations, ...scene.former].map(({ chat }) => make('option', { value: chat }, titleOf(chat))));
+  const select = make('select', {}, ...[...scene.conversations, ...scene.former].map(({ chat }) => make('option', { value: chat, dir: 'auto' }, titleOf(chat))));
   select.selectedIndex = Math.max(0, [...select.options].findIndex(({ value }) => value === view.chat));
   const buttons = /** @type {const} */ ([['text', 'Text'], ['json', 'JSON']])
     .map(([format, words]) => make('button', { 'aria-label': `Export as ${words}`, onclick: () => exportChat(select.value, format) }, words));

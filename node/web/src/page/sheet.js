@@ -3,7 +3,7 @@
 import { $, make, update } from './dom.js';
 import { ask } from './link.js';
 import { notice } from './notices.js';
-import { capitalised } from './words.js';
+import { capitalised, direction } from './words.js';
 
 /** @import { Failure } from './link.js' */
 
@@ -20,9 +20,12 @@ let content = () => [];
 /**
  * @param {string} title
  * @param {() => MaybeItem[]} items Called again after each change.
+ * @param {() => void} [back] Shows the sheet that this one is a section of.
  */
-export function showSheet(title, items) {
+export function showSheet(title, items, back) {
   content = items;
+  $('#sheet-back').hidden = !back;
+  $('#sheet-back').onclick = back;
   $('#sheet-title').textContent = title;
   $('#sheet-content').replaceChildren();
   update($('#sheet-content'), content());
@@ -46,6 +49,17 @@ export const afterClosing = (act) => () => {
 /** @type {(text: string, style?: string) => Item} */
 export const paragraph = (text, style) => [text, () => make('p', { class: style }, text)];
 
+/**
+ * Returns one sentence, which a click opens to the whole explanation.
+ * @type {(sentence: string, ...more: (string | false)[]) => Item}
+ */
+export const explained = (sentence, ...more) => [sentence, () => make(
+  'details',
+  { class: 'explained' },
+  make('summary', {}, `${sentence} `, make('b', {}, 'Learn more')),
+  ...more.map((text) => text && make('p', { class: 'soft' }, text)),
+)];
+
 /** @type {(text: string) => Item} */
 export const heading = (text) => [`heading ${text}`, () => make('h3', {}, text)];
 
@@ -59,7 +73,7 @@ export const action = (words, onclick, style) => [`action ${words}`, () => make(
  */
 export const table = (rows) => [
   JSON.stringify(rows),
-  () => make('dl', {}, ...rows.map(([term, value]) => make('div', {}, make('dt', {}, term), make('dd', { dir: 'auto' }, value)))),
+  () => make('dl', {}, ...rows.map(([term, value]) => make('div', {}, make('dt', {}, term), make('dd', { dir: direction(value) }, value)))),
 ];
 
 /**

@@ -1,13 +1,15 @@
-// The left side: the conversations, and the people who can be reached.
+// The list: the conversations by time, and then the people and groups with which one could begin.
 
 import { $, make, update } from './dom.js';
 import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
-import { isReadable, readersOfOwner, readersOfVisitor } from './privacy.js';
-import { isFormer, isGroup, me, scene } from './scene.js';
+import { isReadable, readersOfOwner } from './privacy.js';
+import { awayFrom, conversationOf, isFormer, isGroup, me, scene } from './scene.js';
+import { endSearch, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { open, view } from './view.js';
+import { folded, isRightToLeft } from './words.js';
 
 /** @import { Conversation, NearbyGroup, Person } from 'timeline' */
 /** @import { Item } from './sheet.js' */
@@ -18,48 +20,86 @@ export const counted = (unread) => (unread > 999 ? '999+' : `${unread}`);
 /** @type {(unread: number) => Item[]} */
 export const badge = (unread) => (unread ? [[`${unread}`, () => make('span', { class: 'count' }, counted(unread), make('span', { class: 'unseen' }, ' new'))]] : []);
 
+/** Returns the conversations of the list. One without a message has just begun, and comes first. */
+export function byTime() {
+  /** @param {Conversation} conversation */
+  const time = (conversation) => conversation.latest_at ?? Number.MAX_SAFE_INTEGER;
+  return [...scene.conversations, ...scene.former.filter(({ chat }) => isGroup(chat))].sort((one, other) => time(other) - time(one));
+}
+
+/** Returns the members and the people nearby with whom the user has no conversation yet. */
+function otherPeople() {
+  const away = scene.conversations.flatMap(({ group }) => (group ? awayFrom(group) : []));
+  const known = scene.people.filter(({ user, route, is_nearby }) => is_nearby || route || away.includes(user));
+  return known.filter(({ user, is_blocked }) => user !== me.user && !is_blocked && !conversationOf(`@${user}`));
+}
+
 export function drawSidebar() {
+  const words = soughtWords();
+  /** @param {string} chat */
+  const fits = (chat) => words.every((word) => folded(titleOf(chat)).includes(word));
+  const entries = byTime().filter(({ chat }) => fits(chat)).map(conversationEntry);
   // Without the node, the page knows nothing about the others.
-  const people = scene.people.filter(({ user, route, is_nearby, is_blocked }) => isConnected() && user !== me.user && !is_blocked && (route || is_nearby));
-  people.sort((one, other) => Number(one.route?.kind === 'lost') - Number(other.route?.kind === 'lost'));
-  update($('#groups ul'), scene.conversations.filter(({ chat }) => isGroup(chat) && !isFormer(chat)).map(conversationEntry));
-  drawSection('#private', scene.conversations.filter(({ chat }) => !isGroup(chat)).map(conversationEntry));
-  drawSection('#nearby', isConnected() ? scene.nearby.map(nearbyEntry) : []);
-  drawSection('#people', people.map(personEntry));
-  drawSection('#former', [...scene.conversations, ...scene.former].filter(({ chat }) => isGroup(chat) && isFormer(chat)).map(conversationEntry));
+  if (isConnected()) {
+    entries.push(...otherPeople().filter(({ user }) => fits(`@${user}`)).map(personEntry));
+    entries.push(...scene.nearby.filter(({ chat }) => fits(chat) && !conversationOf(chat)).map(nearbyEntry));
+  }
+  update($('#conversations'), entries);
   const name = nameOf(me.user);
   update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
-  $('#begin').hidden = Boolean(me.host);
-  $('#protection').textContent = me.host ? readersOfVisitor(named(me.host)) : readersOfOwner(me.isLocal);
-  $('#protection').classList.toggle('wrong', isReadable(location));
+  $('#begin').hidden = Boolean(me.host) || words.length > 0;
+  // A visitor has read this at the door, and finds it in the details.
+  $('#protection').hidden = Boolean(me.host) || !isReadable(location);
+  $('#protection').textContent = $('#protection').hidden ? '' : readersOfOwner(me.isLocal);
 }
 
-/** @type {(selector: string, entries: Item[]) => void} */
-function drawSection(selector, entries) {
-  $(selector).hidden = !entries.length;
-  update($(`${selector} ul`), entries);
-}
-
-/** @type {(chat: string, onclick: () => unknown, end: Element, below?: Element) => Element} */
-function entry(chat, onclick, end, below) {
+/** @type {(chat: string, onclick: () => unknown, below: Element, end?: Element) => HTMLElement} */
+export function entry(chat, onclick, below, end) {
   const lines = make('span', { class: 'lines' }, make('bdi', {}, titleOf(chat)), below);
   return make('li', {}, make('button', { class: 'entry', onclick }, faceOf(chat), lines, end));
 }
 
+/** @param {string} chat */
+function choose(chat) {
+  endSearch();
+  open(chat);
+}
+
+/**
+ * Marks the entry of the open conversation, and says where files go that are dropped on it.
+ * @type {(element: Element, chat: string) => void}
+ */
+function refreshEntry(element, chat) {
+  element.setAttribute('data-chat', chat);
+  if (chat === view.chat) $('button', element).setAttribute('aria-current', 'page');
+  else $('button', element).removeAttribute('aria-current');
+}
+
+/**
+ * Returns what stands before the words of a message in the list.
+ * @type {(chat: string, author: string | undefined, name?: string) => string}
+ */
+export function speaker(chat, author, name = author && named(author)) {
+  if (author === me.user) return 'You: ';
+  return name && isGroup(chat) ? `${name}: ` : '';
+}
+
 /** @type {(conversation: Conversation) => Item} */
 function conversationEntry({ chat, unread, latest, latest_at: at }) {
-  const [author, text = ''] = latest?.said ?? [];
-  const speaker = author === me.user ? 'You' : author && isGroup(chat) && named(author);
-  const end = () => make('span', { class: 'end' }, make('small', { 'aria-hidden': 'true' }), make('span', {}));
-  const create = () => entry(chat, () => open(chat), end(), make('small', { 'aria-hidden': 'true' }));
+  const [author, text = ''] = isFormer(chat) ? [undefined, 'You are no longer a member'] : latest?.said ?? [];
+  const create = () => {
+    const said = make('small', { class: 'said', 'aria-hidden': 'true' }, make('span', {}), make('span', {}));
+    return entry(chat, () => choose(chat), said, make('span', { class: 'end' }, make('small', { 'aria-hidden': 'true' }), make('span', {})));
+  };
   // A new button in the middle of a click would lose the click.
   return [`${chat} ${titleOf(chat)}`, create, (element) => {
-    const button = $('button', element);
-    if (chat === view.chat) button.setAttribute('aria-current', 'page');
-    else button.removeAttribute('aria-current');
-    $('small', button).dataset.latest = speaker ? `${speaker}: ${text}` : text;
-    $('.end small', button).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
-    update($('.end > span', button), badge(unread.count));
+    refreshEntry(element, chat);
+    const [who, words] = $('.said', element).children;
+    who.dataset.latest = speaker(chat, author);
+    words.dataset.latest = text;
+    words.dir = isRightToLeft(text) ? 'rtl' : 'ltr';
+    $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
+    update($('.end > span', element), badge(unread.count));
   }];
 }
 
@@ -67,7 +107,7 @@ function conversationEntry({ chat, unread, latest, latest_at: at }) {
  * Returns the time of day, the day of this week, or the date.
  * @param {Date} then
  */
-function briefTime(then) {
+export function briefTime(then) {
   const now = new Date();
   if (then.toDateString() === now.toDateString()) return then.toLocaleTimeString(undefined, { timeStyle: 'short' });
   if (then < now && now.getTime() - then.getTime() < 6 * 864e5) return then.toLocaleDateString(undefined, { weekday: 'short' });
@@ -76,8 +116,9 @@ function briefTime(then) {
 
 /** @type {(group: NearbyGroup) => Item} */
 function nearbyEntry({ chat, members }) {
-  const enter = () => run(`!j ${chat.slice(1)}`).then((answer) => answer && open(chat));
-  return [`${chat} ${members}`, () => entry(chat, enter, make('small', {}, `${members} here · join`))];
+  const enter = () => run(`!j ${chat.slice(1)}`).then((answer) => answer && choose(chat));
+  const create = () => entry(chat, enter, make('small', {}, `Open group · ${members} online`), make('b', { class: 'invite' }, 'Join'));
+  return [`nearby ${chat} ${titleOf(chat)} ${members}`, create];
 }
 
 /** @type {(person: Person) => Item} */
@@ -85,13 +126,13 @@ function personEntry(person) {
   const chat = `@${person.user}`;
   const group = canInvite(view.chat, person) ? view.chat : '';
   const create = () => {
-    const element = entry(chat, () => open(chat), make('small', {}));
+    const element = entry(chat, () => choose(chat), make('small', {}));
     if (group) element.append(inviteButton(group, person.user));
     return element;
   };
   return [`${chat} ${person.name} ${group}`, create, (element) => {
-    $('small', element).textContent = reach(person, document.body.matches('.order'));
-    $('small', element).title = (person.route?.kind === 'lost' && person.route.value) || '';
+    refreshEntry(element, chat);
+    $('small', element).textContent = reach(person, document.body.matches('.order')) || 'away';
   }];
 }
 
@@ -102,9 +143,9 @@ function personEntry(person) {
 export function reach(person, isDetailed) {
   if (!person?.route) return person?.is_nearby ? 'nearby' : '';
   const { route, rtt_us: rtt } = person;
-  if (route.kind === 'lost') return 'away';
-  if (!isDetailed) return '';
+  if (route.kind === 'lost') return isDetailed && route.value ? `away: ${route.value}` : 'away';
+  if (!isDetailed) return 'online';
   if (route.kind === 'tracker') return 'over the tracker';
   if (route.kind === 'via') return `via ${named(route.value)}`;
-  return rtt === null ? '' : `${Math.max(0.1, rtt / 1000).toFixed(rtt < 10_000 ? 1 : 0)} ms`;
+  return rtt === null ? 'online' : `${Math.max(0.1, rtt / 1000).toFixed(rtt < 10_000 ? 1 : 0)} ms`;
 }

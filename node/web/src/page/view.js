@@ -37,12 +37,12 @@ export function changed() {
 }
 
 /**
- * Opens a conversation at a message, which is chosen, or else at its first unread one or its end.
+ * Opens a conversation at a message, or else at its first unread one or its end.
  * @type {(chat: string, key?: string | null) => void}
  */
 export function open(chat, key = null) {
   view.chat = chat;
-  view.picked = key;
+  view.picked = null;
   const unread = conversationOf(chat)?.unread.first;
   if (key) view.reveal = { key, block: 'center' };
   else view.reveal = unread ? { key: unread, block: 'start' } : null;
@@ -75,6 +75,15 @@ export function seek(key, block) {
   look(view.chat, key);
   draw();
 }
+
+/** On a phone, the list then covers the conversation. */
+export function showList() {
+  document.body.classList.add('list');
+  draw();
+}
+
+/** Whether the user sees the line, and so where a text or a file would go. */
+export const canWrite = () => $('#line').offsetParent !== null;
 
 export function toEnd() {
   view.reveal = null;

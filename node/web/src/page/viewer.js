@@ -1,6 +1,7 @@
 // Shows a photo as large as the window, and goes through the others of the conversation.
 
 import { $, make } from './dom.js';
+import { direction } from './words.js';
 
 /** @type {HTMLDialogElement} */
 const viewer = $('#viewer');
@@ -17,9 +18,9 @@ function neighbour(step) {
 export function showPhoto(image) {
   if (!image?.src) return;
   current = image;
-  const caption = image.closest('.bubble')?.querySelector('.caption')?.textContent;
+  const caption = image.closest('#log > *')?.querySelector('.caption')?.textContent;
   $('h2', viewer).textContent = image.alt;
-  $('figure', viewer).replaceChildren(make('img', { src: image.src, alt: image.alt }), caption ? make('figcaption', { dir: 'auto' }, caption) : '');
+  $('figure', viewer).replaceChildren(make('img', { src: image.src, alt: image.alt }), caption ? make('figcaption', { dir: direction(caption) }, caption) : '');
   $('#earlier-photo').hidden = !neighbour(-1);
   $('#later-photo').hidden = !neighbour(1);
   if (!viewer.open) viewer.showModal();

@@ -56,7 +56,7 @@ function showPairing(failure = '') {
     };
     return [
       make('h2', {}, 'Connect to your other computer'),
-      make('p', {}, 'There, open Settings and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
+      make('p', {}, 'There, open Settings → Devices and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
       make('p', { class: 'wrong' }, failure && `That has not worked: ${failure}.`),
       form([label], 'Connect', pair),
       button('Back', showWaysBack),

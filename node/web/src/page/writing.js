@@ -7,11 +7,13 @@ import { downloadExport } from './download.js';
 import { draftOf, insert, setContext, setDraft } from './drafts.js';
 import { chooseEmoji } from './emoji.js';
 import { showInvitation } from './invite.js';
+import { named, titled } from './names.js';
 import { close, notice } from './notices.js';
 import { post } from './outbox.js';
 import { findMessage, me } from './scene.js';
 import { command, report } from './sheet.js';
 import { changed, open, shut, toEnd, view } from './view.js';
+import { isolated } from './words.js';
 
 /** @import { Answer } from './answers.js' */
 /** @import { Chosen } from './drafts.js' */
@@ -91,10 +93,10 @@ function show({ chat, text }, answer) {
   const [, first, rest = ''] = text.trim().match(/^\S+\s*(\S*)\s*(.*)/s) ?? [];
   if (event === 'invite') showInvitation(answer.text, first ? `#${first.replace(/^#/, '')}` : chat);
   else if (kind === 'exported') downloadExport(rest.replace(/^(["'])(.*)\1$/, '$2'));
-  else if (user && text.startsWith('!invite ')) notice({ text: `The invitation goes to ${user}.` });
+  else if (user && text.startsWith('!invite ')) notice({ text: `The invitation goes to ${named(user)}.` });
   else if (user && `@${user}` !== chat) open(`@${user}`);
   // Opening the group would send it the next line, which may be meant for one person.
-  else if (event === 'sent' && group && `#${group}` !== chat) notice({ text: `Sent to #${group}.` });
+  else if (event === 'sent' && group && `#${group}` !== chat) notice({ text: `Sent to ${titled(`#${group}`)}.` });
   else showAnswer(answer, Boolean(me.host));
 }
 
@@ -107,7 +109,7 @@ export function refused(entry, error) {
   if (entry.file) {
     fileRefused(entry);
     if (how.caption || how.reply_to) giveBack({ ...entry, text: how.caption ?? '' }, chat);
-    return notice({ kind: 'file', user: text, text: `${text}: ${error.text}` });
+    return notice({ kind: 'file', user: text, text: `${isolated(text)}: ${error.page_text ?? error.text}` });
   }
   const isShut = entry.as === 'change' && !view.chat;
   if (isShut) shut({ title: 'No conversation is open', text: 'So your next line cannot reach the wrong people. Correct the line, or choose a conversation.' });
@@ -120,7 +122,7 @@ export function refused(entry, error) {
     if (chat) open(chat);
     post(chat, line, again);
   };
-  const send = chat && [`Send to ${chat.replace(/^@/, '')} as text`, instead(text, { ...how, as_text: true })];
+  const send = chat && [`Send to ${titled(chat)} as text`, instead(text, { ...how, as_text: true })];
   if (error.code === 'looks_like_invitation') {
     const warning = 'This looks like an invitation, and was not sent. Everyone who reads it can join its group.';
     notice({ kind: 'question', text: warning, choices: [!me.host && ['Join', instead(`!j ${text}`, {})], send] });
@@ -138,7 +140,7 @@ export function refused(entry, error) {
  */
 function giveBack({ text, how }, chat) {
   const draft = draftOf(chat);
-  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', user: text, title: 'Not sent:', text });
+  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', user: text, title: 'Not sent:', text: isolated(text) });
   const earlier = draft.returned && draft.text.startsWith(draft.returned) ? draft.returned : '';
   const since = earlier ? draft.text.slice(earlier.length).replace(/^\n/, '') : draft.text;
   draft.returned = inLines(earlier, text);
@@ -153,6 +155,6 @@ $('#write').onsubmit = (/** @type {SubmitEvent} */ event) => {
   event.preventDefault();
   submit(view.chat);
 };
-$('#emoji').onclick = () => chooseEmoji('Emoji', insert);
+$('#emoji').onclick = () => chooseEmoji($('#emoji'), insert);
 // A press on Send must leave a phone's keyboard open.
 $('#send').onmousedown = () => false;
