@@ -90,7 +90,7 @@ fn conversation() -> Vec<Run> {
     bob.hears("ship", "cleo", "found a charger, and all that I missed. I love chocolate!");
     bob.types("!react cleo 😮");
     ann.press("happy birthday, cleo");
-    for words in ["😮", "@1", "#galley       1", "✓✓", "happy birthday, cleo"] {
+    for words in ["😮", "@1", "#galley       1", "cake?         ✓✓", "happy birthday, cleo"] {
         ann.shows(words);
     }
     ann.press("\x1b");
