@@ -183,3 +183,19 @@ test('members see who is a visitor, and whose', async (t) => {
   await bob.getByRole('dialog').getByText('Unless the host uses HTTPS').waitFor();
   await suitsFingers(bob);
 });
+
+for (const line of ['!deny pia', '!e']) {
+  test(`after the host's ${line}, the members no longer expect the visitor`, async (t) => {
+    const { node, page, network } = await host(t, '--join', 'lobby');
+    const phone = await visitor(page);
+    const bob = await world.page(await world.node('bob', '--join', 'lobby'));
+    await sees(bob, 'ann', 'bob', 'Pia');
+    node.types(line);
+    await bob.getByRole('log').getByText(/Pia.* left/).waitFor();
+    await bob.locator('header').getByText(/Pia|away/).waitFor({ state: 'detached' });
+    await heading(phone, 'Your visit has ended');
+    network.cut();
+    await button(phone, 'Ask again').tap();
+    await heading(phone, 'The host does not answer');
+  });
+}

@@ -49,6 +49,8 @@ impl User for Visitor {
         }
         node.session.handle_shown(self.shown);
         if self.pages.must_end() {
+            // The last lines may leave the visitor's groups.
+            node.take_lines_of_pages(self, now);
             node.session.quit(now);
         }
         ControlFlow::Continue(())

@@ -181,7 +181,7 @@ impl MainLoop {
         }
     }
 
-    fn take_lines_of_pages(&mut self, user: &mut impl User, now: Instant) {
+    pub(super) fn take_lines_of_pages(&mut self, user: &mut impl User, now: Instant) {
         for _ in 0..LINES_PER_TURN {
             if !self.session.wants_aside() || !self.pass_tasks(now) {
                 return;

@@ -197,10 +197,10 @@ impl Guests {
                 continue;
             }
             if !running.is_ending {
-                let goes_on = is_admitted
-                    && !self.is_closing
-                    && self.invitations_of(name).is_none_or(|wanted| running.follow(wanted));
-                if !goes_on {
+                // A former visitor leaves its last group too. If it only quit, the members would expect it back.
+                let has_followed =
+                    !self.is_closing && self.invitations_of(name).is_none_or(|wanted| running.follow(wanted));
+                if !has_followed || !is_admitted {
                     running.is_ending = true;
                     running.port.end();
                 }

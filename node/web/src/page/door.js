@@ -85,9 +85,16 @@ function showEnd(title, text, choice) {
 /** @param {boolean} wasInside */
 export function showDenied(wasInside) {
   const [title, text] = wasInside
-    ? ['Your visit has ended', 'You have left the group, the host has ended your visit, or it continues in another browser.']
+    ? ['Your visit has ended', 'You or the host have left the group, the host has ended your visit, or it continues in another browser.']
     : ['You were not let in', 'The host has declined, or has not answered within ten minutes.'];
-  showEnd(title, text, ['Ask again', () => location.reload()]);
+  showEnd(title, text, ['Ask again', askAgain]);
+}
+
+/** A host without codes or visitors no longer answers phones, and a reload would end at the browser's own error. */
+async function askAgain() {
+  const answer = await fetch('.', { method: 'HEAD', cache: 'no-store' }).catch(() => null);
+  if (answer?.ok) location.reload();
+  else showEnd('The host does not answer', 'Ask the host for a new code.', ['Try again', askAgain]);
 }
 
 export function showRefused() {
