@@ -7,6 +7,7 @@ use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, group_codec};
+use decury_model::screen_names::is_hashed_group;
 use decury_model::{Chat, SessionEvent, Title};
 
 use super::{Facts, KnownGroup};
@@ -79,9 +80,11 @@ impl KnownGroup {
     /// Tells the other parts which title the user may see.
     pub(super) fn publish_title(&self, core: &mut Core, group: GroupName) {
         match self.visible_title(core).cloned() {
-            Some(title) => core.titles.insert(group, title),
-            None => core.titles.remove(&group),
-        };
+            Some(title) => _ = core.titles.insert(group, title),
+            // Until a member tells the present title, that of a former stay says more than a hash.
+            None if self.stored.facts.title.0 == 0 && is_hashed_group(group) => {}
+            None => _ = core.titles.remove(&group),
+        }
     }
 
     /// Reports the title if a block, or news of its author, has changed what the user may see.

@@ -131,6 +131,9 @@ fn a_group_has_words_for_outsiders_and_keeps_its_title_after_the_user_has_left()
     stop(&mut world, fang);
     let fang = come_back(&mut world, fang, None);
     assert_eq!(open(&mut world, fang, "#camp").former[0].title.as_deref(), Some("家族"));
+    run(&mut world, fang, "!j g3c659f");
+    let conversations = open(&mut world, fang, "#camp").conversations;
+    assert!(conversations.iter().any(|it| it.title.as_deref() == Some("家族")), "{conversations:?}");
 }
 
 #[test]
@@ -154,8 +157,7 @@ fn the_list_says_photo_or_the_caption_or_the_name_of_a_file() {
     for (name, caption, expected) in
         [("pano.JPG", "", "Photo"), ("a.png", "the `lake`", "the lake"), ("plan.pdf", "", "plan.pdf")]
     {
-        let path = directory.join(name);
-        std::fs::write(&path, name).unwrap();
+        let path = directory.write(name, name.len());
         let note = FileNote { caption: caption.to_owned(), ..FileNote::default() };
         world.submit(BOB, Command::SendFile { chats: vec![Chat::Group(group("camp"))], path, note });
         world.pass(5 * SECOND);
