@@ -99,7 +99,7 @@ impl KeyNotice {
                 )
             }
             Self::OtherPerson(user) => format!(
-                "{} is someone else than the {} you know, and has a conversation of their own",
+                "{} is not the {} you know, and has a conversation of their own",
                 names.of(*user),
                 names.of(user.unmarked())
             ),

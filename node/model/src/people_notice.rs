@@ -127,10 +127,10 @@ impl PeopleNotice {
             ),
             PeopleNotice::Expelled(group, _) => format!("you have been removed from #{group}"),
             PeopleNotice::NewKey(group, users) => {
-                format!("#{group} goes on with {}", listed(users, names))
+                format!("#{group} goes on with you and {}", listed(users, names))
             }
             PeopleNotice::Admin(group, user) => {
-                format!("{} may remove members from #{group}", names.of(*user))
+                format!("{} is an admin of #{group}, and may remove members", names.of(*user))
             }
             PeopleNotice::Secured(group, users) => format!(
                 "#{group} continues as your secret group; a private invitation goes to {}",

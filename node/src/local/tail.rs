@@ -63,7 +63,7 @@ pub(super) fn run(
         let surroundings = &tail.connection.surroundings;
         let words = match tail.last {
             _ if surroundings.is_transient => {
-                format!("{} was not running, so newer messages may be missing", surroundings.user())
+                format!("{} was not running, so newer messages may be missing", surroundings.name())
             }
             None => format!("{} has no messages yet", String::from(chat)),
             Some(_) => return Ok(Exit::default()),

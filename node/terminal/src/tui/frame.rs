@@ -230,7 +230,7 @@ impl App {
                             1 => facts.push("1 visitor".to_owned()),
                             visitors => facts.push(format!("{visitors} visitors")),
                         }
-                        facts.extend(state.join_links.contains(&name).then(|| "visitors may ask".to_owned()));
+                        facts.extend(state.join_links.contains(&name).then(|| "visitor code on".to_owned()));
                         facts.extend(self.shows_order.then(|| group.order.to_string()));
                     }
                 }

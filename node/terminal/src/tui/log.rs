@@ -213,7 +213,7 @@ impl<'a> Log<'a> {
         ];
         spans.extend(message.quote.as_ref().map(|quote| self.quote(quote).dim()));
         match &message.file {
-            _ if has(Flag::Withdrawn) => spans.push(message.text.as_str().dim().italic()),
+            _ if has(Flag::Withdrawn) => spans.push("(deleted)".dim().italic()),
             Some(file) => {
                 spans.extend([file.name.as_str().underlined(), format!(", {}", size(file.bytes)).into()]);
                 spans.push(self.file(file, message.delivery.is_some(), is_chosen).dim());
@@ -231,7 +231,9 @@ impl<'a> Log<'a> {
                 None => spans.extend(styled(message)),
             },
         }
-        spans.extend(has(Flag::Unproven).then(|| " (unverified)".yellow()));
+        if has(Flag::Unproven) && !has(Flag::Withdrawn) {
+            spans.push(" (unverified)".yellow());
+        }
         spans.extend(has(Flag::Edited).then(|| " (edited)".dim()));
         for (emoji, users) in &message.reactions {
             spans.push(format!("  {emoji}\u{a0}{}", users.len()).cyan());

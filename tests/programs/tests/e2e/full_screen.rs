@@ -318,7 +318,7 @@ fn a_withdrawn_message_is_not_unread_and_an_own_one_from_elsewhere_reads_nothing
     bob.types("!unsend last");
     ann.shows("@1");
     ann.press(&format!("{CTRL_K}\r"));
-    ann.shows("(withdrawn)");
+    ann.shows("(deleted)");
     assert!(!ann.bytes().contains("regretted"));
 }
 
@@ -392,5 +392,5 @@ fn a_link_for_visitors_is_still_shown_after_a_restart() {
     ann.shows("show as text");
     ann.signal("TERM");
     ann.ended();
-    start().shows("visitors may ask");
+    start().shows("visitor code on");
 }
