@@ -30,7 +30,7 @@ test('one list has each person once, by time, and the search marks its words as 
   const marks = async (words) => {
     await search.fill('');
     await search.pressSequentially(words);
-    await page.locator('#found[aria-busy=false]').waitFor({ state: 'attached' });
+    await page.locator('#found:not([aria-busy])').waitFor({ state: 'attached' });
     return page.locator('mark').allTextContents();
   };
   assert.deepEqual(await marks('strasse cafe'), ['CAFÉ', 'Straße']);
@@ -77,6 +77,9 @@ test('photos fill their frames and form a grid, and nothing moves when they load
   await button(phone, 'React with 👍').tap();
   await button(page.locator('.tile').nth(1), '👍 from bob').waitFor();
   await isAccessible(page);
+  await page.locator('.tile').first().click({ button: 'right' });
+  await button(page, 'Delete for everyone').click();
+  await page.getByRole('heading', { name: 'and its caption' }).waitFor();
 });
 
 test('the mouse reacts without a menu, in a picker at its button, which moves only if the user likes motion', async () => {
@@ -96,6 +99,8 @@ test('the mouse reacts without a menu, in a picker at its button, which moves on
   await button(picker, '🍕').click();
   await ann.says(/"emoji":"🍕"/);
   await button(page, 'Emoji').click();
+  await page.keyboard.type('cake');
+  assert.equal(await page.locator('#line').inputValue(), '');
   await page.keyboard.press('Escape');
   assert.ok(await picker.isHidden());
 });

@@ -256,16 +256,16 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
 
     await setting(bob, 'Security', 'Replace my key');
     await button(bob, 'Replace my key').click();
-    const stranger = button(cid.getByRole('navigation'), /bob~.*1 new/);
-    await stranger.waitFor();
+    await button(cid.getByRole('navigation'), 'bob (2) 1 new').waitFor();
     await answer('It is bob', 'The codes match');
     await write(cid, 'with the new key');
     await Promise.all([says(bob, 'with the new key'), says(cid, 'before')]);
     assert.doesNotMatch(await cid.getByRole('log').textContent(), /#mum/);
     await write(cid, '!topic Not #mum-dad');
     await cid.getByRole('log').getByText('named the group “Not #mum-dad”').waitFor();
-    await stranger.click();
-    await cid.getByText('Write on in your conversation with bob').waitFor();
+    const onlyEntry = button(cid.getByRole('navigation'), /^bob/);
+    await onlyEntry.click();
+    await cid.getByText('To reply, open your conversation with bob').waitFor();
   });
 
   test('a phone connects over HTTPS, also after a restart, and gets none of the host’s controls', async (t) => {

@@ -91,7 +91,7 @@ async function search(words) {
   const type = (text) => Object.assign(input, { value: text }).dispatchEvent(new Event('input'));
   const began = performance.now();
   type(words);
-  await new Promise((resolve) => new MutationObserver(() => list.ariaBusy === 'false' && resolve()).observe(list, { attributes: true }));
+  await new Promise((resolve) => new MutationObserver(() => !list.ariaBusy && resolve()).observe(list, { attributes: true }));
   list.getBoundingClientRect();
   const taken = performance.now() - began;
   type('');

@@ -41,6 +41,7 @@ test('a conversation opens at its first unread message, and only what was shown 
   assert.equal((await onScreen(page))[0], `line ${61 - left}`);
   await button(page, 'Latest messages').click();
   await button(page, 'Latest messages').waitFor({ state: 'hidden' });
+  await says(page, 'line 60');
   assert.ok((await onScreen(page)).includes('line 60'));
 });
 

@@ -129,7 +129,7 @@ await isolate('a family has calm screens', import.meta.url, async () => {
     await dad.locator('mark').nth(1).waitFor();
     await look(dad, 'search');
     await dad.getByRole('searchbox').fill('家族');
-    await dad.locator('#found[aria-busy=false]').waitFor({ state: 'attached' });
+    await dad.locator('#found:not([aria-busy])').waitFor({ state: 'attached' });
     assert.doesNotMatch(await dad.evaluate(allWords), /decury:/);
     await dad.getByRole('searchbox').press('Escape');
     await dad.keyboard.type('@');
@@ -200,6 +200,7 @@ await isolate('a family has calm screens', import.meta.url, async () => {
     const [, laptop] = await begin(t, 'laptop');
     await addComputer(dad, laptop);
     await replaceKey(mum, dad, laptop);
+    await son.locator('header').getByText('(2)').waitFor({ state: 'detached' });
     await look(son, 'visitor-later');
     await button(list(dad), '王芳').click();
     await dad.getByRole('log').getByText('invites you').first().waitFor();

@@ -9,7 +9,7 @@ import { ask } from './link.js';
 import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
 import { toggleOrder } from './order.js';
 import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
-import { awayFrom, groupOf, isFormer, isGroup, me, personOf, scene } from './scene.js';
+import { awayFrom, earlierParts, groupOf, isFormer, isGroup, me, personOf, scene } from './scene.js';
 import { beginSearch } from './search.js';
 import { notifications } from './settings.js';
 import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, report, run, showSheet, table } from './sheet.js';
@@ -62,10 +62,9 @@ function aboutGroup(chat) {
 
 /** @type {(chat: string) => MaybeItem[]} */
 function aboutPrivate(chat) {
-  const earlier = scene.former.filter((former) => former.continues_in === chat);
   /** @type {(former: { chat: string }) => Item} */
   const link = (former) => [former.chat, () => make('button', { onclick: afterClosing(() => open(former.chat)) }, 'Messages from before you accepted the new key')];
-  return [!me.host && paragraph(readersOfPrivate(chat.slice(1)), 'soft'), ...invitations(chat.slice(1)), ...earlier.map(link)];
+  return [!me.host && paragraph(readersOfPrivate(chat.slice(1)), 'soft'), ...invitations(chat.slice(1)), ...earlierParts(chat).map(link)];
 }
 
 /** @type {(user: string) => Item[]} */

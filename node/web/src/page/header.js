@@ -87,7 +87,7 @@ export function welcome() {
   if (group && group.members.length > 1) return empty(`This is ${titled(chat)}`, 'Say hello.');
   if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
   if (!group?.members.length) return empty(`You are not in ${titled(chat)}`, 'Join it to read and write here.', BEGINNINGS[1]);
-  if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does.');
+  if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does. If someone was removed since, you need a new invitation.');
   return empty('No one else is here', 'Invite your friends, or write something for them to find.', ['Invite', () => invite(view.chat)]);
 }
 

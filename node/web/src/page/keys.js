@@ -112,6 +112,6 @@ document.onkeydown = (event) => {
     event.preventDefault();
     act();
   } else if (isTyping(event) && !isField(event.target)) {
-    (canWrite() ? line : search).focus();
+    ($('#picker input') ?? (canWrite() ? line : search)).focus();
   }
 };

@@ -74,7 +74,7 @@ const INSIDE = {
   },
   bye() {
     dispatchEvent(new Event('bye'));
-    if (!isAwaitingNode) notice({ kind: 'link', user: me.user, title: 'Decury has ended.', text: 'What you write waits for its next start.' });
+    if (!isAwaitingNode) notice({ kind: 'link', user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
   },
   notification: announce,
   private: askAboutInvitation,

@@ -136,7 +136,7 @@ function row(message, classes) {
   const isFirst = classes.includes('first');
   const isTile = classes.includes('tile');
   const time = at && new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
-  const label = listed([flags.includes('unproven') && 'unverified', flags.includes('edited') && 'edited', time]);
+  const label = listed([flags.includes('unproven') && !flags.includes('withdrawn') && 'unverified', flags.includes('edited') && 'edited', time]);
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */

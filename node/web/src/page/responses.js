@@ -69,7 +69,7 @@ export function choicesFor(message) {
   };
   /** @param {HTMLElement} pressed */
   const other = (pressed) => chooseEmoji(pressed, (emoji) => react(chat, message, emoji));
-  const question = { title: 'Delete this message for everyone?', text: 'People may have read or copied it already.', yes: 'Delete' };
+  const question = { title: `Delete this message${message.file?.caption ? ' and its caption' : ''} for everyone?`, text: 'People may have read or copied it already.', yes: 'Delete' };
   const isText = !message.file && !message.invitation;
   const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.text' : '.caption', $('.picked').closest('#log > *')));
   if (isFormer(chat)) return [make('div', { class: 'choices' }, copy)];

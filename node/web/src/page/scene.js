@@ -121,7 +121,14 @@ export const groupOf = (chat) => conversationOf(chat)?.group;
  * Whether the user has left a group or was removed, or a private conversation continues under another name.
  * @param {string} chat
  */
-export const isFormer = (chat) => groupOf(chat)?.membership === 'removed' || scene.former.some((group) => group.chat === chat);
+export function isFormer(chat) {
+  const conversation = conversationOf(chat);
+  if (!conversation) return false;
+  return conversation.group?.membership === 'removed' || Boolean(conversation.continues_in) || scene.former.includes(conversation);
+}
+
+/** @param {string} chat Returns what its person has written before the user accepted a new key. */
+export const earlierParts = (chat) => [...scene.conversations, ...scene.former].filter((part) => part.continues_in === chat);
 
 /** @param {Group} group Returns its members who are not here. */
 export function awayFrom({ members, absent, away }) {

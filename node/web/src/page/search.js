@@ -48,7 +48,8 @@ export function drawSearch() {
   const isOld = words.length > 0 && performance.now() - found.at > FRESH_MS && !document.hidden && Boolean(input.offsetParent);
   if ((!isAnswered || isOld) && !isAsking) search(words);
   update($('#found'), found.messages.map(result));
-  $('#found').setAttribute('aria-busy', `${!isAnswered}`);
+  if (isAnswered) $('#found').removeAttribute('aria-busy');
+  else $('#found').setAttribute('aria-busy', 'true');
   const text = words.length ? outcome(isAnswered) : '';
   update($('#outcome'), [text && [text, () => make('span', {}, text)]]);
 }

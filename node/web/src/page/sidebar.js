@@ -5,7 +5,7 @@ import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
 import { isReadable, readersOfOwner } from './privacy.js';
-import { awayFrom, conversationOf, isFormer, isGroup, me, scene } from './scene.js';
+import { awayFrom, conversationOf, earlierParts, isFormer, isGroup, me, scene } from './scene.js';
 import { endSearch, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { open, view } from './view.js';
@@ -20,11 +20,14 @@ export const counted = (unread) => (unread > 999 ? '999+' : `${unread}`);
 /** @type {(unread: number) => Item[]} */
 export const badge = (unread) => (unread ? [[`${unread}`, () => make('span', { class: 'count' }, counted(unread), make('span', { class: 'unseen' }, ' new'))]] : []);
 
+/** @param {Conversation} conversation A person has one entry, which leads to an earlier part while that is unread. */
+const leadingPart = (conversation) => earlierParts(conversation.chat).find(({ unread }) => unread.count > 0) ?? conversation;
+
 /** Returns the conversations of the list. One without a message has just begun, and comes first. */
 export function byTime() {
   /** @param {Conversation} conversation */
-  const time = (conversation) => conversation.latest_at ?? Number.MAX_SAFE_INTEGER;
-  return [...scene.conversations, ...scene.former.filter(({ chat }) => isGroup(chat))].sort((one, other) => time(other) - time(one));
+  const time = (conversation) => leadingPart(conversation).latest_at ?? Number.MAX_SAFE_INTEGER;
+  return [...scene.conversations, ...scene.former].filter((conversation) => !conversation.continues_in).sort((one, other) => time(other) - time(one));
 }
 
 /** Returns the members and the people nearby with whom the user has no conversation yet. */
@@ -37,7 +40,7 @@ function otherPeople() {
 export function drawSidebar() {
   const words = soughtWords();
   /** @param {string} chat */
-  const fits = (chat) => words.every((word) => folded(titleOf(chat)).includes(word));
+  const fits = (chat) => words.every((word) => folded(titleOf(chat)).replaceAll(' ', '').includes(word));
   const entries = byTime().filter(({ chat }) => fits(chat)).map(conversationEntry);
   // Without the node, the page knows nothing about the others.
   if (isConnected()) {
@@ -61,8 +64,9 @@ export function entry(chat, onclick, below, end) {
 
 /** @param {string} chat */
 function choose(chat) {
+  const conversation = conversationOf(chat);
   endSearch();
-  open(chat);
+  open(conversation ? leadingPart(conversation).chat : chat);
 }
 
 /**
@@ -85,7 +89,10 @@ export function speaker(chat, author, name = author && named(author)) {
 }
 
 /** @type {(conversation: Conversation) => Item} */
-function conversationEntry({ chat, unread, latest, latest_at: at }) {
+function conversationEntry(conversation) {
+  const { chat } = conversation;
+  const { latest, latest_at: at } = leadingPart(conversation);
+  const unread = earlierParts(chat).reduce((sum, part) => sum + part.unread.count, conversation.unread.count);
   const [author, text = ''] = isFormer(chat) ? [undefined, 'You are no longer a member'] : latest?.said ?? [];
   const create = () => {
     const said = make('small', { class: 'said', 'aria-hidden': 'true' }, make('span', {}), make('span', {}));
@@ -99,7 +106,7 @@ function conversationEntry({ chat, unread, latest, latest_at: at }) {
     words.dataset.latest = text;
     words.dir = isRightToLeft(text) ? 'rtl' : 'ltr';
     $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
-    update($('.end > span', element), badge(unread.count));
+    update($('.end > span', element), badge(unread));
   }];
 }
 
