@@ -325,13 +325,13 @@ fn the_pages_files_are_cached_by_version() {
 fn a_browser_gets_compressed_files() {
     let mut test = TestServer::new();
     let stream = test.connect();
-    let request = format!("GET /main.js HTTP/1.1\r\nHost: {HOST}\r\nAccept-Encoding: br, gzip\r\n\r\n");
+    let request = format!("GET /style.css HTTP/1.1\r\nHost: {HOST}\r\nAccept-Encoding: br, gzip\r\n\r\n");
     test.server.handle_bytes(test.now, stream, request.as_bytes());
     let (answer, _) = test.gets(stream);
     check(&String::from_utf8_lossy(&answer), 200, "Content-Encoding: gzip\r\n");
     let start = answer.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
-    let script = io::read_to_string(flate2::read::GzDecoder::new(&answer[start..])).unwrap();
-    assert_eq!(script, include_str!("../../page/main.js"));
+    let styles = io::read_to_string(flate2::read::GzDecoder::new(&answer[start..])).unwrap();
+    assert_eq!(styles, include_str!("../../page/style.css"));
 }
 
 #[test]

@@ -71,6 +71,21 @@ fn a_node_has_its_groups_members_captions_and_system_lines() {
 }
 
 #[test]
+fn the_lines_that_screens_leave_out_or_merge_are_still_stored() {
+    let world = TestWorld::new();
+    V0_4.restore(&world, "ann");
+    let lines = || -> Vec<(i64, String)> {
+        let store = rusqlite::Connection::open(world.data("ann/node.db")).unwrap();
+        let mut select = store.prepare("SELECT at, content FROM lines ORDER BY number").unwrap();
+        select.query_map([], |row| row.try_into()).unwrap().map(Result::unwrap).collect()
+    };
+    let before = lines();
+    assert!(before.iter().any(|(_, line)| line.contains("away")));
+    world.node("ann", &WITH_PAGE).kill();
+    assert!(lines().starts_with(&before));
+}
+
+#[test]
 fn a_retired_key_stays_retired() {
     let world = TestWorld::new();
     let ann = start(&world, "ann", "ann", &[]);
