@@ -96,11 +96,11 @@ export function showVerifyCode({ user, code, page_text: text, choices: [yes, oth
   /** @type {(choice: NoticeChoice, kind?: string) => HTMLElement} */
   const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line)) }, label);
   const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, 'Cancel'));
-  // The question that has led here would stand above the dialog. It stays in the conversation's details.
-  close(({ kind }) => kind === 'key_changed' || kind === 'key_retired');
-  showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => [
-    paragraph(text),
-    paragraph(code, 'digits'),
-    ['buttons', () => make('footer', {}, no(), button(yes, 'main'))],
-  ]);
+  const [login] = user.split('~');
+  showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => {
+    // The question that has led here would stand above the dialog, also when it comes again in other words. It stays in the
+    // conversation's details.
+    close((notice) => /^key_(changed|retired)$/.test(notice.kind ?? '') && notice.user?.split('~')[0] === login);
+    return [paragraph(text), paragraph(code, 'digits'), ['buttons', () => make('footer', {}, no(), button(yes, 'main'))]];
+  });
 }
