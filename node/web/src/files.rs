@@ -76,6 +76,7 @@ static FILES: &[(&str, &[u8])] = files![
     "style.css",
     "supported.js",
     "sw.js",
+    "times.js",
     "transfer.js",
     "view.js",
     "viewer.js",

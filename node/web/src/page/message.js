@@ -12,6 +12,7 @@ import { discard, resend } from './outbox.js';
 import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
 import { groupOf, isFormer, isGroup, me } from './scene.js';
 import { action, paragraph } from './sheet.js';
+import { timeOfDay } from './times.js';
 import { open, pick, seek, view } from './view.js';
 import { direction, isolated, listed } from './words.js';
 
@@ -135,7 +136,7 @@ function row(message, classes) {
   const { key, at, author, quote, flags, file } = message;
   const isFirst = classes.includes('first');
   const isTile = classes.includes('tile');
-  const time = at && new Date(at / 1000).toLocaleTimeString(undefined, { timeStyle: 'short' });
+  const time = at && timeOfDay(new Date(at / 1000));
   const label = listed([flags.includes('unproven') && !flags.includes('withdrawn') && 'unverified', flags.includes('edited') && 'edited', time]);
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));

@@ -6,7 +6,8 @@ import { ask, isConnected } from './link.js';
 import { plainEvent } from './markup.js';
 import { titleOf } from './names.js';
 import { personOf } from './scene.js';
-import { briefTime, entry, speaker } from './sidebar.js';
+import { entry, speaker } from './sidebar.js';
+import { briefTime } from './times.js';
 import { draw, open, showList } from './view.js';
 import { boundary, capitalised, direction, excerpt, folded, isolated, splitAtWords } from './words.js';
 

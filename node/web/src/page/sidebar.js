@@ -8,6 +8,7 @@ import { isReadable, readersOfOwner } from './privacy.js';
 import { awayFrom, conversationOf, earlierParts, isFormer, isGroup, me, scene } from './scene.js';
 import { endSearch, soughtWords } from './search.js';
 import { run } from './sheet.js';
+import { briefTime } from './times.js';
 import { open, view } from './view.js';
 import { folded, isRightToLeft } from './words.js';
 
@@ -108,17 +109,6 @@ function conversationEntry(conversation) {
     $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
     update($('.end > span', element), badge(unread));
   }];
-}
-
-/**
- * Returns the time of day, the day of this week, or the date.
- * @param {Date} then
- */
-export function briefTime(then) {
-  const now = new Date();
-  if (then.toDateString() === now.toDateString()) return then.toLocaleTimeString(undefined, { timeStyle: 'short' });
-  if (then < now && now.getTime() - then.getTime() < 6 * 864e5) return then.toLocaleDateString(undefined, { weekday: 'short' });
-  return then.toLocaleDateString(undefined, { day: 'numeric', month: 'short', year: then.getFullYear() === now.getFullYear() ? undefined : 'numeric' });
 }
 
 /** @type {(group: NearbyGroup) => Item} */
