@@ -10,6 +10,7 @@ import { World, startBrowser } from './world.js';
 const TALK = [
   ['ann', 'The mast is down again. Can anyone read this?'],
   ['bob', 'Loud and clear. We are our own internet now'],
+  ['bob', 'Cleo, how is it up there?'],
 ];
 
 const browser = await startBrowser();
@@ -23,7 +24,7 @@ try {
     nodes[name].types(`!nick ${name[0].toUpperCase()}${name.slice(1)}`);
   }
   nodes.ann.types('!topic Summer camp');
-  const page = await world.page(nodes.ann, { viewport: { width: 960, height: 620 }, deviceScaleFactor: 1.5 });
+  const page = await world.page(nodes.ann, { viewport: { width: 920, height: 582 }, deviceScaleFactor: 1.5 });
   await page.locator('header').getByText('Ann, Bob, Cleo').waitFor();
   nodes.bob.types('!p ann Shall I bring the guitar?');
   await page.locator('.count').first().waitFor();
