@@ -38,6 +38,8 @@ pub struct Present {
     pub names: Names,
     /// What screens call people and groups.
     pub screen_names: ScreenNames,
+    /// The same without strangers nearby. Stored lines must not change when a stranger goes.
+    pub lasting_names: ScreenNames,
     /// A member of each open group in reach.
     pub nearby_members: BTreeMap<GroupName, UserName>,
     /// The user's choices of notifications.
@@ -261,7 +263,7 @@ impl Drawing<'_> {
 
     /// Returns the items of a window. The `former` ones save parsing their markup again.
     pub(super) fn items(&self, chat: Chat, window: &Rows, former: &[Item]) -> Vec<Item> {
-        let Present { me, screen_names: names, blocked, .. } = self.present;
+        let Present { me, lasting_names: names, blocked, .. } = self.present;
         let former: BTreeMap<Key, &Message> =
             former.iter().filter_map(|it| Some((it.key, it.message()?))).collect();
         let followed: Vec<MessageId> =

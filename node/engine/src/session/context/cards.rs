@@ -124,6 +124,13 @@ impl Core {
         names
     }
 
+    /// The same without strangers, whose names are not stored.
+    pub(crate) fn lasting_names(&self) -> ScreenNames {
+        let mut names = self.people.screen_names(BTreeMap::new());
+        self.add_titles(&mut names);
+        names
+    }
+
     /// Notes the display name that a message's label has, unless a card or a later label has another.
     pub(crate) fn take_stamp(&mut self, user: UserName, key: UserKey, Stamp { micros, name }: Stamp) {
         let is_present =

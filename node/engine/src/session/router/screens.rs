@@ -111,6 +111,7 @@ impl Session {
             is_visitor: core.config.host.is_some(),
             names: core.people.names().clone(),
             screen_names: core.screen_names(),
+            lasting_names: core.lasting_names(),
             nearby_members: nearby.filter_map(|group| Some((group.name, *group.members.first()?))).collect(),
             alerts: core.config.alerts.clone(),
             blocked: core.people.blocked(),
