@@ -77,7 +77,7 @@ impl Posting {
     fn await_answer(&mut self, connection: &mut Connection<'_>, chat: Chat, line: u64) -> Result<(), Stop> {
         self.questions.insert(line);
         while self.questions.contains(&line) {
-            self.handle(chat, connection.next(None)?, &connection.surroundings)?;
+            self.handle(chat, connection.next(None)?, connection)?;
         }
         Ok(())
     }
@@ -88,7 +88,7 @@ impl Posting {
         while !self.open.is_empty() || self.unfetched.is_some() {
             let arrival = connection.next(Some(ask_at))?;
             if !matches!(arrival, Arrival::Deadline) {
-                self.handle(chat, arrival, &connection.surroundings)?;
+                self.handle(chat, arrival, connection)?;
                 continue;
             }
             if ask_at >= deadline && !self.is_transferring {
@@ -105,7 +105,7 @@ impl Posting {
         Ok(())
     }
 
-    fn handle(&mut self, chat: Chat, arrival: Arrival, surroundings: &Surroundings) -> Result<(), Stop> {
+    fn handle(&mut self, chat: Chat, arrival: Arrival, connection: &mut Connection<'_>) -> Result<(), Stop> {
         let Arrival::Event(_, event) = arrival else { return Ok(()) };
         if let Some(line) = event.re() {
             self.questions.remove(&line);
@@ -119,9 +119,9 @@ impl Posting {
             SessionEvent::Info { id, members, .. } if members.iter().any(has_it) => self.confirm(id),
             SessionEvent::File { re, file } => self.handle_file(re, &file),
             SessionEvent::Error { re: Some(_), code: ErrorCode::NotAMember, text, .. } => {
-                return Err(Stop::Refused(
-                    chat.group().map_or(text.into(), |group| surroundings.outside(group)),
-                ));
+                let Chat::Group(group) = chat else { return Err(Stop::Refused(text.into())) };
+                let scene = connection.scene()?;
+                return Err(Stop::Refused(connection.surroundings.outside(group, &scene)));
             }
             SessionEvent::Error { re: Some(_), code: ErrorCode::NoSuchUser, text, .. } => {
                 return Err(Stop::Refused(text.into()));

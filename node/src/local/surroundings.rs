@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use decury::base::id::GroupName;
+use decury_model::timeline::Scene;
 use decury_model::{Chat, DisplayName, Notice, SessionEvent};
 use decury_terminal::model::Model;
 use decury_terminal::tui;
@@ -59,8 +60,8 @@ impl Surroundings {
     }
 
     /// Explains that the user is not in a group, and what may be meant.
-    pub(super) fn outside(&self, group: GroupName) -> String {
-        let groups: Vec<_> = self.model.groups().map(|(group, _)| format!("#{group}")).collect();
+    pub(super) fn outside(&self, group: GroupName, scene: &Scene) -> String {
+        let groups: Vec<_> = self.model.groups().map(|(group, _)| with_title(group, scene)).collect();
         let advice = if self.model.known_users().any(|user| user.as_str() == group.as_str()) {
             format!("; for the person, write @{group}")
         } else if groups.is_empty() {
@@ -82,5 +83,14 @@ impl Surroundings {
 
     pub(super) fn user(&self) -> String {
         self.model.me().map(|me| me.to_string()).unwrap_or_default()
+    }
+}
+
+/// Returns the handle that commands take, with the title by which the user knows the group.
+fn with_title(group: GroupName, scene: &Scene) -> String {
+    let conversation = scene.conversations.iter().find(|it| it.chat == Chat::Group(group));
+    match conversation.and_then(|it| it.title.as_ref()) {
+        Some(title) => format!("#{group} ({title})"),
+        None => format!("#{group}"),
     }
 }

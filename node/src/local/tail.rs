@@ -105,11 +105,11 @@ impl Tail<'_, '_> {
     /// Refuses a group that the user is not in. A private conversation can begin at any time.
     fn check_existence(&mut self) -> Result<(), Stop> {
         let Chat::Group(group) = self.chat else { return Ok(()) };
-        let conversations = self.connection.scene()?.conversations;
+        let scene = self.connection.scene()?;
         self.has_gap = true;
-        match conversations.iter().any(|it| it.chat == self.chat) {
+        match scene.conversations.iter().any(|it| it.chat == self.chat) {
             true => Ok(()),
-            false => Err(Stop::Refused(self.connection.surroundings.outside(group))),
+            false => Err(Stop::Refused(self.connection.surroundings.outside(group, &scene))),
         }
     }
 

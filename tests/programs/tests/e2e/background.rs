@@ -199,6 +199,19 @@ fn texts_are_sent_literally_and_bad_ones_are_refused() {
 }
 
 #[test]
+fn a_mistyped_group_gets_the_titles_of_the_users_groups() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let node = ann.begins(&["--ui", "json", "--join", "家人"]);
+    node.event("the title", |event| event.to_string().contains("家人"));
+    for command in [&["send", "family", "hi"][..], &["tail", "family"]] {
+        let refusal = ann.fails(command, 1);
+        assert!(refusal.contains("not in #family, but in #g") && refusal.ends_with(" (家人)"), "{refusal}");
+    }
+}
+
+#[test]
 fn a_message_that_no_one_has_is_kept_and_sent_later() {
     let world = TestWorld::new();
     let tracker = world.tracker();
