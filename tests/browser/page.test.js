@@ -52,7 +52,8 @@ test('a command never reaches the group as text', async () => {
 });
 
 test('a text that the node has not received is sent after its restart', async () => {
-  const node = await world.node('ann', '--join', 'lobby');
+  // No other test uses this address, so none takes the port between the two starts.
+  const node = await world.node('ann', '--join', 'lobby', '--web', '127.0.35.1:0');
   const page = await world.page(node);
   await sees(page, 'ann');
   await node.kill();

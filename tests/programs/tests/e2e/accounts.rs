@@ -14,7 +14,7 @@ fn users(node: &mut RunningNode, line: &str) -> Vec<Value> {
 #[test]
 fn a_name_belongs_to_its_first_user_until_that_user_deletes_the_account() {
     let world = TestWorld::new();
-    let tracker = world.tracker_with_data("127.0.0.1:0");
+    let tracker = world.tracker_with_data(&world.bind);
     let address = tracker.address.clone();
     let arguments = ["--tracker", address.as_str()];
     world.node("ann", &arguments).kill();

@@ -19,7 +19,7 @@ pub(crate) const SUSPECT_AFTER: &str = "4s";
 /// The programs of one test and their files. If the test fails, it shows the output of each program.
 pub(crate) struct TestWorld {
     directory: TempDir,
-    /// Where its nodes listen. They look for former peers at ports that another test's nodes may have by then.
+    /// Where its programs listen. Nodes look for former peers at ports that another test's nodes may have by then.
     pub(crate) bind: String,
     records: RefCell<Vec<Arc<OutputRecord>>>,
 }
@@ -43,18 +43,24 @@ pub(crate) struct Ended {
     pub(crate) said: ProgramOutput,
 }
 
+/// Returns a loopback address with port 0 that no other test uses.
+///
+/// A test that needs a port again after a restart must listen there. On 127.0.0.1, any outgoing connection may take the port.
+pub(crate) fn own_address() -> String {
+    static COUNT: AtomicU32 = AtomicU32::new(0);
+    let (process, number) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
+    // Only Linux has further loopback addresses by default.
+    if cfg!(target_os = "linux") {
+        format!("127.{}.{}.{}:0", 1 + process % 250, number / 250, 1 + number % 250)
+    } else {
+        "127.0.0.1:0".to_owned()
+    }
+}
+
 impl TestWorld {
     pub(crate) fn new() -> TestWorld {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let (process, number) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
         let directory = TempDir::with_prefix("decury-e2e-").unwrap();
-        // Only Linux has further loopback addresses by default.
-        let bind = if cfg!(target_os = "linux") {
-            format!("127.{}.{}.{}:0", 1 + process % 250, number / 250, 1 + number % 250)
-        } else {
-            "127.0.0.1:0".to_owned()
-        };
-        TestWorld { directory, bind, records: RefCell::default() }
+        TestWorld { directory, bind: own_address(), records: RefCell::default() }
     }
 
     /// Returns the directory with a user's data.
@@ -64,7 +70,7 @@ impl TestWorld {
 
     /// Starts a tracker on a free port.
     pub(crate) fn tracker(&self) -> RunningTracker {
-        self.tracker_at("127.0.0.1:0")
+        self.tracker_at(&self.bind)
     }
 
     /// Starts a tracker that keeps nothing.

@@ -5,7 +5,7 @@ use crate::harness::TestWorld;
 #[test]
 fn a_member_who_was_away_gets_what_was_said_although_the_others_are_gone() {
     let world = TestWorld::new();
-    let tracker = world.tracker_with_data("127.0.0.1:0");
+    let tracker = world.tracker_with_data(&world.bind);
     let address = tracker.address.clone();
     let arguments = ["--tracker", address.as_str(), "--join", "lobby"];
     let mut ann = world.node("ann", &arguments);

@@ -18,7 +18,7 @@ fn events(node: &RunningNode, kind: &str, state: &str, count: usize) -> Vec<Valu
 #[test]
 fn messages_to_an_absent_user_survive_every_crash_and_come_once() {
     let world = TestWorld::new();
-    let tracker = world.tracker_with_data("127.0.0.1:0");
+    let tracker = world.tracker_with_data(&world.bind);
     let address = tracker.address.clone();
     let arguments = ["--tracker", address.as_str()];
     let mut ann = world.node("ann", &arguments);
@@ -56,7 +56,7 @@ fn messages_to_an_absent_user_survive_every_crash_and_come_once() {
 #[test]
 fn a_backup_of_a_running_tracker_has_the_mailboxes() {
     let world = TestWorld::new();
-    let tracker = world.tracker_with_data("127.0.0.1:0");
+    let tracker = world.tracker_with_data(&world.bind);
     let (address, data, copy) = (tracker.address.clone(), world.data("tracker-data"), world.data("copy.db"));
     let arguments = ["--tracker", address.as_str()];
     world.node("bob", &arguments).kill();

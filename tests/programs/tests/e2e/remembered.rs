@@ -69,11 +69,11 @@ fn name_tracker_and_page_are_remembered_and_options_win() {
 #[test]
 fn the_page_keeps_its_port_or_says_why_not() {
     let world = TestWorld::new();
-    // No other test uses this address, so none takes the port between two starts.
-    let (_, bookmark) = once(&world, &["--name", "ann", "--web=127.0.35.1:0"]);
-    assert_eq!(once(&world, &["--web=127.0.35.1:0"]).1, bookmark);
+    let web = format!("--web={}", world.bind);
+    let (_, bookmark) = once(&world, &["--name", "ann", &web]);
+    assert_eq!(once(&world, &[&web]).1, bookmark);
     let _taken = std::net::TcpListener::bind(bookmark.split('/').nth(2).unwrap()).unwrap();
-    start(&world, &["--web=127.0.35.1:0"]).says("so the page has a new address");
+    start(&world, &[&web]).says("so the page has a new address");
 }
 
 #[test]
@@ -169,8 +169,7 @@ fn a_hosted_tracker_returns_with_its_token_until_it_is_ended() {
 #[test]
 fn groups_work_although_the_remembered_tracker_cannot_start() {
     let world = TestWorld::new();
-    // No other test uses this address, so none takes the port in between.
-    let address = std::net::TcpListener::bind("127.0.35.2:0").unwrap().local_addr().unwrap();
+    let address = std::net::TcpListener::bind(&world.bind).unwrap().local_addr().unwrap();
     once(&world, &["--name", "ann", &format!("--host={address}")]);
     let _taken = std::net::TcpListener::bind(address).unwrap();
     let ann = start(&world, &["--join", "camp"]);

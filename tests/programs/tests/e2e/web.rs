@@ -163,11 +163,11 @@ fn the_page_has_the_same_address_after_a_restart_and_another_secret() {
             said.errors.iter().find(|line| line.contains('#')).cloned()
         })
     };
-    let mut ann = world.node("ann", &["--no-tracker", "--web", "127.0.0.1:0"]);
+    let mut ann = world.node("ann", &["--no-tracker", "--web", &world.bind]);
     let first = address(&ann);
     ann.types("!q");
     assert_eq!(ann.ended().code, Some(0));
-    let second = address(&world.node("ann", &["--no-tracker", "--web", "127.0.0.1:0"]));
+    let second = address(&world.node("ann", &["--no-tracker", "--web", &world.bind]));
     let [first, second] = [&first, &second].map(|line| line.split_once('#').unwrap());
     assert_eq!(first.0, second.0);
     assert_ne!(first.1, second.1);

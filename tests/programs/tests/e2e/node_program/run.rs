@@ -80,10 +80,12 @@ impl NodeProgram {
     /// Starts a node on loopback, with this name and further arguments.
     pub(crate) fn start(name: &str, arguments: &[&str]) -> NodeProgram {
         let data = ProgramDir::new();
-        let mut all = vec!["--name", name, "--ui", "json", "--bind", "127.0.0.1"];
+        let mut all = vec!["--name", name, "--ui", "json"];
         all.extend(arguments);
-        if !arguments.contains(&"--data") {
-            all.extend(["--data", data.path()]);
+        for (option, value) in [("--bind", "127.0.0.1"), ("--data", data.path())] {
+            if !arguments.contains(&option) {
+                all.extend([option, value]);
+            }
         }
         NodeProgram::spawn(program(&all), data)
     }

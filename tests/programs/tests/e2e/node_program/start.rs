@@ -6,6 +6,7 @@ use std::net::{TcpListener, UdpSocket};
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 use decury_tracker::protocol::stream;
 
+use crate::harness::own_address;
 use crate::node_program::run::{NodeProgram, ProgramDir, program};
 
 /// Returns the exit code and the stderr of a start without input.
@@ -105,7 +106,7 @@ fn a_node_with_a_taken_name_does_not_start() {
 
 #[test]
 fn a_node_starts_without_a_tracker_and_signs_in_when_one_appears() {
-    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let free = TcpListener::bind(own_address()).unwrap().local_addr().unwrap();
     let mut node = NodeProgram::start("ann", &["--tracker", &free.to_string()]);
     assert!(node.wait_for("ready")["tracker"].is_null());
     let (host, _) = NodeProgram::hosting_at(&free.to_string(), "bob", &[]);
@@ -298,8 +299,9 @@ fn the_more_specific_source_decides_between_tracker_and_no_tracker() {
 #[test]
 fn a_restarted_node_reuses_its_port_if_it_is_free() {
     let data = ProgramDir::new();
+    let bind = own_address();
     let start = || {
-        let mut node = NodeProgram::start("ann", &["--no-tracker", "--data", data.path()]);
+        let mut node = NodeProgram::start("ann", &["--no-tracker", "--bind", &bind, "--data", data.path()]);
         let udp: std::net::SocketAddr = node.wait_for("ready")["udp"].as_str().unwrap().parse().unwrap();
         assert_eq!(node.ended().code(), Some(0));
         udp

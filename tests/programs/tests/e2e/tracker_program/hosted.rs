@@ -3,6 +3,7 @@
 use decury_tracker::host::{Hosted, StartError, TrackerOptions};
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 
+use crate::harness::own_address;
 use crate::tracker_program::alone::ran_alone;
 use crate::tracker_program::support::Client;
 
@@ -15,7 +16,7 @@ fn a_hosted_tracker_serves_until_it_is_dropped_and_frees_its_port() {
     ) {
         return;
     }
-    let any = TrackerOptions::at("127.0.0.1:0".parse().unwrap());
+    let any = TrackerOptions::at(own_address().parse().unwrap());
     let hosted = Hosted::start(any).unwrap();
     assert_eq!(hosted.reachable_at(), [hosted.address()]);
     let mut ann = Client::signed_in(hosted.address(), "ann", 1);

@@ -7,6 +7,7 @@ use std::process::Output;
 
 use decury_tracker::protocol::messages::{Closing, TrackerFrame};
 
+use crate::harness::own_address;
 use crate::tracker_program::support::{Client, TrackerProgram, command, kill, output};
 
 fn error_line(output: &Output) -> String {
@@ -134,7 +135,7 @@ fn an_output_that_cannot_be_written_is_one_line_and_exit_code_1() {
 
 #[test]
 fn a_restart_on_the_same_port_is_not_refused() {
-    let tracker = TrackerProgram::start(&[]);
+    let tracker = TrackerProgram::spawn(&mut command(&["--listen", &own_address()]));
     let address = tracker.address;
     let _clients: Vec<Client> = (0..10).map(|n| Client::signed_in(address, &format!("user{n}"), n)).collect();
     assert_eq!(tracker.end_by("-KILL"), None);
