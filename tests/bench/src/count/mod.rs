@@ -37,6 +37,8 @@ struct Work {
     transmits: u64,
     datagrams: u64,
     bytes: u64,
+    /// The number of signatures to give the counts for, if the load has run at two speeds. See [`handle`].
+    signatures: Option<u64>,
 }
 
 impl Work {
@@ -107,9 +109,15 @@ fn count(load: usize) -> Result<BTreeMap<String, f64>, Box<dyn Error>> {
         return Err(String::from_utf8_lossy(&ended.stderr).into());
     }
     let work: Work = serde_json::from_slice(&ended.stdout)?;
-    let profile = Profile::read(&fs::read_to_string(directory.path().join("out.1")).unwrap_or_default());
+    let read = |name| Profile::read(&fs::read_to_string(directory.path().join(name)).unwrap_or_default());
+    let mut profile = read("out.1");
     if profile.instructions == 0 {
         return Err("callgrind has counted nothing; is this program stripped?".into());
+    }
+    if let Some(signatures) = work.signatures {
+        profile = profile
+            .with_signatures(signatures, &read("out.2"))
+            .ok_or("the pauses have added no signature")?;
     }
     let totals = [
         ("instructions", profile.instructions),
