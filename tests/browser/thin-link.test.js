@@ -147,9 +147,12 @@ await isolate('a phone on a thin link', import.meta.url, async () => {
     const settled = async (page) => {
       await page.waitForFunction(() => [...document.querySelectorAll('.file img')].filter((image) => image.naturalWidth).length === 6);
       await page.waitForFunction(() => !document.querySelector('#log .sending, #log progress, #log .file p'));
-      return page.locator('#log > :not(.new)').evaluateAll((rows) => rows.map((row) => [row.dataset.key, row.textContent, row.querySelector('.mark')?.innerHTML]));
+      // The marker of new messages may divide a grid of photos, so two tabs can have the same content in other rows.
+      const text = (await page.locator('#log > :not(.new)').allTextContents()).join('');
+      const marks = await page.locator('#log [data-key]').evaluateAll((rows) => rows.map((row) => [row.dataset.key, row.querySelector('.mark')?.innerHTML]));
+      return { text, marks };
     };
-    const rows = await settled(phone);
+    const content = await settled(phone);
     report('photos');
     for (const { name, buffer } of ann.photos) assert.ok((await downloaded(phone, name)).equals(buffer), name);
 
@@ -168,6 +171,6 @@ await isolate('a phone on a thin link', import.meta.url, async () => {
 
     resets.stop();
     shell(`tc qdisc delete dev wlan0 root; ${there} tc qdisc delete dev wlan0 root`);
-    assert.deepEqual(await settled(await abroad.page({ url }, { beside: phone })), rows);
+    assert.deepEqual(await settled(await abroad.page({ url }, { beside: phone })), content);
   });
 });
