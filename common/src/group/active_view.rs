@@ -236,7 +236,7 @@ impl ActiveView {
         for sender in senders {
             self.multicast.delivered(now, sender, last[sender]);
         }
-        self.multicast.set_behind_history(now, out.behind_history() as u64);
+        self.multicast.set_deferred(now, out.deferred() as u64);
         has_delivered
     }
 

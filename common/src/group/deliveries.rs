@@ -94,9 +94,14 @@ impl Deliveries {
         self.backlog
     }
 
-    /// Returns how much of the current view waits behind history, in fragments.
-    pub(super) fn behind_history(&self) -> usize {
-        self.waiting_size.min(self.size().saturating_sub(self.backlog))
+    /// Returns how much of the current view waits behind history or behind the backlog, in fragments.
+    ///
+    /// The backlog ends with the view's own event. So an application that has not begun to read confirms nothing.
+    pub(super) fn deferred(&self) -> usize {
+        match self.backlog {
+            0 => self.waiting_size,
+            backlog => self.size().saturating_sub(backlog),
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {

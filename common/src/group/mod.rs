@@ -272,7 +272,7 @@ impl Group {
             live.multicast.set_backlog(self.now, self.deliveries.backlog() as u64);
         }
         if let Some(live) = &mut self.live {
-            live.multicast.set_behind_history(self.now, self.deliveries.behind_history() as u64);
+            live.multicast.set_deferred(self.now, self.deliveries.deferred() as u64);
         }
         if item.is_some() {
             self.note_reading();

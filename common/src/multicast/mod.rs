@@ -163,8 +163,8 @@ pub struct Multicast {
     backlog: u64,
     /// Fragments that are delivered, but that the other members are to count as unread.
     withheld: u64,
-    /// Delivered fragments of this view that wait behind history. A stay that ends first drops them.
-    behind_history: u64,
+    /// Delivered fragments of this view that wait behind the backlog, or behind history. The end of a stay may drop them.
+    deferred: u64,
     acks: AckSchedule,
     /// The stable fragment that a cast has reported last.
     cast_stable: u64,
@@ -195,7 +195,7 @@ impl Multicast {
             stability: StabilityMatrix::new(me, members),
             backlog: 0,
             withheld: 0,
-            behind_history: 0,
+            deferred: 0,
             acks: AckSchedule::new(me, members),
             cast_stable: 0,
             fetch: None,
@@ -225,9 +225,9 @@ impl Multicast {
         }
     }
 
-    /// Updates how many fragments of this view wait behind history. Acknowledgements count them as undelivered.
-    pub(crate) fn set_behind_history(&mut self, now: Instant, fragments: u64) {
-        if std::mem::replace(&mut self.behind_history, fragments) > fragments {
+    /// Updates how many fragments of this view wait behind earlier events. Acknowledgements count them as undelivered.
+    pub(crate) fn set_deferred(&mut self, now: Instant, fragments: u64) {
+        if std::mem::replace(&mut self.deferred, fragments) > fragments {
             self.acks.read(now);
         }
     }

@@ -139,7 +139,7 @@ impl Multicast {
         }
         // Without anything unread, no sender waits, and a resting one would have to ask for the true count.
         let has_unread =
-            || self.withheld > 0 || self.behind_history > 0 || self.backlog > 0 || self.undelivered() > 0;
+            || self.withheld > 0 || self.deferred > 0 || self.backlog > 0 || self.undelivered() > 0;
         let shows_reading = peer.is_reading && !peer.has_shown_reading && has_unread();
         let newest = self.peers[to].newest.map(|(number, at)| Newest {
             number,
@@ -161,7 +161,7 @@ impl Multicast {
         newest: Option<Newest>,
         unread: u64,
     ) -> bool {
-        let more = self.withheld.saturating_add(self.behind_history + unread).saturating_add(self.backlog);
+        let more = self.withheld.saturating_add(self.deferred + unread).saturating_add(self.backlog);
         out.push_acks(self.stable(self.me), newest, self.windows.iter().map(|window| window.ack(more)))
     }
 

@@ -147,3 +147,27 @@ fn a_node_knows_how_far_a_message_has_come_at_each_member() {
     net.run_until(ms(1000), |net| spread(net, &id) == at(Delivered, Delivered));
     assert_eq!(spread(&net, "0123456789abcdef.0-1"), []);
 }
+
+#[test]
+fn a_member_confirms_no_message_before_its_application_has_read_the_view() {
+    use decury::endpoint::Spread::{Delivered, Held};
+    let mut net = together(1);
+    let spread = |net: &EndpointNet, id: &str| {
+        net.nodes[&crate::net::address(1)].spread("lobby".parse().unwrap(), id.parse().unwrap())[0].1
+    };
+    net.lazy = vec![2];
+    net.start(2, &[1]);
+    net.run_until(ms(1000), |net| (1..=2).all(|n| net.members(n).len() == 2));
+    let mut ids = Vec::new();
+    for text in ["one", "two", "three"] {
+        ids.push(say(&mut net, 1, text));
+        net.run_for(ms(300));
+    }
+    for id in &ids {
+        assert_eq!(spread(&net, id), Held, "{id}");
+    }
+
+    net.lazy.clear();
+    net.run_until(ms(1000), |net| ids.iter().all(|id| spread(net, id) == Delivered));
+    assert_eq!(texts(net.events(2)).len(), 3);
+}
