@@ -11,6 +11,11 @@ impl Group {
         self.deliveries.history.labels.get(id)
     }
 
+    /// Gives the application time to label its messages before they are passed on.
+    pub(crate) fn expect_labels(&mut self) {
+        self.deliveries.history.labels.are_expected = true;
+    }
+
     /// Gives a stored message a label, unless it has one.
     pub fn set_label(&mut self, id: MessageId, label: Bytes) {
         self.deliveries.history.labels.insert(id, label);

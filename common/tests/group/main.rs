@@ -12,6 +12,7 @@ mod held_messages;
 mod history;
 mod joining_and_leaving;
 mod known_faults;
+mod labels;
 mod late_history;
 mod net;
 mod private;

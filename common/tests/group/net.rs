@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use bytes::Bytes;
 use decury::base::address::Addresses;
 use decury::base::id::{GroupId, Incarnation};
 use decury::base::member::NodeContact;
@@ -34,6 +35,8 @@ pub(crate) struct EndpointNet {
     pub(crate) accepts_private: bool,
     /// Whether datagrams are sealed. Otherwise tests can read and change them, and node `n` has the number `n`.
     pub(crate) is_sealed: bool,
+    /// The card of the nodes that start from now on.
+    pub(crate) card: Option<Bytes>,
     pub(crate) steps: u64,
     /// The order of the group.
     pub(crate) order: Order,
@@ -62,6 +65,7 @@ impl EndpointNet {
             lazy: Vec::new(),
             accepts_private: true,
             is_sealed: false,
+            card: None,
             steps: 0,
             order: Order::Causal,
             lost: None,
@@ -105,6 +109,9 @@ impl EndpointNet {
             seed: n,
         };
         let mut endpoint = Endpoint::new(config, self.now);
+        if let Some(card) = self.card.clone() {
+            endpoint.set_card(self.now, card);
+        }
         let join = JoinGroup {
             name: "lobby".parse().unwrap(),
             id: GroupId(7),

@@ -37,6 +37,8 @@ impl StoredMessage {
 pub(in crate::group) struct Labels {
     labels: BTreeMap<MessageId, Bytes>,
     by_age: VecDeque<MessageId>,
+    /// Whether the application labels the messages that it reads.
+    pub(in crate::group) are_expected: bool,
     /// The last view whose history was requested while messages were unread, and when.
     awaited: Option<(ViewId, Instant)>,
 }
@@ -49,7 +51,7 @@ impl Labels {
     /// Whether to leave a request unanswered until its repetition, because an application labels what it reads.
     pub(in crate::group) fn are_awaited(&mut self, now: Instant, view: ViewId) -> bool {
         self.awaited.take_if(|(earlier, _)| *earlier < view);
-        !self.labels.is_empty() && now < self.awaited.get_or_insert((view, now)).1 + AWAITED_FOR
+        self.are_expected && now < self.awaited.get_or_insert((view, now)).1 + AWAITED_FOR
     }
 
     /// Keeps a label, unless it is too long or the message has one.

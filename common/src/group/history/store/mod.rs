@@ -215,6 +215,11 @@ impl History {
             || self.bytes > times * STORE_BYTES
     }
 
+    /// Whether no message is stored.
+    pub(in crate::group) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
     /// The last known message of each member, from views that are over and from history received.
     pub(in crate::group) fn known(&self) -> &KnownSenders {
         &self.known
