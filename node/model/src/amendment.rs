@@ -71,7 +71,7 @@ impl Original {
         amending.from == self.from && (amending.proven || !self.proven)
     }
 
-    /// Splits this message's amendments into those that stand, and those that never will.
+    /// Splits this message's amendments into those that stand, and the others.
     pub(crate) fn sort(&self, mut all: Vec<Amending>) -> (Vec<Amending>, Vec<Amending>) {
         all.sort_by_key(|one| (one.amendment.version, one.id));
         let unsent = all.iter().find(|one| one.amendment.change == Change::Unsend && self.is_authors(one));
@@ -85,6 +85,14 @@ impl Original {
             }
         }
         all.into_iter().partition(|one| places.values().any(|id| *id == one.id))
+    }
+
+    /// Returns the amendments that would stand if all edits were proven.
+    pub(crate) fn standing_once_proven(&self, mut all: Vec<Amending>) -> Vec<Amending> {
+        for one in &mut all {
+            one.proven |= matches!(one.amendment.change, Change::Edit(_));
+        }
+        self.sort(all).0
     }
 }
 

@@ -68,7 +68,10 @@ impl HistoryEntry {
         let original = self.original(chat);
         let earlier = all.iter().filter(|one| new != self.id && new != one.id).cloned().collect();
         let before = self.clone().revised(chat, earlier, &[]);
-        let (standing, void) = original.sort(all);
+        let (standing, mut void) = original.sort(all.clone());
+        // Sync may still bring the proof of an edit, but it restores nothing that is erased.
+        let kept = original.standing_once_proven(all);
+        void.retain(|one| kept.iter().all(|other| other.id != one.id));
         let content = |extra: Extra| match chat {
             Chat::Group(_) => group_codec::encode_extra(&extra),
             Chat::User(_) => extra.encode(),

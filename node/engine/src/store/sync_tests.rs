@@ -4,12 +4,13 @@ use decury::base::id::{Incarnation, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
 use decury_model::journal_record::{ExportFormat, ExportRequest};
+use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
 use decury_model::payload::sync::{Answer, Listed, Query, Scope, Span, SyncNote, Wish};
 use decury_model::rows::SystemLine;
 use decury_model::sync::{Comparison, Difference, Serving, Theirs};
 use decury_model::times::Times;
-use decury_model::{Accepted, Chat, JournalRecord, Origin, StoreReply, StoreTask};
+use decury_model::{Accepted, Amendment, Change, Chat, JournalRecord, Origin, StoreReply, StoreTask, sample};
 use rusqlite::Connection;
 
 use super::database::Database;
@@ -181,5 +182,42 @@ fn whatever_decodes_as_a_note_or_an_answer_survives_another_round() {
         bytes[at] = rng.bits() as u8;
         assert!(Answer::decode(&bytes).is_none_or(|it| Answer::decode(&it.encode()) == Some(it)));
         assert!(SyncNote::decode(&bytes).is_none_or(|it| SyncNote::decode(&it.encode()) == Some(it)));
+    }
+}
+
+/// Returns the record of an amendment of the first message, in its author's name.
+fn amendment(count: u64, change: Change, proven: bool) -> JournalRecord {
+    let extra = Extra::Amendment(Amendment { target: id(1, 0, 1), version: count, change });
+    let message = StoredMessage::direct(id(1, 0, count), name("bob"), group_codec::encode_extra(&extra));
+    let origin = Origin::Synced { is_fresh: false };
+    sample::accepted(chat(), origin, StoredMessage { proven, ..message }, Times::default())
+}
+
+fn first_text(database: &mut Database) -> String {
+    history(database, chat(), 10)[0].text.safe().into_owned()
+}
+
+#[test]
+fn an_unproven_edit_takes_effect_when_its_proof_arrives() {
+    let mut database = store(PLENTY, [1]);
+    write(&mut database, [amendment(2, Change::Edit("better".into()), false)]);
+    assert_eq!(first_text(&mut database), "1");
+    assert_eq!(compare(&mut database, Theirs::Proofs).wanted, [id(1, 0, 2)]);
+
+    write(&mut database, [amendment(2, Change::Edit("better".into()), true)]);
+    assert_eq!(first_text(&mut database), "better");
+}
+
+#[test]
+fn a_withdrawal_or_a_later_edit_erases_an_edit_that_waits_for_its_proof() {
+    for (change, shown) in [(Change::Unsend, "(withdrawn)"), (Change::Edit("last".into()), "last")] {
+        let mut database = store(PLENTY, [1]);
+        let edit = |proven| amendment(2, Change::Edit("regretted".into()), proven);
+        write(&mut database, [edit(false), amendment(3, change, true)]);
+        assert_eq!(compare(&mut database, Theirs::Proofs).wanted, []);
+
+        write(&mut database, [edit(true)]);
+        assert_eq!(first_text(&mut database), shown);
+        assert!(!String::from_utf8_lossy(&database.image().unwrap()).contains("regretted"));
     }
 }
