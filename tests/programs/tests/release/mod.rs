@@ -8,6 +8,7 @@ mod library;
 mod library_0_2;
 mod library_0_3;
 mod library_0_4;
+mod library_0_5;
 mod map;
 mod mixed;
 mod stored;
