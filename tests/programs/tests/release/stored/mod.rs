@@ -6,6 +6,7 @@ mod v0_3;
 mod v0_3_replicas;
 mod v0_4;
 mod v0_4_replicas;
+mod v0_5;
 mod whole;
 
 use std::fs;
@@ -14,6 +15,7 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use crate::harness::{RunningNode, TestWorld};
+use crate::people::ask;
 
 /// The data of one release.
 #[derive(Clone, Copy)]
@@ -23,6 +25,7 @@ const V0_1: Release = Release("0.1.0");
 const V0_2: Release = Release("0.2.0");
 const V0_3: Release = Release("0.3.0");
 const V0_4: Release = Release("0.4.0");
+const V0_5: Release = Release("0.5.0");
 
 impl Release {
     fn path(self, name: &str) -> PathBuf {
@@ -50,6 +53,17 @@ impl Release {
             }
         }
     }
+
+    /// Starts a node without a tracker, on a copy of a directory. It looks for the given nodes.
+    fn start(self, world: &TestWorld, directory: &str, user: &str, peers: &[&RunningNode]) -> RunningNode {
+        self.restore(world, directory);
+        let addresses: Vec<String> = peers.iter().map(|peer| address(peer)).collect();
+        let mut arguments = vec!["--ui", "json", "--no-tracker"];
+        for address in &addresses {
+            arguments.extend(["--peer", address]);
+        }
+        world.start_in(directory, user, &arguments)
+    }
 }
 
 /// Whether `new` has all that `old` has. Later versions may add fields.
@@ -67,6 +81,11 @@ fn covers(new: &Value, old: &Value) -> bool {
 
 fn fingerprint(node: &RunningNode) -> Value {
     node.event("ready", |event| event["event"] == "ready")["fingerprint"].clone()
+}
+
+fn texts(node: &mut RunningNode, chat: &str) -> Vec<Value> {
+    let history = ask(node, &format!("!h {chat}"));
+    history["messages"].as_array().unwrap().iter().map(|message| message["text"].clone()).collect()
 }
 
 fn address(node: &RunningNode) -> String {

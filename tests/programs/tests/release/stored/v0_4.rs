@@ -2,31 +2,18 @@
 
 use std::fs;
 
-use serde_json::Value;
-
 use super::whole::{WITH_PAGE, assert_whole, restore_backup};
-use super::{V0_4, address, fingerprint};
+use super::{V0_4, fingerprint, texts};
 use crate::age::quit;
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::people::ask;
 use crate::release::hearing::{gets, never_got};
 
-/// Starts a node without a tracker, on a copy of a directory. It looks for the given nodes.
-fn start(world: &TestWorld, directory: &str, user: &str, peers: &[&RunningNode]) -> RunningNode {
-    V0_4.restore(world, directory);
-    let addresses: Vec<String> = peers.iter().map(|peer| address(peer)).collect();
-    let mut arguments = vec!["--ui", "json", "--no-tracker"];
-    for address in &addresses {
-        arguments.extend(["--peer", address]);
-    }
-    world.start_in(directory, user, &arguments)
-}
-
 /// Starts Ann, Bob and Cid, and waits until Ann is in `camp` with both.
 fn start_camp(world: &TestWorld) -> [RunningNode; 3] {
-    let ann = start(world, "ann", "ann", &[]);
-    let bob = start(world, "bob", "bob", &[&ann]);
-    let cid = start(world, "cid", "cid", &[&ann]);
+    let ann = V0_4.start(world, "ann", "ann", &[]);
+    let bob = V0_4.start(world, "bob", "bob", &[&ann]);
+    let cid = V0_4.start(world, "cid", "cid", &[&ann]);
     ann.sees("camp", &["ann", "bob", "cid"]);
     bob.sees("camp", &["ann", "bob", "cid"]);
     [ann, bob, cid]
@@ -37,14 +24,9 @@ fn start_tracker(world: &TestWorld) -> RunningTracker {
     world.tracker_with_data("127.0.0.1:0")
 }
 
-fn texts(node: &mut RunningNode, chat: &str) -> Vec<Value> {
-    let history = ask(node, &format!("!h {chat}"));
-    history["messages"].as_array().unwrap().iter().map(|message| message["text"].clone()).collect()
-}
-
 /// Checks that a node of Ann's talks with Bob's new key, and not with the computer that has the old one.
 fn assert_only_the_new_key_counts(world: &TestWorld, mut ann: RunningNode) {
-    let mut lost = start(world, "lost", "bob", &[&ann]);
+    let mut lost = V0_4.start(world, "lost", "bob", &[&ann]);
     lost.types("!p #camp from the thief");
     lost.types("!p ann from the thief, in private");
     // Only Ann's data can have told it.
@@ -52,7 +34,7 @@ fn assert_only_the_new_key_counts(world: &TestWorld, mut ann: RunningNode) {
     ann.types("!p #camp after the loss");
     ann.types("!p bob after the loss, in private");
 
-    let mut bob = start(world, "bob", "bob", &[&ann]);
+    let mut bob = V0_4.start(world, "bob", "bob", &[&ann]);
     gets(&bob, "after the loss");
     gets(&bob, "after the loss, in private");
     bob.types("!p #camp from the owner");
@@ -88,15 +70,15 @@ fn the_lines_that_screens_leave_out_or_merge_are_still_stored() {
 #[test]
 fn a_retired_key_stays_retired() {
     let world = TestWorld::new();
-    let ann = start(&world, "ann", "ann", &[]);
+    let ann = V0_4.start(&world, "ann", "ann", &[]);
     assert_only_the_new_key_counts(&world, ann);
 }
 
 #[test]
 fn a_private_message_still_waits_until_the_new_key_is_trusted() {
     let world = TestWorld::new();
-    let mut bob = start(&world, "bob", "bob", &[]);
-    let mut cid = start(&world, "cid", "cid", &[&bob]);
+    let mut bob = V0_4.start(&world, "bob", "bob", &[]);
+    let mut cid = V0_4.start(&world, "cid", "cid", &[&bob]);
     let marked_name = format!("bob~{}", &fingerprint(&bob).as_str().unwrap()[..8]);
     cid.sees("camp", &[&marked_name, "cid"]);
     cid.types("!p #camp not yet");
@@ -146,8 +128,8 @@ fn the_successor_of_a_founder_who_has_left_is_the_admin() {
 #[test]
 fn the_member_who_has_continued_a_group_is_its_founder() {
     let world = TestWorld::new();
-    let mut ann = start(&world, "ann", "ann", &[]);
-    let cid = start(&world, "cid", "cid", &[&ann]);
+    let mut ann = V0_4.start(&world, "ann", "ann", &[]);
+    let cid = V0_4.start(&world, "cid", "cid", &[&ann]);
     ann.sees("club", &["ann", "cid"]);
     ask(&mut ann, "!w club");
     ann.types("!remove cid");

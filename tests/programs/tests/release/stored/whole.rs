@@ -48,13 +48,18 @@ fn includes_line(new: &Value, old: &Value, user: &str, verb: &str) -> bool {
 
 /// Returns what the screens show in a conversation: messages with their receipts, and system lines.
 fn timeline(node: &RunningNode, chat: &str) -> Vec<Value> {
+    let scene = scene(node, chat);
+    scene["items"][0]["values"].as_array().unwrap_or_else(|| panic!("no items in {scene}")).clone()
+}
+
+/// Returns the first update of a screen that opens a conversation.
+pub(super) fn scene(node: &RunningNode, chat: &str) -> Value {
     let mut page = SocketPage::open(node);
     page.types(
         &json!({ "timeline": { "open": { "chat": chat, "around": null, "reach": 100 } } }).to_string(),
     );
     page.types(&json!({ "timeline": "next" }).to_string());
-    let update = page.event(|event| event["event"] == "timeline");
-    update["items"][0]["values"].as_array().unwrap_or_else(|| panic!("no items in {update}")).clone()
+    page.event(|event| event["event"] == "timeline")
 }
 
 fn is_same_item(new: &Value, old: &Value) -> bool {
