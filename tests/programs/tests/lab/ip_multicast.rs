@@ -80,13 +80,13 @@ fn vanished_interfaces() {
     writes_until_it_reaches(&mut ann, &["bob", "cid"]);
 }
 
-/// One datagram has a tag of either kind: 0.3 and 0.4 check an HMAC, and today's nodes a GMAC.
+/// One datagram has a tag of either kind: 0.3 and 0.4 check an HMAC, and later nodes a GMAC.
 fn with_releases() {
-    let (lab, names) = (TestLab::new(4), ["ann", "bob", "cid", "dan"]);
+    let (lab, names) = (TestLab::new(5), ["ann", "bob", "cid", "dan", "eve"]);
     let _tracker = lab.tracker();
     let arguments = ["--tracker", TRACKER, "--bind", "0.0.0.0:0", "--join", "lobby:total", "--multicast"];
-    let builds = [Build::Current, Build::V0_3, Build::V0_4, Build::Current];
-    let mut nodes = [0, 1, 2, 3].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
+    let builds = [Build::Current, Build::V0_3, Build::V0_4, Build::V0_5, Build::Current];
+    let mut nodes = [0, 1, 2, 3, 4].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
     for node in &nodes {
         node.sees("lobby", &names);
     }

@@ -15,6 +15,7 @@ pub(super) enum Build {
     V0_2,
     V0_3,
     V0_4,
+    V0_5,
     Current,
 }
 
@@ -30,6 +31,7 @@ impl Build {
             Build::V0_2 => "3ca1add",
             Build::V0_3 => "d200e83",
             Build::V0_4 => "404beef0",
+            Build::V0_5 => "6f7e753a",
             Build::Current => return current,
         };
         let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");

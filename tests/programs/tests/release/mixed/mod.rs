@@ -2,7 +2,9 @@
 
 mod background;
 mod devices;
+mod household;
 mod identities;
+mod people;
 mod replicas;
 mod sync;
 
@@ -11,7 +13,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::builds::Build::{self, Current, V0_1, V0_2, V0_3, V0_4};
+use super::builds::Build::{self, Current, V0_1, V0_2, V0_3, V0_4, V0_5};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::people::ask;
 use crate::process::Process;
@@ -19,7 +21,7 @@ use crate::process::Process;
 const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
 
 /// Each release with today's build, in both roles.
-const BOTH_WAYS: [(Build, Build); 8] = [
+const BOTH_WAYS: [(Build, Build); 10] = [
     (V0_1, Current),
     (Current, V0_1),
     (V0_2, Current),
@@ -28,14 +30,20 @@ const BOTH_WAYS: [(Build, Build); 8] = [
     (Current, V0_3),
     (V0_4, Current),
     (Current, V0_4),
+    (V0_5, Current),
+    (Current, V0_5),
 ];
 
 /// The same for the features that have come with 0.3.0.
-const BOTH_WAYS_SINCE_0_3: [(Build, Build); 4] =
-    [(V0_3, Current), (Current, V0_3), (V0_4, Current), (Current, V0_4)];
+const BOTH_WAYS_SINCE_0_3: [(Build, Build); 6] =
+    [(V0_3, Current), (Current, V0_3), (V0_4, Current), (Current, V0_4), (V0_5, Current), (Current, V0_5)];
 
 /// The same for the features that have come with 0.4.0.
-const BOTH_WAYS_SINCE_0_4: [(Build, Build); 2] = [(V0_4, Current), (Current, V0_4)];
+const BOTH_WAYS_SINCE_0_4: [(Build, Build); 4] =
+    [(V0_4, Current), (Current, V0_4), (V0_5, Current), (Current, V0_5)];
+
+/// The same for the features that have come with 0.5.0.
+const BOTH_WAYS_SINCE_0_5: [(Build, Build); 2] = [(V0_5, Current), (Current, V0_5)];
 
 fn all_see(nodes: &[RunningNode]) {
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
@@ -119,11 +127,19 @@ fn groups_with_0_4_survive_a_merge_and_a_crash_in_every_order() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_with_0_5_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([V0_5, Current, Current, V0_5]);
+    merge_and_crash([Current, V0_5, V0_5, Current]);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
 fn groups_with_all_releases_survive_a_merge_and_a_crash_in_every_order() {
     merge_and_crash([Current, V0_1, V0_2, V0_3]);
     merge_and_crash([V0_2, Current, V0_1, V0_3]);
     merge_and_crash([V0_4, V0_1, Current, V0_3]);
     merge_and_crash([V0_3, V0_4, V0_2, Current]);
+    merge_and_crash([V0_5, V0_1, V0_4, Current]);
 }
 
 /// The first build also runs the tracker.
@@ -197,8 +213,9 @@ fn a_hole_that_0_2_has_left_is_filled_after_the_upgrade() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn private_messages_and_mailboxes_work_between_all_builds() {
-    for (at, (one, other)) in
-        [V0_1, V0_2, V0_3, V0_4, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
+    for (at, (one, other)) in [V0_1, V0_2, V0_3, V0_4, V0_5, Current]
+        .into_iter()
+        .flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
     {
         eprintln!("from {one:?} to {other:?}, at the tracker {at:?}");
         let world = TestWorld::new();
@@ -308,6 +325,7 @@ fn a_cluster_is_updated_one_tracker_at_a_time() {
     update_cluster(V0_2);
     update_cluster(V0_3);
     update_cluster(V0_4);
+    update_cluster(V0_5);
 }
 
 fn update_cluster(release: Build) {
