@@ -3,7 +3,7 @@
 //! The store processes its tasks in order. Any prefix of the records is a valid
 //! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -503,6 +503,8 @@ pub struct Restored {
     pub times: BTreeMap<MessageId, Times>,
     /// The highest sort time in each conversation.
     pub highest: BTreeMap<Chat, u64>,
+    /// The groups whose histories have gaps.
+    pub with_gaps: BTreeSet<GroupName>,
     /// The members of the groups that this node had not left.
     pub rosters: BTreeMap<GroupName, Roster>,
     /// The group to which each history belongs, also after the user has left it.

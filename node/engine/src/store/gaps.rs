@@ -1,12 +1,20 @@
 //! The messages that a line about a gap stands for. The line goes when they are all there.
 
-use decury::base::id::MessageId;
+use std::collections::BTreeSet;
+
+use decury::base::id::{GroupName, MessageId};
 use decury_model::rows::SystemLine;
-use rusqlite::{Error, params};
+use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;
-use super::row::id_columns;
+use super::row::{id_columns, parsed};
 use super::rows::line_column;
+
+/// Returns the groups that have a line about a gap.
+pub(super) fn groups(db: &Connection) -> Result<BTreeSet<GroupName>, Error> {
+    let sql = "SELECT name FROM talks WHERE kind = 0 AND number IN (SELECT message >> 40 FROM lines WHERE content = ?)";
+    db.prepare(sql)?.query_map([line_column(&SystemLine::Gap)?], |row| parsed(row, 0))?.collect()
+}
 
 impl Talk<'_> {
     /// Notes that the messages up to `last` belong to a gap, as far as they are not known yet.

@@ -29,7 +29,7 @@ use super::row::{
     BACKFILLED, ENTRY, bytes, chat, decoded, entry, message_id, number, optional_number, parsed,
     pending_invitation,
 };
-use super::{limit, offered_files};
+use super::{gaps, limit, offered_files};
 
 /// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
 const CHOICES_MAX: i64 = 16_384;
@@ -119,6 +119,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
              FROM talks",
             |row| Ok((chat(row, 0)?, number(row, 2)?)),
         )?,
+        with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
         retirements: retirements(db)?,

@@ -38,6 +38,7 @@ pub(super) const PLENTY: u64 = 64 << 20;
 fn nothing_restored(user: UserSecret) -> Restored {
     Restored {
         user,
+        with_gaps: Default::default(),
         conversations: Default::default(),
         retirements: Vec::new(),
         trackers: Vec::new(),

@@ -374,11 +374,7 @@ impl Diary {
         let past = &self.users[setup.owner(host).0].past;
         let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);
         let is_caught_up = setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains(&id));
-        // A computer that lacks messages dates a newcomer by its clock. The promises state what a slow one then gives away.
-        let is_slow =
-            |other: HostId| setup.clocks[other.0] < -3_600 && setup.owner(other) != setup.owner(host);
-        let is_misdated = setup.hosts().any(is_slow);
-        if past[..past.len().saturating_sub(setup.history())].contains(&id) && !is_caught_up && !is_misdated {
+        if past[..past.len().saturating_sub(setup.history())].contains(&id) && !is_caught_up {
             return Err(("floors", format!("{host} gets {id}, which was written before it joined")));
         }
         Ok(())

@@ -1,7 +1,6 @@
 //! The members of each group: who is expected back, from where on each may read, and who has a mailbox.
 //!
-//! This is the only table of members. The time of day only orders its entries; it decides no expiry, and a
-//! floor only if the store cannot.
+//! This is the only table of members. The time of day only orders its entries. It decides no expiry and no floor.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -55,16 +54,17 @@ pub(super) struct GroupRoster {
     avoided: BTreeMap<UserKey, ViewId>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
     is_rejoined: bool,
+    /// Whether catching up has left a gap, and no sync has ended since. The store may then end years before a member has
+    /// joined, and so cannot give that member a floor by itself.
+    is_behind: bool,
 }
 
 #[derive(Clone, Debug)]
 struct CurrentView {
     id: ViewId,
     users: BTreeMap<UserKey, MemberId>,
-    /// Whether its users have their floors.
+    /// Whether this node has caught up in it.
     is_settled: bool,
-    /// Whether some messages from before it are missing.
-    has_gap: bool,
     seen_at: Instant,
 }
 
@@ -82,6 +82,7 @@ impl GroupRoster {
             departed: BTreeSet::new(),
             avoided: BTreeMap::new(),
             is_rejoined: false,
+            is_behind: false,
         }
     }
 }
@@ -103,7 +104,9 @@ impl Rosters {
             let order = place.map(|place| place.order).or(by_id).unwrap_or_default();
             let mut entries = restored.rosters.remove(&group).unwrap_or_default();
             let ticket = entries.remove(&restored.user.key()).and_then(|own| own.ticket);
-            groups.insert(group, GroupRoster { entries, ticket, ..GroupRoster::new(former.group, order) });
+            let is_behind = restored.with_gaps.contains(&group);
+            let roster = GroupRoster { entries, ticket, is_behind, ..GroupRoster::new(former.group, order) };
+            groups.insert(group, roster);
         }
         Rosters(groups)
     }
@@ -126,6 +129,9 @@ impl Rosters {
             JournalRecord::Rekeyed { group, key } => {
                 self.0.entry(group).and_modify(|known| known.id = key.group(known.order));
             }
+            JournalRecord::Synced { group } => {
+                self.0.entry(group).and_modify(|known| known.is_behind = false);
+            }
             JournalRecord::Left { group } => _ = self.0.remove(&group),
             _ => {}
         }
@@ -133,6 +139,11 @@ impl Rosters {
 
     pub(crate) fn groups(&self) -> impl Iterator<Item = GroupName> {
         self.0.keys().copied()
+    }
+
+    /// Notes that catching up has left a gap.
+    pub(crate) fn note_gap(&mut self, group: GroupName) {
+        self.0.entry(group).and_modify(|known| known.is_behind = true);
     }
 
     pub(crate) fn set_departed(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
@@ -204,7 +215,7 @@ impl Rosters {
         self.0.get(&group)?.entries.get(&key).copied()
     }
 
-    /// Returns the last view, once this node has caught up in it and its users have their floors.
+    /// Returns the last view, once this node has caught up in it.
     pub(crate) fn settled_view(&self, group: GroupName) -> Option<ViewId> {
         self.view(group).filter(|view| view.is_settled).map(|view| view.id)
     }
@@ -325,8 +336,6 @@ impl Core {
     /// Begins a group's next view, or notes that this node is in none.
     pub(crate) fn enrol_view(&mut self, group: GroupName, view: Option<&ViewInfo>) {
         let (today, me) = (self.time_of_day(), self.me);
-        // The last view may have ended before this node had caught up in it.
-        self.settle_by_clock(group);
         let members = view.iter().flat_map(|view| &view.members);
         let others: Vec<_> =
             members.filter_map(|member| Some((member.key.filter(|key| *key != me)?, member))).collect();
@@ -338,8 +347,7 @@ impl Core {
         known.departing.retain(|key, stay| users.get(key) == Some(stay));
         let (mut before, seen_at) =
             known.view.take().map_or((BTreeMap::new(), self.now), |view| (view.users, view.seen_at));
-        known.view =
-            view.map(|view| CurrentView { id: view.id, users, is_settled: false, has_gap: false, seen_at });
+        known.view = view.map(|view| CurrentView { id: view.id, users, is_settled: false, seen_at });
         for (key, member) in others {
             if before.remove(&key) != Some(member.id) {
                 let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(member.name, today));
@@ -388,30 +396,16 @@ impl Core {
             self.rosters.view(*group).is_some_and(is_open) && self.endpoint.is_caught_up(*group)
         };
         for group in Vec::from_iter(self.rosters.0.keys().copied().filter(is_due)) {
-            match self.rosters.view(group) {
-                Some(view) if view.has_gap => self.settle_by_clock(group),
-                _ => self.settle_roster(group, 0),
-            }
+            self.settle_roster(group);
         }
     }
 
-    /// Notes that catching up leaves a gap. The floors still wait for the messages behind it, whose clocks may be ahead.
-    pub(crate) fn note_gap(&mut self, group: GroupName) {
-        if let Some(view) = self.rosters.0.get_mut(&group).and_then(|known| known.view.as_mut()) {
-            view.has_gap = true;
-        }
-    }
-
-    /// Gives floors although the store may lack years, and so cannot say who has joined when. Other members lower them.
-    fn settle_by_clock(&mut self, group: GroupName) {
-        self.settle_roster(group, self.time_of_day());
-    }
-
-    fn settle_roster(&mut self, group: GroupName, lowest: u64) {
-        let (today, floor) = (self.time_of_day(), self.sort_times.above_past(group).max(lowest));
-        let Some(GroupRoster { view: Some(view), is_rejoined, .. }) = self.rosters.0.get_mut(&group) else {
-            return;
-        };
+    fn settle_roster(&mut self, group: GroupName) {
+        let (today, floor) = (self.time_of_day(), self.sort_times.above_past(group));
+        let Some(known) = self.rosters.0.get_mut(&group) else { return };
+        let GroupRoster { view: Some(view), is_rejoined, is_behind, .. } = known else { return };
+        // A node that is behind waits for `agree_on_floor`.
+        let first_floor = if *is_behind { None } else { Some(floor) };
         let is_stale = self.now.since(view.seen_at) >= SEEN_EVERY;
         if is_stale {
             view.seen_at = self.now;
@@ -424,12 +418,34 @@ impl Core {
         }
         for key in users {
             self.change_entry(group, key, |entry| {
-                entry.floor.get_or_insert(floor);
+                entry.floor = entry.floor.or(first_floor);
                 if is_stale {
                     entry.seen = today;
                 }
             });
         }
+    }
+
+    /// Returns the roster for a member of the view. If that one has no floor yet, it learns the lowest that it can get.
+    pub(crate) fn roster_for(
+        &self,
+        group: GroupName,
+        member: UserKey,
+    ) -> impl Iterator<Item = (UserKey, RosterEntry)> {
+        self.rosters.entries(group).filter_map(move |(key, mut entry)| {
+            if key == member {
+                entry.floor.get_or_insert(self.sort_times.above_past(group));
+            }
+            (entry.floor.is_some() || !entry.has_left).then_some((key, entry))
+        })
+    }
+
+    /// Gives a floor to a member of the view who has none, because this node is behind. `own` is this user's floor there.
+    ///
+    /// That lies above what the member had when the two met, and so above all that was written before the member joined.
+    pub(crate) fn agree_on_floor(&mut self, group: GroupName, member: UserKey, own: u64) {
+        let floor = self.sort_times.above_past(group).max(own);
+        self.change_entry(group, member, |entry| entry.floor = entry.floor.or(Some(floor)));
     }
 
     /// Takes in the roster of a member. Returns the users whose floors are lower now, each with the new one.

@@ -77,7 +77,7 @@ impl Session {
             Event::Writable { .. } => core.push(Effect::RetryLines),
             Event::HistoryGap { group } => {
                 core.notice(None, Notice::HistoryGap { group });
-                core.note_gap(group);
+                core.rosters.note_gap(group);
                 self.sync.pull_again(core.now, Chat::Group(group), 0);
             }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),

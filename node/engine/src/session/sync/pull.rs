@@ -337,7 +337,10 @@ impl Pull {
                 let group = self.chat.group().ok_or(PullError::Misfit)?;
                 core.expect_back(group, self.key, !is_guest);
                 let own = entries.iter().find(|(key, _)| *key == core.me);
-                self.steps.extend(own.and_then(|(_, entry)| entry.floor).map(Step::Withdrawals));
+                if let Some(floor) = own.and_then(|(_, entry)| entry.floor) {
+                    self.steps.push(Step::Withdrawals(floor));
+                    core.agree_on_floor(group, self.key, floor);
+                }
                 let before = core.rosters.entries(group).collect();
                 self.lowered = core.merge_roster(group, self.key, &entries);
                 core.push(Effect::RosterMerged(group, before));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation};
 use decury::endpoint::{Correspondent, SendError};
+use decury::identity::UserKey;
 use decury_model::payload::sync::{
     Answer, PAGE_BYTES, PART_SIZE_MAX, PIECE_BYTES, Query, Run, Scope, SyncNote,
 };
@@ -33,51 +34,53 @@ struct Asker {
 }
 
 impl Asker {
-    /// Returns the conversation and the node's floor in it, or the answer for a node that gets nothing now.
-    fn access(&self, core: &Core) -> Result<(Chat, u64), Answer> {
+    /// Returns the conversation and the node's user, or the answer for a node that gets nothing now.
+    fn access(&self, core: &Core) -> Result<(Chat, UserKey), Answer> {
+        let node = self.node.incarnation;
         let chat = chat_of(core, self.node.name, self.scope).ok_or(Answer::Later)?;
-        let key = core.endpoint.certificate(self.node.incarnation).ok_or(Answer::Later)?.user;
+        let key = core.endpoint.certificate(node).ok_or(Answer::Later)?.user;
         // A text whose withdrawal is not saved would still be in the file.
         if scope_of(core, chat, key) != Some(self.scope) || core.journal.is_in_trouble() {
             return Err(Answer::Later);
         }
-        let floor = match chat {
-            _ if key == core.me => core.devices.contains(self.node.incarnation).then_some(0),
-            Chat::User(user) => correspondent_key(core, user, self.node.incarnation).map(|_| 0),
+        let takes_part = match chat {
+            _ if key == core.me => core.devices.contains(node),
+            Chat::User(user) => correspondent_key(core, user, node).is_some(),
             Chat::Group(group) => {
                 let mut members = core.view(group).into_iter().flat_map(|view| view.members);
-                let member = members.find(|member| member.id.incarnation == self.node.incarnation);
-                member.and_then(|member| core.rosters.get(group, member.key?)?.floor)
+                members.any(|member| member.id.incarnation == node) && core.rosters.get(group, key).is_some()
             }
         };
-        Ok((chat, floor.ok_or(Answer::Nothing)?))
+        if takes_part { Ok((chat, key)) } else { Err(Answer::Nothing) }
     }
 
     fn begin(&mut self, core: &mut Core) {
         let answer = match (self.access(core), &self.query) {
             (Err(answer), _) => answer,
-            (Ok((Chat::Group(group), _)), Query::Roster) => Answer::Roster {
-                entries: core
-                    .rosters
-                    .entries(group)
-                    .filter(|(_, it)| it.floor.is_some() || !it.has_left)
-                    .collect(),
+            (Ok((Chat::Group(group), key)), Query::Roster) => Answer::Roster {
+                entries: core.roster_for(group, key).collect(),
                 is_guest: core.config.is_guest,
             },
-            (Ok((chat, floor)), query) => {
-                let (node, number, query) = (self.node.incarnation, self.number, bounded(query.clone()));
-                self.is_reading = true;
-                return core.journal.request(StoreTask::Serve(Box::new(Serving {
-                    node,
-                    number,
-                    chat,
-                    floor,
-                    is_own: self.scope.is_own(),
-                    query,
-                })));
-            }
+            (Ok((chat, key)), _) => match floor(core, chat, key) {
+                Some(floor) => return self.read(core, chat, floor),
+                // This node's own pull brings the floor.
+                None => Answer::Later,
+            },
         };
         self.unsent = answer.encode();
+    }
+
+    /// Passes the query to the store.
+    fn read(&mut self, core: &mut Core, chat: Chat, floor: u64) {
+        self.is_reading = true;
+        core.journal.request(StoreTask::Serve(Box::new(Serving {
+            node: self.node.incarnation,
+            number: self.number,
+            chat,
+            floor,
+            is_own: self.scope.is_own(),
+            query: bounded(self.query.clone()),
+        })));
     }
 
     /// Returns whether anything is left to do.
@@ -98,6 +101,14 @@ impl Asker {
             }
         }
         self.is_reading
+    }
+}
+
+/// Returns the sort time from which a user may read a conversation, once that is known.
+fn floor(core: &Core, chat: Chat, user: UserKey) -> Option<u64> {
+    match chat {
+        Chat::Group(group) if user != core.me => core.rosters.get(group, user)?.floor,
+        Chat::Group(_) | Chat::User(_) => Some(0),
     }
 }
 

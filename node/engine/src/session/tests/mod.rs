@@ -17,6 +17,7 @@ mod namesakes;
 mod nearby;
 mod network;
 mod new_key;
+mod newcomers;
 mod peers;
 mod people;
 mod private;
