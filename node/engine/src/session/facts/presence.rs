@@ -1,6 +1,7 @@
 //! Keeps out the computers of a user who has left, until that user says to be back (`docs/internals/keys.md`).
 
 use decury::base::id::{GroupId, GroupName, Incarnation};
+use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury_model::group_facts::EARLIER_MAX;
 use decury_model::payload::note::Note;
@@ -19,6 +20,24 @@ impl KnownGroup {
             self.stored.own_ids.pop_first();
         }
         self.stored.own_ids.insert(id);
+    }
+
+    /// Returns the nodes in reach whose users have left before the group got its present key, each with that departure.
+    ///
+    /// Such a computer may still be in the group under the former key. It never tries to enter, and so is never turned away.
+    fn left_behind(&self, core: &Core, group: GroupName) -> Vec<(Correspondent, Vec<Note>)> {
+        let mut nodes = Vec::new();
+        for (&user, departure) in &self.stored.presences {
+            if !departure.is_in
+                && core.rosters.id(group) != Some(departure.group)
+                && let Some(node) = core.endpoint.nodes_of(user).into_iter().next()
+            {
+                let note =
+                    Note::Presence([departure.group].into_iter().collect(), Box::new(departure.clone()));
+                nodes.push((node, vec![note]));
+            }
+        }
+        nodes
     }
 }
 
@@ -75,7 +94,7 @@ impl Facts {
         core.group_with(ids, user).or_else(|| self.groups.keys().copied().find(has_left))
     }
 
-    /// Sends the presences to the members in the view, and to the user's other computers.
+    /// Sends the presences to the members in the view, to the user's other computers, and to those that are left behind.
     pub(crate) fn share_presences(&mut self, core: &mut Core) {
         for (&group, known) in self.groups.iter_mut().filter(|(_, known)| !known.stored.presences.is_empty())
         {
@@ -83,19 +102,18 @@ impl Facts {
             if !core.has_shunned_member(group) {
                 core.endpoint.shun(group, core.shunned(group));
             }
-            let mut readers = Vec::from_iter(view.names().filter_map(|user| Some(reader(core, user)?.0)));
-            readers.extend(core.devices.nodes.values().map(|own| own.node.clone()));
-            known.told_presences.retain(|told, _| readers.iter().any(|node| node.incarnation == *told));
             let ids = core.known_ids(group);
-            for node in readers {
-                let mut notes = known
-                    .stored
-                    .presences
-                    .values()
-                    .map(|it| Note::Presence(ids.clone(), Box::new(it.clone())));
+            let presences = known.stored.presences.values();
+            let all = Vec::from_iter(presences.map(|it| Note::Presence(ids.clone(), Box::new(it.clone()))));
+            let members = view.names().filter_map(|user| Some(reader(core, user)?.0));
+            let own = core.devices.nodes.values().map(|own| own.node.clone());
+            let mut readers = Vec::from_iter(members.chain(own).map(|node| (node, all.clone())));
+            readers.extend(known.left_behind(core, group));
+            known.told_presences.retain(|told, _| readers.iter().any(|(node, _)| node.incarnation == *told));
+            for (node, notes) in readers {
                 if core.knows_people(node.incarnation)
                     && !known.told_presences.contains_key(&node.incarnation)
-                    && notes.all(|note| core.send_private(&node, note.encode()).is_ok())
+                    && notes.iter().all(|note| core.send_private(&node, note.encode()).is_ok())
                 {
                     known.told_presences.insert(node.incarnation, node.name);
                 }

@@ -142,6 +142,23 @@ fn a_departure_holds_for_a_computer_that_was_off_and_the_user_can_join_again() {
 }
 
 #[test]
+fn a_departure_reaches_a_computer_that_has_also_missed_a_new_key() {
+    let mut world = camp();
+    let desktop = second(&mut world, CID);
+    stop(&mut world, desktop);
+    run(&mut world, CID, "!e");
+    stop(&mut world, CID);
+    run(&mut world, ANN, "!remove bob");
+    let desktop = come_back(&mut world, desktop, None);
+    assert_eq!(world.nodes[desktop].restored().groups, []);
+
+    let invitation = invite(&mut world, ANN);
+    accept(&mut world, desktop, &invitation);
+    run(&mut world, ANN, "welcome back");
+    assert_eq!(typed(&mut world, desktop, "#camp"), ["welcome back"]);
+}
+
+#[test]
 fn a_computer_that_was_kept_out_does_not_repeat_the_departure_when_its_user_is_back() {
     let mut world = camp();
     let laptop = second(&mut world, CID);
