@@ -56,7 +56,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(IDENTITIES)
     .with(REPLICA_CHECKS)
     .with(REPLICA_REST)
-    .with(CAST_GMAC);
+    .with(CAST_GMAC)
+    .with(WITHDRAWN_LISTS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -87,6 +88,8 @@ pub const PEOPLE: Capabilities = Capabilities::numbered(11);
 pub(crate) const REPLICA_REST: Capabilities = Capabilities::numbered(12);
 /// The capability to read [`Frame::GmacCastKey`].
 pub(crate) const CAST_GMAC: Capabilities = Capabilities::numbered(13);
+/// The capability of a program to list which of its stored messages are withdrawn.
+pub const WITHDRAWN_LISTS: Capabilities = Capabilities::numbered(14);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -5,6 +5,9 @@ use decury::base::id::{Incarnation, MessageId, UserName};
 use super::chat::Chat;
 use super::payload::sync::{Listed, Part, Query, Span};
 
+/// The most messages that a node names to ask whether they are withdrawn. With more, it asks for a list.
+pub const NAMED_MAX: usize = 256;
+
 /// Another node's query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Serving {
@@ -52,11 +55,15 @@ pub enum Theirs {
     },
     /// Perhaps proofs for messages that are unproven here.
     Proofs,
-    /// Perhaps withdrawals of messages below a floor.
+    /// Perhaps withdrawals that a comparison does not show, because they are below a floor or below this store's horizon.
+    ///
+    /// The result has the latest lines from there, and one more than [`NAMED_MAX`] if there are so many.
     Withdrawals {
         /// The floor that this node's user has there.
         floor: u64,
     },
+    /// Withdrawals of these messages.
+    Withdrawn(Vec<MessageId>),
 }
 
 /// The result of a [`Comparison`].

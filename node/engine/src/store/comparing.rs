@@ -1,10 +1,9 @@
 //! Compares what another store has answered with this one.
 
 use decury::base::id::MessageId;
-use decury::base::limits::HISTORY_MAX;
 use decury_model::payload;
 use decury_model::payload::sync::{Listed, Part, Span};
-use decury_model::sync::{Comparison, Difference, DifferingPart, Theirs};
+use decury_model::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use ring::digest;
 use rusqlite::{Error, params};
 
@@ -80,7 +79,11 @@ pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result
         }
         Theirs::Proofs => difference.wanted = talk.map(Talk::unproven).transpose()?.unwrap_or_default(),
         &Theirs::Withdrawals { floor } => {
-            difference.wanted = talk.map(|talk| talk.standing_before(floor)).transpose()?.unwrap_or_default();
+            let end = floor.max(difference.horizon);
+            difference.wanted = talk.map(|talk| talk.standing_before(end)).transpose()?.unwrap_or_default();
+        }
+        Theirs::Withdrawn(ids) => {
+            difference.wanted = talk.map(|talk| talk.standing_among(ids)).transpose()?.unwrap_or_default();
         }
     }
     Ok(difference)
@@ -122,15 +125,26 @@ impl Talk<'_> {
         })
     }
 
-    /// Returns the lines that a newcomer may have got from before its floor.
-    fn standing_before(self, floor: u64) -> Result<Vec<MessageId>, Error> {
+    /// Returns the latest lines before a sort time that are not withdrawn.
+    fn standing_before(self, end: u64) -> Result<Vec<MessageId>, Error> {
         let mut ids = Vec::new();
-        let end = Place::of_line(time_column(floor).saturating_sub(1), 0);
+        let end = Place::of_line(time_column(end).saturating_sub(1), 0);
         self.scan(&Stretch::UpTo(end), &[], |_, _, line| {
             ids.extend((!line.text.is_withdrawn()).then_some(line.id));
-            ids.len() < HISTORY_MAX
+            ids.len() <= NAMED_MAX
         })?;
         Ok(ids)
+    }
+
+    /// Returns those of these messages that are lines here, and not withdrawn.
+    fn standing_among(self, ids: &[MessageId]) -> Result<Vec<MessageId>, Error> {
+        let mut standing = Vec::new();
+        for &id in ids {
+            if self.shown(id, &[])?.is_some_and(|(_, line)| !line.text.is_withdrawn()) {
+                standing.push(id);
+            }
+        }
+        Ok(standing)
     }
 
     /// Returns the latest messages for which another store may have a proof.

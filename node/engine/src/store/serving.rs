@@ -1,5 +1,5 @@
-//! Answers the queries of another store. Nothing below the asker's floor leaves this one, except for the
-//! withdrawals of messages that it names.
+//! Answers the queries of another store. Nothing below the asker's floor leaves this one, except for
+//! withdrawals, which have no text.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,12 @@ use decury::base::id::MessageId;
 use decury::base::limits::HISTORY_MAX;
 use decury::base::list::List;
 use decury::endpoint::VectorClock;
-use decury_model::payload::sync::{Answer, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish};
+use decury_model::payload::sync::{
+    Answer, LISTED_MAX, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish,
+};
 use decury_model::rows::{MessageRange, Receipt};
 use decury_model::sync::Serving;
-use decury_model::{Change, Chat};
+use decury_model::{Change, Chat, payload};
 use rusqlite::{Error, OptionalExtension as _, Row, params};
 
 use super::comparing::PartHash;
@@ -30,6 +32,7 @@ pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer
         Query::Roster | Query::Read => Ok(Answer::Nothing),
         Query::Parts { span, size } => source.parts(span, size),
         Query::List { span, limit } => source.list(span, limit),
+        Query::Withdrawn { span, limit } => source.withdrawn(span, limit),
         Query::Messages { ref ids, wish: Wish::Withdrawals, .. } => source.withdrawals(ids),
         Query::Messages { ref ids, bytes, wish } => {
             source.messages(ids, bytes as usize, wish == Wish::Proofs)
@@ -54,6 +57,13 @@ impl Talk<'_> {
     pub(super) fn first_shared_row(self) -> Result<i64, Error> {
         Ok((self.number << COUNT_BITS) + self.column::<i64>("since")?)
     }
+}
+
+/// Adds a message to a list, unless that is long enough. Those with the same time stay together, if a list can hold them.
+fn add_listed(listed: &mut List<Listed, LISTED_MAX>, limit: u32, next: Listed) -> bool {
+    let is_earlier = listed.last().is_some_and(|last| next.sort_time < last.sort_time);
+    let is_enough = listed.len() >= limit as usize && is_earlier;
+    !is_enough && listed.try_push(next).is_ok()
 }
 
 /// A conversation as far as one asker may read it.
@@ -107,16 +117,32 @@ impl Source<'_> {
         Ok(Answer::Parts { parts, has_more: !is_all })
     }
 
-    /// Lists about this many messages of a span. Those with the same time stay together, unless a list cannot hold them.
+    /// Lists about this many messages of a span.
     fn list(self, span: Span, limit: u32) -> Result<Answer, Error> {
-        let mut listed = List::<Listed, _>::new();
+        let mut listed = List::new();
         let is_all = self.scan(span, ", written", |id, sort_time, row| {
-            let is_enough = listed.len() >= limit as usize
-                && listed.last().is_some_and(|last| sort_time < last.sort_time);
-            Ok(!is_enough
-                && listed.try_push(Listed { id, sort_time, written: optional_number(row, 4)? }).is_ok())
+            Ok(add_listed(&mut listed, limit, Listed { id, sort_time, written: optional_number(row, 4)? }))
         })?;
         Ok(Answer::List { listed, has_more: !is_all })
+    }
+
+    /// Lists the targets of about this many withdrawals in a span.
+    fn withdrawn(self, span: Span, limit: u32) -> Result<Answer, Error> {
+        let mut select = self.talk.db.prepare_cached(
+            "SELECT sort_time, text FROM messages INDEXED BY amendments
+             WHERE number >> 40 = ? AND amends > '' AND sort_time >= ? AND sort_time < ? AND +number >= ?
+             ORDER BY sort_time DESC",
+        )?;
+        let (from, to) = (time_column(span.from), time_column(span.to));
+        let mut rows = select.query([self.talk.number, from, to, self.first_row])?;
+        let mut listed = List::new();
+        while let Some(row) = rows.next()? {
+            let Some(id) = payload::withdrawn_by(self.talk.chat, &bytes(row, 1)?) else { continue };
+            if !add_listed(&mut listed, limit, Listed { id, sort_time: number(row, 0)?, written: None }) {
+                return Ok(Answer::List { listed, has_more: true });
+            }
+        }
+        Ok(Answer::List { listed, has_more: false })
     }
 
     /// Returns the first of these messages that fill so many bytes, each with all others under the same signature.

@@ -29,6 +29,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
+use super::amendment::{Amendment, Change};
 use super::chat::Chat;
 use super::subscription::Ticket;
 use super::text::Text;
@@ -119,6 +120,14 @@ pub fn text(chat: Chat, payload: &Bytes) -> Text {
 /// Returns the content of a message that is no line of its conversation, such as a reaction.
 pub fn hidden(chat: Chat, payload: &Bytes) -> Option<Extra> {
     extra(chat, payload).filter(Extra::is_hidden)
+}
+
+/// Returns the message that a payload withdraws, if any.
+pub fn withdrawn_by(chat: Chat, payload: &Bytes) -> Option<MessageId> {
+    match extra(chat, payload)? {
+        Extra::Amendment(Amendment { target, change: Change::Unsend, .. }) => Some(target),
+        _ => None,
+    }
 }
 
 /// Whether a payload only takes the place of an erased text.

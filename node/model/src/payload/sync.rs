@@ -136,6 +136,15 @@ pub enum Query {
         /// What is wanted of them.
         wish: Wish,
     },
+    /// The messages that the latest withdrawals of a span erase, each with its withdrawal's sort time. No floor limits that.
+    ///
+    /// This needs the capability `WITHDRAWN_LISTS`.
+    Withdrawn {
+        /// The span.
+        span: Span,
+        /// Their number.
+        limit: u32,
+    },
 }
 
 /// What a node wants of the messages that it names.
@@ -145,7 +154,7 @@ pub enum Wish {
     Copies,
     /// It has unproven copies.
     Proofs,
-    /// It has them although they are below its floor, and wants to erase those that are withdrawn.
+    /// It has them although they are below its floor or its horizon, and wants to erase those that are withdrawn.
     Withdrawals,
 }
 

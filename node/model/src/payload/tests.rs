@@ -11,7 +11,7 @@ use super::device::{DeviceNote, Status, Welcome};
 use super::holding::Holding;
 use super::note::{GroupIds, Note};
 use super::parcel::{CarrierNote, Parcel, ParcelContent};
-use super::sync::{Answer, Listed, News, Query, Run, RunRow, Scope, SyncNote, Wish};
+use super::sync::{Answer, Listed, News, Query, Run, RunRow, Scope, Span, SyncNote, Wish};
 use crate::choice::{Choice, DatedChoice};
 use crate::conversation::Continuation;
 use crate::handover::Handover;
@@ -108,6 +108,7 @@ fn notes_and_answers_of_sync_survive() {
     let query = Query::Messages { ids: [id()].into_iter().collect(), bytes: 9, wish: Wish::Proofs };
     let notes = [
         SyncNote::Ask(1, Scope::OwnPrivate(bob(), KEY), query),
+        SyncNote::Ask(2, Scope::Private, Query::Withdrawn { span: Span { from: 0, to: 5 }, limit: 9 }),
         SyncNote::Piece(1, "bytes".into(), true),
         SyncNote::Changed(Scope::Private, News::since(5)),
     ];

@@ -6,12 +6,11 @@ use std::sync::Arc;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
-use decury_model::payload::extra::Extra;
 use decury_model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
 use decury_model::payload::{self, group_codec, private_codec};
 use decury_model::rows::Receipt;
 use decury_model::times::{self, Times};
-use decury_model::{Amendment, Change, Chat, JournalRecord, Origin};
+use decury_model::{Chat, JournalRecord, Origin};
 
 use crate::session::context::Core;
 
@@ -57,14 +56,6 @@ fn author(
     ))
 }
 
-/// Returns the message that a row withdraws, if any.
-fn withdrawn_by(chat: Chat, row: &RunRow) -> Option<MessageId> {
-    match payload::hidden(chat, &row.payload)? {
-        Extra::Amendment(Amendment { target, change: Change::Unsend, .. }) => Some(target),
-        _ => None,
-    }
-}
-
 impl Page {
     pub(super) fn of_moved(chat: Chat, moved: Vec<Listed>) -> Page {
         Page { chat, messages: Vec::new(), moved }
@@ -80,7 +71,8 @@ impl Page {
         wish: Wish,
     ) -> Page {
         let mut page = Page::of_moved(chat, Vec::new());
-        let answered = |id, row| if wish == Wish::Withdrawals { withdrawn_by(chat, row) } else { Some(id) };
+        let withdrawn_by = |row: &RunRow| payload::withdrawn_by(chat, &row.payload);
+        let answered = |id, row| if wish == Wish::Withdrawals { withdrawn_by(row) } else { Some(id) };
         for run in runs {
             if !run
                 .ids()
@@ -103,7 +95,7 @@ impl Page {
                     clock: row.clock.iter().copied().collect(),
                     payload: row.payload.clone(),
                     // Nothing proves the user's own private messages, but a withdrawn text must not return.
-                    proven: is_proven || (chat.group().is_none() && withdrawn_by(chat, row).is_some()),
+                    proven: is_proven || (chat.group().is_none() && withdrawn_by(row).is_some()),
                     proof: run.proof.filter(|_| Some(id) == last).map(Arc::new),
                 };
                 let written =

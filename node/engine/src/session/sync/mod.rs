@@ -354,7 +354,7 @@ impl StoreSync {
         peer.tally.begin(core.now);
         // Catching up brings nothing that comes through another computer.
         let defers_unknown = peer.pause <= DEFERRED_UP_TO && !scope.is_own() && !news.is_live;
-        let pull = Pull::new(chat, scope, peer.node.clone(), peer.key, news, defers_unknown);
+        let pull = Pull::new(core, chat, scope, peer.node.clone(), peer.key, news, defers_unknown);
         self.pulls.insert(peer.node.incarnation, pull);
         true
     }

@@ -3,9 +3,12 @@
 //! A pull stalls if its source is silent for half the suspicion time. It has these steps:
 //!
 //! 1. `Roster` fetches the source's users and cutoffs. Between one user's computers, `Read` fetches the read position.
-//! 2. `Parts` fetches hashes over ranges of 4,096 messages, the latest first. A range that differs is split into 16.
-//! 3. `List` fetches the ids and times in a range that is small enough.
-//! 4. `Messages` fetches the missing messages, along with the others under the same signature.
+//! 2. `Withdrawals` finds out which messages are withdrawn where the next steps do not reach: below the user's floor, and
+//!    below the store's horizon. A newcomer has few messages there, and names them. An older member has many, and asks for
+//!    the source's list with `Withdrawn`. That is short if the source is the newcomer.
+//! 3. `Parts` fetches hashes over ranges of 4,096 messages, the latest first. A range that differs is split into 16.
+//! 4. `List` fetches the ids and times in a range that is small enough.
+//! 5. `Messages` fetches the missing messages, along with the others under the same signature.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,10 +17,11 @@ use decury::base::id::MessageId;
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
+use decury::wire::WITHDRAWN_LISTS;
 use decury_model::payload::sync::{
     ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
 };
-use decury_model::sync::{Comparison, Difference, DifferingPart, Theirs};
+use decury_model::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use decury_model::{Chat, JournalRecord, StoreTask};
 use thiserror::Error;
 
@@ -88,8 +92,8 @@ enum Step {
     Parts(Span, u32),
     List(Span),
     Proofs,
-    /// The user has this floor at the source.
-    Withdrawals(u64),
+    Withdrawals,
+    Withdrawn(Span),
 }
 
 #[derive(Clone, Debug)]
@@ -123,6 +127,10 @@ pub(super) struct Pull {
     scope: Scope,
     source: Correspondent,
     key: UserKey,
+    /// Whether the source answers [`Query::Withdrawn`].
+    lists_withdrawn: bool,
+    /// The floor that the user has at the source, once its roster has come.
+    floor: u64,
     pub(super) news: News,
     stage: Stage,
     /// The next one last.
@@ -150,6 +158,7 @@ pub(super) struct Pull {
 
 impl Pull {
     pub(super) fn new(
+        core: &Core,
         chat: Chat,
         scope: Scope,
         source: Correspondent,
@@ -166,14 +175,18 @@ impl Pull {
             } else {
                 Step::Parts(span, PART_SIZE_MAX)
             }),
+            (news.from == 0).then_some(Step::Withdrawals),
             is_whole_group.then_some(Step::Roster),
             scope.is_own().then_some(Step::Read),
         ];
+        let capabilities = core.endpoint.shared_capabilities(source.incarnation);
         Pull {
             chat,
             scope,
             source,
             key,
+            lists_withdrawn: capabilities.is_some_and(|shared| shared.has(WITHDRAWN_LISTS)),
+            floor: 0,
             news,
             stage: Stage::Ready,
             steps: steps.into_iter().flatten().collect(),
@@ -262,8 +275,9 @@ impl Pull {
             Some(Step::Roster) => Query::Roster,
             Some(Step::Parts(span, size)) => Query::Parts { span, size },
             Some(Step::List(span)) => Query::List { span, limit: self.bytes / LISTED_BYTES },
-            Some(step @ Step::Withdrawals(floor)) => {
-                return self.compare(core, number, step, None, Theirs::Withdrawals { floor });
+            Some(Step::Withdrawn(span)) => Query::Withdrawn { span, limit: self.bytes / LISTED_BYTES },
+            Some(step @ Step::Withdrawals) => {
+                return self.compare(core, number, step, None, Theirs::Withdrawals { floor: self.floor });
             }
             Some(Step::Proofs) => return self.compare(core, number, Step::Proofs, None, Theirs::Proofs),
             None => {
@@ -338,7 +352,7 @@ impl Pull {
                 core.expect_back(group, self.key, !is_guest);
                 let own = entries.iter().find(|(key, _)| *key == core.me);
                 if let Some(floor) = own.and_then(|(_, entry)| entry.floor) {
-                    self.steps.push(Step::Withdrawals(floor));
+                    self.floor = floor;
                     core.agree_on_floor(group, self.key, floor);
                 }
                 let before = core.rosters.entries(group).collect();
@@ -364,6 +378,11 @@ impl Pull {
                     rest,
                     Theirs::List { listed: listed.to_vec(), floor },
                 );
+            }
+            (Query::Withdrawn { span, .. }, Answer::List { listed, has_more }) => {
+                let rest = rest(span, listed.iter().map(|listed| listed.sort_time), has_more)?;
+                let theirs = Theirs::Withdrawn(listed.iter().map(|listed| listed.id).collect());
+                self.compare(core, number, Step::Withdrawn(span), rest, theirs);
             }
             (Query::Messages { ids, .. }, Answer::Messages { done, runs }) => {
                 let done =
@@ -394,14 +413,29 @@ impl Pull {
         self.wanted = wanted;
         self.wish = match step {
             Step::Proofs => Wish::Proofs,
-            Step::Withdrawals(_) => Wish::Withdrawals,
+            Step::Withdrawals | Step::Withdrawn(_) => Wish::Withdrawals,
             _ => Wish::Copies,
         };
         self.page = (!moved.is_empty()).then(|| Page::of_moved(self.chat, moved));
-        let rest =
+        let wanted_rest =
             rest.map(|rest| Span { from: rest.from.max(horizon), ..rest }).filter(|rest| !rest.is_empty());
-        let Step::Parts(_, size) = step else { return self.steps.extend(rest.map(Step::List)) };
-        self.steps.extend(rest.map(|rest| Step::Parts(rest, size)));
+        match step {
+            Step::Withdrawals if self.wanted.len() > NAMED_MAX && self.lists_withdrawn => {
+                self.wanted.clear();
+                self.steps.push(Step::Withdrawn(Span { from: 0, to: self.floor.max(horizon) }));
+            }
+            Step::Withdrawn(_) => self.steps.extend(rest.map(Step::Withdrawn)),
+            Step::List(_) => self.steps.extend(wanted_rest.map(Step::List)),
+            Step::Parts(_, size) => {
+                self.steps.extend(wanted_rest.map(|rest| Step::Parts(rest, size)));
+                self.narrow_down(parts, size);
+            }
+            Step::Read | Step::Roster | Step::Proofs | Step::Withdrawals => {}
+        }
+    }
+
+    /// Adds a step for each differing part, which had this size at most.
+    fn narrow_down(&mut self, parts: Vec<DifferingPart>, size: u32) {
         for DifferingPart { span, theirs, own } in parts.into_iter().rev() {
             if size == PART_SIZE_MAX {
                 self.expected = self.expected.saturating_add(theirs.saturating_sub(own));

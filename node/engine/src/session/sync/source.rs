@@ -116,7 +116,7 @@ fn bounded(mut query: Query) -> Query {
     match &mut query {
         Query::Parts { size, .. } => *size = PART_SIZE_MAX.min(*size),
         Query::Messages { bytes, .. } => *bytes = PAGE_BYTES.min(*bytes),
-        Query::Roster | Query::Read | Query::List { .. } => {}
+        Query::Roster | Query::Read | Query::List { .. } | Query::Withdrawn { .. } => {}
     }
     query
 }

@@ -1,10 +1,11 @@
-//! What a member gives to someone whose joining he has missed.
+//! What a member gives to someone whose joining he has missed, and how deletions reach those whom sync tells nothing else.
 
 use decury::group::HistoryBounds;
 use decury_model::journal_record::SENDERS_MAX;
 
+use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, stop};
-use super::stories::{has_notice, numbers, stored, write};
+use super::stories::{has_notice, numbers, run, stored, write};
 use super::world::{SessionWorld, address};
 use super::*;
 
@@ -65,4 +66,75 @@ fn a_member_whose_clock_was_ahead_gives_a_newcomer_all_that_follows_their_meetin
     write(&mut world, bob, &since);
     let dee = come_back(&mut world, dee, None);
     assert!(stored(&mut world, dee, "#camp").ends_with(&since));
+}
+
+/// Lets Dee get a message from Cid, who has missed its deletion. Ann then brings her `store` later ones by catching up.
+fn check_deletion_before_joining(store: u32) {
+    let mut world = camp();
+    write(&mut world, ANN, ["regretted"]);
+    stop(&mut world, CID);
+    stop(&mut world, BOB);
+    run(&mut world, ANN, "!unsend last");
+    write(&mut world, ANN, numbers(store + 1));
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    write(&mut world, cid, ["later than the deletion"]);
+    let dee = enter(&mut world, "dee", cid, None);
+    stop(&mut world, cid);
+    assert_eq!(stored(&mut world, dee, "#camp")[0], "regretted");
+    restart(&mut world, ANN, store as usize, EPOCH);
+    assert_eq!(stored(&mut world, dee, "#camp")[..2], ["(withdrawn)", "2"]);
+}
+
+#[test]
+fn a_deletion_from_before_she_joined_reaches_a_newcomer_with_few_messages() {
+    check_deletion_before_joining(120);
+}
+
+#[test]
+fn a_deletion_from_before_she_joined_reaches_a_newcomer_with_many_messages() {
+    check_deletion_before_joining(300);
+}
+
+#[test]
+fn a_newcomer_passes_on_a_deletion_of_a_message_that_she_has_never_had() {
+    let mut world = camp();
+    let SessionEvent::Sent { id, .. } = world.answer(ANN, "regretted") else { panic!() };
+    write(&mut world, ANN, numbers(300));
+    stop(&mut world, CID);
+    stop(&mut world, BOB);
+    run(&mut world, ANN, &format!("!unsend {id}"));
+    write(&mut world, ANN, numbers(5));
+    let dee = enter(&mut world, "dee", ANN, None);
+    stop(&mut world, ANN);
+    stop(&mut world, dee);
+    restart(&mut world, dee, 3, EPOCH);
+    let bob = come_back(&mut world, BOB, None);
+    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(withdrawn)", "1"]);
+}
+
+#[test]
+fn a_member_who_has_left_gets_the_deletions_of_that_time_on_joining_again() {
+    let mut world = camp();
+    write(&mut world, ANN, ["regretted"]);
+    run(&mut world, BOB, "!e camp");
+    stop(&mut world, BOB);
+    run(&mut world, ANN, "!unsend last");
+    write(&mut world, ANN, numbers(101));
+    let invitation = invite(&mut world, ANN);
+    let bob = come_back(&mut world, BOB, None);
+    accept(&mut world, bob, &invitation);
+    world.pass(10 * SECOND);
+    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(withdrawn)", "2"]);
+}
+
+#[test]
+fn a_private_deletion_during_a_block_takes_effect_after_it() {
+    let mut world = camp();
+    let SessionEvent::PrivateSent { id, .. } = run(&mut world, ANN, "!p bob regretted") else { panic!() };
+    run(&mut world, BOB, "!block ann");
+    run(&mut world, ANN, &format!("!unsend {id}"));
+    run(&mut world, ANN, "!p bob unwanted");
+    run(&mut world, BOB, "!unblock ann");
+    assert_eq!(stored(&mut world, BOB, "@ann"), ["(withdrawn)"]);
 }

@@ -96,29 +96,6 @@ fn a_withdrawal_among_the_missed_messages_reaches_a_member_who_first_meets_a_new
 }
 
 #[test]
-#[ignore = "long: scripts/release-check"]
-fn a_newcomer_learns_that_a_message_from_before_it_joined_is_withdrawn() {
-    let mut world = camp();
-    write(&mut world, ANN, ["regretted"]);
-    stop(&mut world, CID);
-    stop(&mut world, BOB);
-    run(&mut world, ANN, "!unsend last");
-    write(&mut world, ANN, ["sorry"]);
-    // Catching up after a merge must not reach back to the withdrawal.
-    for emoji in ["👍", "🙂"].iter().cycle().take(decury::base::limits::STORE_MESSAGES) {
-        world.answer(ANN, &format!("!react last {emoji}"));
-    }
-    stop(&mut world, ANN);
-    let cid = come_back(&mut world, CID, None);
-    write(&mut world, cid, ["later than the withdrawal"]);
-    let dee = enter(&mut world, "dee", cid, None);
-    stop(&mut world, cid);
-    assert_eq!(stored(&mut world, dee, "#camp")[0], "regretted");
-    come_back(&mut world, ANN, None);
-    assert_eq!(stored(&mut world, dee, "#camp")[0], "(withdrawn)");
-}
-
-#[test]
 fn those_who_write_at_different_times_read_one_order() {
     let mut world = camp();
     let mut nodes =
