@@ -26,9 +26,10 @@ pub(super) fn one_view(journal: &Journal, members: &[HostId]) -> Result<(), Brok
     require(is_one, "members follow", || format!("{members:?} are not in one view of their own"))
 }
 
-/// Returns the users who must be in the group. A newcomer whom no remover knew may be left behind.
+/// Returns the users who must be in the group.
 ///
-/// So may a user who was told of a removal that later became void: an honest node has left by then.
+/// Promised: "A removal leaves out a newcomer whom the admin has never heard of", and "If the founder removes the admin Bob while
+/// he is removing Eve, Eve stays, unless her computer has left already."
 pub(super) fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
     let (gone, newcomer) = (journal.gone(setup), setup.newcomer());
     let [invited, present] = [&journal.users[&newcomer].invitation, &journal.users[&FOUNDER].offers];
@@ -194,18 +195,11 @@ impl<'a> End<'a> {
         Ok(())
     }
 
-    /// Returns why a member cannot have a message that another one has.
-    fn excuse_absence(&self, host: HostId, chat: Chat, message: &StoredMessage) -> Option<&'static str> {
+    /// Promised: "A crash can lose a private message that wasn't yet shown as sent."
+    fn is_lost_in_crash(&self, host: HostId, chat: Chat, message: &StoredMessage) -> bool {
+        let is_own_private = chat.group().is_none() && message.from == name(host);
         let has_crashed = self.journal.crashed.contains(&message.id.sender.incarnation);
-        match chat {
-            Chat::User(_) => {
-                (has_crashed && message.from == name(host)).then_some("excused: lost in a crash")
-            }
-            Chat::Group(_) => {
-                let is_long = self.union(host, chat).len() > decury::base::limits::HISTORY_MAX;
-                (is_long && host == self.setup.newcomer()).then_some("excused: before a newcomer's history")
-            }
-        }
+        is_own_private && has_crashed && !self.journal.reported_as_sent.contains(&message.id)
     }
 
     /// Checks that a member has all messages of the group with their times, and can pass them on.
@@ -216,12 +210,10 @@ impl<'a> End<'a> {
         let all = self.union(host, chat);
         for (id, message) in all {
             let Some(copy) = user.copies.get(&(chat, id)) else {
-                let excuse = self.excuse_absence(host, chat, message);
-                self.reached
-                    .push(excuse.ok_or_else(|| ("history stays", format!("{host} lacks {message:?}")))?);
-                continue;
+                return Err(("history stays", format!("{host} lacks {message:?}")));
             };
             require(kept.contains(&id), "history stays", || format!("{host} no longer passes on {id}"))?;
+            // Promised: "On a lossy link, a message can show the time of its arrival."
             if copy.written_at.is_none() && self.journal.before_card.contains(&id) {
                 self.reached.push("excused: no time, because the sender's card was lost");
                 continue;
@@ -248,6 +240,7 @@ impl<'a> End<'a> {
                 self.reached.push("forged edits and withdrawals");
                 continue;
             }
+            // Promised: "If you crash right after an edit or a deletion, it may take effect for only some members."
             let is_unsigned = self.journal.crashed.contains(&message.id.sender.incarnation)
                 && self.members.iter().all(|other| {
                     self.journal.users[other]
@@ -256,7 +249,7 @@ impl<'a> End<'a> {
                         .is_none_or(|it| it.message.proof.is_none())
                 });
             let excuse = match copies.get(&(chat, message.id)) {
-                None => self.excuse_absence(host, chat, message),
+                None => self.is_lost_in_crash(host, chat, message).then_some("excused: lost in a crash"),
                 Some(copy) => (is_unsigned && !is_reaction && !copy.message.proven)
                     .then_some("excused: unsigned in a crash"),
             };

@@ -132,6 +132,7 @@ impl Person for Resister {
                 user.texts.extend(serial(message.text.safe().as_bytes()));
                 user.shown.entry((chat, message.id)).or_insert(Revision::of(&message.text));
             }
+            SessionEvent::PrivateSent { id, .. } => _ = journal.reported_as_sent.insert(id),
             SessionEvent::Amended { chat, id, from, change, .. } => {
                 user.shown.entry((chat, id)).or_default().apply(from, &change);
             }

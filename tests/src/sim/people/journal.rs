@@ -120,6 +120,8 @@ pub(super) struct Journal {
     pub(super) removals: Vec<Removal>,
     /// The nodes that have ended without leaving.
     pub(super) crashed: BTreeSet<Incarnation>,
+    /// The private messages that their authors' nodes have reported as sent.
+    pub(super) reported_as_sent: BTreeSet<MessageId>,
     /// The messages that have reached a node before any card with their sender's time of day.
     pub(super) before_card: BTreeSet<MessageId>,
     /// The time of writing of each message, as the first node had it.
