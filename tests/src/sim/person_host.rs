@@ -223,7 +223,8 @@ impl<P: Person> HostProgram for PersonHost<P> {
         if self.is_alive() && self.person.is_looking() {
             self.screens.attend(&mut self.rig, context);
         }
-        self.store(context) || has_read || has_typed
+        let has_used_files = self.is_alive() && self.rig.work_on_files(context.now);
+        self.store(context) || has_read || has_typed || has_used_files
     }
 
     fn has_ended(&self) -> bool {

@@ -10,10 +10,11 @@ use decury_model::{Chat, Restored};
 
 use super::Verdict;
 use super::diary::{Diary, marker, serial};
-use super::setup::{FOUNDER, Setup};
+use super::meetings::Meeting;
+use super::setup::Setup;
 use crate::sim::HostId;
 
-fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) -> Verdict {
+pub(super) fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) -> Verdict {
     if holds { Ok(()) } else { Err((promise, what())) }
 }
 
@@ -190,7 +191,6 @@ pub(super) fn has_amended_text(diary: &Diary, reader: HostId, serial: u64, promi
 struct Store<'a> {
     host: HostId,
     name: UserName,
-    joined: u32,
     disk: &'a NodeDisk,
     restored: Restored,
     /// The sort time of each message in the group.
@@ -205,24 +205,27 @@ fn times(disk: &NodeDisk, chat: Chat) -> BTreeMap<MessageId, u64> {
 struct Duty<'a> {
     setup: &'a Setup,
     diary: &'a Diary,
-    /// Whether the founder is there, who knows when each member has joined.
-    has_founder: bool,
+    /// Since when each computer knows each other one's user as a member.
+    meetings: BTreeMap<[HostId; 2], Meeting>,
 }
 
 impl Duty<'_> {
     /// Whether `giver` must bring a message with this sort time to `taker`.
     ///
-    /// The diary decides that for all evenings after both have joined, whatever the nodes believe. A node's own cutoff can
-    /// only add to this duty.
+    /// The diary decides that, whatever the nodes believe. A node's own cutoff can only add to this duty.
     fn covers(&self, giver: &Store<'_>, taker: &Store<'_>, id: MessageId, time: u64) -> bool {
-        let has_joined = |evening| evening > giver.joined.max(taker.joined);
-        let is_later = self.diary.written.get(&id).is_some_and(|written| has_joined(written.evening));
-        let evenings_count = self.has_founder && !self.setup.has_wrong_clock();
-        let roster = giver.restored.rosters.get(&self.setup.group);
-        let cutoff = roster.and_then(|roster| roster.get(&taker.restored.user.key())?.floor);
-        giver.name == taker.name
-            || (is_later && evenings_count)
-            || cutoff.is_some_and(|cutoff| cutoff <= time)
+        // Promised: "Bob learns from any other member when Dee joined. Until then, he gives her only what follows their
+        // first meeting."
+        let is_later = self.meetings.get(&[giver.host, taker.host]).is_some_and(|meeting| {
+            let is_written_later = self.diary.written.get(&id).is_some_and(|it| it.evening > meeting.evening);
+            // Promised: "A message that a wrong clock has put before Dee's joining counts as one from before."
+            time > meeting.sort_time || (is_written_later && !self.setup.has_wrong_clock())
+        });
+        giver.name == taker.name || is_later || self.cutoff(giver, taker).is_some_and(|cutoff| cutoff <= time)
+    }
+
+    fn cutoff(&self, giver: &Store<'_>, taker: &Store<'_>) -> Option<u64> {
+        giver.restored.rosters.get(&self.setup.group)?.get(&taker.restored.user.key())?.floor
     }
 }
 
@@ -231,13 +234,17 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
     let mut stores = Vec::new();
     for &host in members.iter().filter(|host| Some(**host) != setup.outdated) {
         let user = &diary.users[host.0];
-        let Some((disk, joined)) = user.disk.as_ref().zip(user.joined) else { continue };
+        let Some(disk) = user.disk.as_ref().filter(|_| user.joined.is_some()) else { continue };
         let times = times(disk, Chat::Group(setup.group));
-        stores.push(Store { host, name: setup.name(host), joined, disk, restored: disk.restored(), times });
+        stores.push(Store { host, name: setup.name(host), disk, restored: disk.restored(), times });
     }
-    let duty = Duty { setup, diary, has_founder: members.contains(&FOUNDER) };
+    let hosts = Vec::from_iter(stores.iter().map(|store| store.host));
+    let duty = Duty { setup, diary, meetings: diary.shared_meetings(setup, &hosts) };
     for one in &stores {
         for other in stores.iter().filter(|other| other.host != one.host) {
+            require(one.name == other.name || duty.cutoff(one, other).is_some(), "cutoffs", || {
+                format!("{} has none for {}", one.host, other.host)
+            })?;
             same_group(&duty, one, other)?;
             // The other user's name differs on both sides, except between one user's computers.
             let chats = match one.name == other.name {
@@ -245,7 +252,7 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
                 false => vec![[Chat::User(other.name), Chat::User(one.name)]],
             };
             for [here, there] in chats {
-                same_private((one, here), (other, there))?;
+                same_private(&duty, (one, here), (other, there))?;
                 withdrawals(one, other, here, there)?;
             }
             withdrawals(one, other, Chat::Group(setup.group), Chat::Group(setup.group))?;
@@ -270,12 +277,18 @@ fn same_group(duty: &Duty<'_>, one: &Store<'_>, other: &Store<'_>) -> Verdict {
     Ok(())
 }
 
-fn same_private((one, here): (&Store<'_>, Chat), (other, there): (&Store<'_>, Chat)) -> Verdict {
+fn same_private(
+    duty: &Duty<'_>,
+    (one, here): (&Store<'_>, Chat),
+    (other, there): (&Store<'_>, Chat),
+) -> Verdict {
     let (own, theirs) = (times(one.disk, here), times(other.disk, there));
-    // A limit of the product: a recalled edit or reaction stays where it was written, since a copy could be passed on.
+    // Promised: "If Eve is removed while your private edit or reaction waits for her, your other computers don't get it."
+    let is_removed = duty.diary.removed.iter().any(|user| here == Chat::User(duty.setup.name(*user)));
     let is_recalled_amendment = |id: MessageId| {
-        one.disk.receipts(id).values().any(|receipt| *receipt == Receipt::Failed)
-            && one.disk.messages(here).iter().all(|line| line.id != id)
+        let has_failed = || one.disk.receipts(id).values().any(|receipt| *receipt == Receipt::Failed);
+        let is_amendment = duty.diary.users[one.host.0].private_amendments.contains(&id);
+        is_removed && one.name == other.name && is_amendment && has_failed()
     };
     let differing =
         own.iter().find(|(id, time)| theirs.get(id) != Some(time) && !is_recalled_amendment(**id));

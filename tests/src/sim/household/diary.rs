@@ -5,15 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use decury::base::id::{MessageId, UserName, ViewId};
-use decury::base::limits::STORE_MESSAGES;
 use decury::identity::UserKey;
 use decury_engine::rig::NodeDisk;
 use decury_model::journal_record::HistoryEntry;
+use decury_model::payload::{self, extra::Extra};
 use decury_model::{
-    Arrival, Change, Chat, KeyNotice, Names, Notice, Origin, PeopleNotice, SessionEvent, Text,
+    Accepted, Arrival, Change, Chat, FileState, KeyNotice, Names, Notice, Origin, PeopleNotice, SessionEvent,
+    Text,
 };
 
 use super::Verdict;
+use super::checks::require;
+use super::folders::is_whole;
+use super::meetings::Meetings;
 use super::notifications::Desktop;
 use super::setup::Setup;
 use crate::sim::HostId;
@@ -25,9 +29,32 @@ pub(super) fn marker(serial: u64) -> String {
     format!("text{serial}end")
 }
 
-/// Returns the number of a text.
+/// Returns the number of the marker with which a text, a file or a file's name begins.
+pub(super) fn number_in(text: &str) -> Option<u64> {
+    text.strip_prefix("text")?.split_once("end")?.0.parse().ok()
+}
+
+/// Returns the number of a message's text or file.
 pub(super) fn serial(text: &Text) -> Option<u64> {
-    text.safe().strip_prefix("text")?.split_once("end")?.0.parse().ok()
+    match text.offer() {
+        Some(offer) => number_in(&offer.name),
+        None => number_in(&text.safe()),
+    }
+}
+
+/// A copy of a computer's data, and what the computer had learned by then.
+#[derive(Clone, Debug)]
+pub(super) struct Backup {
+    disk: NodeDisk,
+    meetings: Meetings,
+    texts: BTreeSet<u64>,
+}
+
+impl Backup {
+    /// Returns the data of a new installation.
+    pub(super) fn empty(disk: NodeDisk) -> Backup {
+        Backup { disk, meetings: Meetings::new(), texts: BTreeSet::new() }
+    }
 }
 
 /// A line that its author's node has delivered in the group.
@@ -64,7 +91,14 @@ pub(super) struct User {
     pub(super) is_misled: bool,
     pub(super) view: Option<(ViewId, BTreeSet<HostId>)>,
     pub(super) disk: Option<NodeDisk>,
-    backup: Option<NodeDisk>,
+    backup: Option<Backup>,
+    pub(super) meetings: Meetings,
+    /// The highest sort time that it has ever stored in a group.
+    pub(super) highest: u64,
+    /// The number of messages that it has ever stored in groups.
+    stored: usize,
+    /// The private edits and reactions that the user has written on it.
+    pub(super) private_amendments: BTreeSet<MessageId>,
     /// The disk with which the next run begins, in place of the present one.
     pub(super) restored: Option<NodeDisk>,
     /// The numbers of all texts that the node has reported.
@@ -89,13 +123,33 @@ pub(super) struct User {
     pub(super) past: Vec<MessageId>,
     /// The latest messages that this run has delivered in a view.
     read: Vec<MessageId>,
-    /// The messages that have ever come by catching up, which floors do not limit.
-    caught_up: BTreeSet<MessageId>,
+    /// The messages that have ever come by catching up, which floors do not limit, each with the number stored before.
+    caught_up: BTreeMap<MessageId, usize>,
     /// The messages that have come since the last restored backup.
     got: BTreeSet<MessageId>,
 }
 
 impl User {
+    /// Returns a copy of the data, unless the disk is in the middle of a commit.
+    pub(super) fn back_up(&self) -> Option<Backup> {
+        Some(Backup { disk: self.disk.clone()?, meetings: self.meetings.clone(), texts: self.texts.clone() })
+    }
+
+    /// Notes messages that reach the disk.
+    pub(super) fn note_accepted(&mut self, &Accepted { chat, origin, ref messages, .. }: &Accepted) {
+        for (message, times) in messages {
+            if chat.group().is_some() {
+                self.highest = self.highest.max(times.sort_time.unwrap_or(0));
+                self.stored += 1;
+            } else if origin == Origin::Written
+                && let Some(Extra::Amendment(amendment)) = payload::hidden(chat, &message.payload)
+                && amendment.change != Change::Unsend
+            {
+                self.private_amendments.insert(message.id);
+            }
+        }
+    }
+
     /// Notes that the user has read a conversation up to the message that has arrived with this id.
     pub(super) fn note_read(&mut self, chat: Chat, id: MessageId) {
         let listed = self.disk.iter().flat_map(|disk| disk.listed(chat));
@@ -121,6 +175,10 @@ pub(super) struct Diary {
     pub(super) all_had: BTreeMap<MessageId, BTreeSet<MessageId>>,
     /// The texts that their authors have deleted.
     pub(super) deleted: BTreeSet<u64>,
+    /// The file of each message that has one.
+    pub(super) files: BTreeMap<MessageId, u64>,
+    /// The users whose removal any computer has reported.
+    pub(super) removed: BTreeSet<HostId>,
     /// For each edit, the text that it replaces.
     pub(super) edited: BTreeMap<u64, u64>,
     /// The only users who may get each of these texts.
@@ -144,18 +202,21 @@ impl Diary {
     pub(super) fn back_up_or_restore(&mut self, host: HostId) {
         let user = &mut self.users[host.0];
         match user.backup.take() {
-            None => user.backup = user.disk.clone(),
-            backup => {
+            None => user.backup = user.back_up(),
+            Some(backup) => {
                 self.restore(host, backup);
                 self.count("restored backups");
             }
         }
     }
 
-    /// Lets the next run of a host begin with this disk.
-    pub(super) fn restore(&mut self, host: HostId, disk: Option<NodeDisk>) {
-        self.users[host.0].restored = disk;
-        self.users[host.0].got.clear();
+    /// Lets the next run of a host begin with this data.
+    pub(super) fn restore(&mut self, host: HostId, Backup { disk, meetings, texts }: Backup) {
+        let user = &mut self.users[host.0];
+        user.restored = Some(disk);
+        user.meetings = meetings;
+        user.texts.extend(texts);
+        user.got.clear();
     }
 
     pub(super) fn note_invitation(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {
@@ -175,6 +236,7 @@ impl Diary {
         let text =
             line.rsplit_once("text").and_then(|(_, rest)| rest.split_once("end")?.0.parse::<u64>().ok());
         let user = &self.users[host.0];
+        // Promised: "... unless you confirm a thief's code."
         if user.knows_retirement && !user.is_misled && self.stolen != Some(host) {
             self.barred.extend(text);
         }
@@ -237,7 +299,9 @@ impl Diary {
     pub(super) fn note_event(&mut self, setup: &Setup, host: HostId, event: &SessionEvent) -> Verdict {
         let host_of = |user: UserName| setup.all_hosts().find(|other| setup.name(*other) == user.unmarked());
         if let SessionEvent::Message(arrival) = event {
-            self.check_audience(setup, host, &arrival.message.text)?;
+            let HistoryEntry { id, text, .. } = &arrival.message;
+            self.check_audience(setup, host, text)?;
+            self.files.extend(text.offer().and(serial(text)).map(|serial| (*id, serial)));
         }
         let user = &mut self.users[host.0];
         if let SessionEvent::Notice { notice, .. } = event {
@@ -273,6 +337,7 @@ impl Diary {
             }
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(_, removed)), .. } => {
                 user.removed.extend(host_of(*removed).filter(|host| Some(*host) != self.afresh));
+                self.removed.extend(host_of(*removed));
             }
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Admin(group, admin)), .. }
                 if *group == setup.group =>
@@ -298,7 +363,19 @@ impl Diary {
                 self.written.insert(id, Written { evening: self.evening, hidden_from: user.removed.clone() });
                 self.causes.extend(user.read.iter().rev().take(4).map(|cause| (*cause, id)));
             }
-            SessionEvent::Message(arrival) if !arrival.again => {
+            SessionEvent::File { file, .. } if file.state == FileState::Complete && file.by.is_none() => {
+                self.count("downloads");
+                let download = file.path.as_deref().zip(number_in(&file.offer.name));
+                return require(
+                    download.is_some_and(|(path, serial)| is_whole(path, serial)),
+                    "files arrive",
+                    || format!("{host} has saved something else than {}", file.offer.name),
+                );
+            }
+            SessionEvent::Message(arrival) if arrival.again => {
+                user.texts.extend(serial(&arrival.message.text))
+            }
+            SessionEvent::Message(arrival) => {
                 return self.note_arrival(setup, host, arrival);
             }
             _ => {}
@@ -307,11 +384,13 @@ impl Diary {
     }
 
     fn note_arrival(&mut self, setup: &Setup, host: HostId, arrival: &Arrival) -> Verdict {
-        let &Arrival { chat, origin, message: HistoryEntry { id, from, ref text, .. }, .. } = arrival;
+        let &Arrival { chat, origin, message: HistoryEntry { id, ref text, .. }, .. } = arrival;
         let user = &mut self.users[host.0];
-        let is_forgotten = user.has_gap && setup.store < STORE_MESSAGES && user.caught_up.contains(&id);
+        // Promised: "After a gap, a message can appear twice if more messages follow than a member keeps for catching up."
+        let is_forgotten =
+            user.has_gap && user.caught_up.get(&id).is_some_and(|before| user.stored - before >= setup.store);
         user.arrived.push((chat, id));
-        user.desktop.note_message(setup.name(host), chat, id, from, text);
+        user.desktop.note_message(setup.name(host), arrival);
         if is_forgotten && origin == Origin::CaughtUp {
             self.count("excused: repeated after a gap and an overflow");
             return Ok(());
@@ -326,7 +405,7 @@ impl Diary {
                     self.causes.extend(user.placed.replace(id).map(|before| (before, id)));
                 }
             }
-            Origin::CaughtUp => _ = user.caught_up.insert(id),
+            Origin::CaughtUp => _ = user.caught_up.insert(id, user.stored),
             Origin::Synced { is_fresh } => {
                 self.check_floor(setup, host, id)?;
                 if is_fresh {
@@ -372,8 +451,10 @@ impl Diary {
     /// Checks that sync brings nothing that is older than the history which the user has got as a newcomer.
     fn check_floor(&self, setup: &Setup, host: HostId, id: MessageId) -> Verdict {
         let past = &self.users[setup.owner(host).0].past;
+        // The user's other computer passes on all that it has.
         let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);
-        let is_caught_up = setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains(&id));
+        let is_caught_up =
+            setup.hosts().filter(is_own).any(|own| self.users[own.0].caught_up.contains_key(&id));
         if past[..past.len().saturating_sub(setup.history())].contains(&id) && !is_caught_up {
             return Err(("floors", format!("{host} gets {id}, which was written before it joined")));
         }

@@ -11,13 +11,15 @@ use decury::group::HistoryBounds;
 use decury::identity::NodeKeys;
 use decury_engine::rig::{NodeDisk, Rig};
 use decury_engine::session::{Session, SessionConfig, TrackerChoice};
+use decury_engine::user_files::open_cache;
 use decury_model::journal_record::SENDERS_MAX;
 use decury_model::rows::SystemLine;
-use decury_model::{JournalRecord, Notification, SessionEvent, StoreReply, StoreTask};
+use decury_model::{Chat, JournalRecord, Notification, SessionEvent, StoreReply, StoreTask};
 use decury_node::cli::DecuryArgs;
 use decury_node::runtime::config_of_options;
 
 use super::diary::Diary;
+use super::folders::{Folder, Folders, or_abort};
 use super::setup::Setup;
 use super::{Verdict, WITHOUT_SYNC};
 use crate::sim::HostId;
@@ -28,6 +30,8 @@ use crate::sim::screens::Screens;
 
 /// The time of day at which the year begins, in seconds since 1970.
 const EPOCH: i64 = 1_800_000_000;
+/// The size of a file cache. It holds all files of a year.
+const CACHE_BYTES: u64 = 256 << 20;
 
 #[derive(Clone)]
 struct Member {
@@ -52,7 +56,12 @@ fn config(boot: &Boot, setup: &Setup) -> SessionConfig {
     }
 }
 
-pub(super) fn start(mut boot: Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>) -> Box<dyn HostProgram> {
+pub(super) fn start(
+    mut boot: Boot,
+    setup: Rc<Setup>,
+    diary: Rc<RefCell<Diary>>,
+    folders: &Folders,
+) -> Box<dyn HostProgram> {
     let host = boot.host;
     if setup.twin() == Some(host) || host == setup.stranger() {
         boot = boot.for_user_of(setup.owner(host), setup.name(host));
@@ -78,6 +87,9 @@ pub(super) fn start(mut boot: Boot, setup: Rc<Setup>, diary: Rc<RefCell<Diary>>)
     let mut rig = Rig::start_from(config, disk, restored, boot.now);
     if setup.outdated == Some(host) {
         rig.session.limit_capabilities(WITHOUT_SYNC);
+    } else if setup.has_files {
+        let cache = or_abort(open_cache(folders.path(host, Folder::Cache), CACHE_BYTES));
+        rig.session.set_file_cache(boot.now, cache);
     }
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
     diary.borrow_mut().begin_run(&setup, host, rig.store.clone(), is_new);
@@ -121,6 +133,10 @@ impl Person for Member {
                 &StoreTask::Append(JournalRecord::Read { chat, id }) => user.note_read(chat, id),
                 StoreTask::Append(JournalRecord::Line { line: SystemLine::Notice(text), .. }) => {
                     user.lines.push(text.clone());
+                }
+                StoreTask::Append(JournalRecord::Accepted(accepted)) => user.note_accepted(accepted),
+                StoreTask::Append(JournalRecord::Moved(Chat::Group(_), moved)) => {
+                    moved.iter().for_each(|moved| user.highest = user.highest.max(moved.sort_time));
                 }
                 _ => {}
             }

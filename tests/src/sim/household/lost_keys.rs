@@ -5,6 +5,7 @@ use std::time::Duration;
 use decury::identity::UserSecret;
 use decury_engine::rig::NodeDisk;
 
+use super::diary::Backup;
 use super::setup::{FOUNDER, NAMESAKE};
 use super::{HouseholdRun, Verdict, checks};
 use crate::sim::HostId;
@@ -17,10 +18,10 @@ impl HouseholdRun<'_> {
         friends
     }
 
-    /// Ends a host's program, and gives its next run another disk.
-    fn replace_disk(&mut self, host: HostId, disk: NodeDisk) {
+    /// Ends a host's program, and gives its next run other data.
+    fn replace_disk(&mut self, host: HostId, data: Backup) {
         self.world.kill(host);
-        self.diary.borrow_mut().restore(host, Some(disk));
+        self.diary.borrow_mut().restore(host, data);
     }
 
     /// A second computer is stolen, and its thief may be the first to make a new key. It keeps coming to the evenings.
@@ -126,11 +127,10 @@ impl HouseholdRun<'_> {
         let finder = self.setup.stranger();
         self.meet(&self.members())?;
         self.night();
-        // There is no copy of a disk in the middle of a commit.
-        let Some(lost) = self.diary.borrow().users[NAMESAKE.0].disk.clone() else { return Ok(()) };
+        let Some(lost) = self.diary.borrow().users[NAMESAKE.0].back_up() else { return Ok(()) };
         self.replace_disk(finder, lost);
         let secret = UserSecret::from_bytes(&[200; 32]);
-        self.replace_disk(NAMESAKE, NodeDisk::new(self.setup.name(NAMESAKE), &secret));
+        self.replace_disk(NAMESAKE, Backup::empty(NodeDisk::new(self.setup.name(NAMESAKE), &secret)));
         self.diary.borrow_mut().afresh = Some(NAMESAKE);
 
         let others = Vec::from_iter(self.members().into_iter().filter(|host| *host != NAMESAKE));
@@ -165,7 +165,7 @@ impl HouseholdRun<'_> {
     pub(super) fn old_backup(&mut self) -> Verdict {
         self.meet(&self.members())?;
         self.night();
-        let Some(backup) = self.diary.borrow().users[FOUNDER.0].disk.clone() else { return Ok(()) };
+        let Some(backup) = self.diary.borrow().users[FOUNDER.0].back_up() else { return Ok(()) };
         let before = self.members();
         self.remove()?;
         let removed = before.into_iter().find(|host| !self.members().contains(host));

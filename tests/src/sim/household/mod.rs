@@ -1,16 +1,19 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `strangers`, `lost_keys` and other `endings`. `host` runs a
-//! session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, and `checks` has what
-//! must hold once members have met.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `strangers`, `lost_keys` and other `endings`. `host`
+//! runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
+//! has met whom, and `checks` has what must hold once members have met.
 
 mod answers;
 mod checks;
 mod diary;
 mod endings;
+mod files;
+mod folders;
 mod host;
 mod lost_keys;
+mod meetings;
 mod notifications;
 mod setup;
 mod stories;
@@ -36,6 +39,7 @@ use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
 use super::{HostId, World, tracker};
 use diary::{Diary, marker};
+use folders::Folders;
 use setup::{FOUNDER, Setup};
 use year::Story;
 pub use year::Year;
@@ -55,21 +59,24 @@ type Verdict = Result<(), (&'static str, String)>;
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 21] = [
+const STORIES: [&str; 24] = [
     "a Pi that joined first",
     "accomplices",
     "computers of a user who has left",
     "continuations",
     "departures",
+    "downloads",
     "errands",
     "founders' new keys",
     "fresh starts",
+    "interrupted downloads",
     "invitations from a second computer",
     "mail",
     "members' new keys",
     "namesakes by invitation",
     "namesakes on two computers",
     "old backups",
+    "photos through a third member",
     "removals",
     "restored backups",
     "second computers",
@@ -130,25 +137,27 @@ struct HouseholdRun<'a> {
     rng: Rng,
     setup: Rc<Setup>,
     diary: Rc<RefCell<Diary>>,
-    /// The number of texts so far.
+    folders: Rc<Folders>,
+    /// The number of texts and files so far.
     serial: u64,
 }
 
 impl HouseholdRun<'_> {
     fn new(setup: Rc<Setup>, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         world.is_sealed = true;
+        let folders = Rc::new(Folders::new());
         diary.borrow_mut().users.resize_with(setup.accomplice().0 + 1, Default::default);
         for host in (0..=setup.accomplice().0).map(HostId) {
             if setup.tracker == Some(host) {
                 world.add_host(Habits::default(), tracker::starter());
                 continue;
             }
-            let (setup, diary) = (setup.clone(), diary.clone());
-            let starter = move |boot| host::start(boot, setup.clone(), diary.clone());
+            let (setup, diary, folders) = (setup.clone(), diary.clone(), folders.clone());
+            let starter = move |boot| host::start(boot, setup.clone(), diary.clone(), &folders);
             world.add_host(Habits::default(), Rc::new(starter));
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(setup.loss, 100))));
-        HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, serial: 0 }
+        HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, folders, serial: 0 }
     }
 
     fn found(&mut self) {
@@ -195,6 +204,7 @@ impl HouseholdRun<'_> {
             (15 | 16, ..) if self.setup.twin().is_some_and(|twin| self.members().contains(&twin)) => {
                 Story::Trip
             }
+            (17, ..) => Story::Photos,
             _ => Story::Evening,
         }
     }
@@ -221,6 +231,7 @@ impl HouseholdRun<'_> {
             Story::Trip => self.trip(),
             Story::FreshStart => self.fresh_start(),
             Story::OldBackup => self.old_backup(),
+            Story::Photos => self.photos(),
         }
     }
 
@@ -232,7 +243,7 @@ impl HouseholdRun<'_> {
         self.wait(|run, diary| checks::one_view(&run.setup, diary, &members))?;
         // Time for what must not come.
         self.world.run_for(Duration::from_secs(5));
-        self.wait(|run, diary| checks::all(&run.setup, diary, &members))?;
+        self.await_agreement(&members)?;
         self.await_notifications()?;
         for host in members {
             self.world.command(host, UserCommand::List);
@@ -296,6 +307,16 @@ impl HouseholdRun<'_> {
                 return verdict;
             }
         }
+    }
+
+    /// Waits until these computers, which are together, have the same conversations.
+    fn await_agreement(&mut self, hosts: &[HostId]) -> Verdict {
+        self.wait(|run, diary| {
+            checks::all(&run.setup, diary, hosts)?;
+            run.check_files(diary, hosts)
+        })?;
+        self.diary.borrow_mut().note_meeting(&self.setup, hosts);
+        Ok(())
     }
 
     fn await_notifications(&mut self) -> Verdict {
@@ -392,6 +413,13 @@ impl HouseholdRun<'_> {
         } else {
             Chat::Group(self.setup.group)
         };
+        if self.setup.has_files && chat != Chat::User(self.setup.name(host)) {
+            match (self.rng.below(16), self.download_line(host, |_| true)) {
+                (0, _) => return self.file_line(host, chat),
+                (1, Some(line)) => return line,
+                _ => {}
+            }
+        }
         let lines = self.diary.borrow().users[host.0]
             .disk
             .iter()

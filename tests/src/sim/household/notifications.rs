@@ -1,10 +1,10 @@
 //! The messages that must show on one computer's desktop, and those that must not.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
 use decury_engine::rig::NodeDisk;
-use decury_model::{Chat, Notification, Text};
+use decury_model::{Arrival, Chat, Notification};
 
 use super::Verdict;
 
@@ -15,23 +15,22 @@ pub(super) struct Desktop {
     due: BTreeMap<Chat, Vec<MessageId>>,
     /// Whether this is the first run of a second computer.
     pub(super) is_new: bool,
+    /// The earlier messages that such a run has fetched.
+    past: BTreeSet<MessageId>,
     /// The number of notifications in this run.
     pub(super) shown: usize,
 }
 
 impl Desktop {
     /// Notes a message that has come, by whichever route.
-    pub(super) fn note_message(
-        &mut self,
-        me: UserName,
-        chat: Chat,
-        id: MessageId,
-        from: UserName,
-        text: &Text,
-    ) {
-        let is_for_me = chat.group().is_none() || text.safe().ends_with(&format!(" {me}"));
-        if is_for_me && from != me {
-            self.due.entry(chat).or_default().push(id);
+    pub(super) fn note_message(&mut self, me: UserName, Arrival { chat, origin, message, .. }: &Arrival) {
+        let is_for_me = chat.group().is_none() || message.text.safe().ends_with(&format!(" {me}"));
+        if is_for_me && message.from != me {
+            self.due.entry(*chat).or_default().push(message.id);
+        }
+        // Promised: "A new computer is silent while it fetches the past."
+        if self.is_new && origin.is_late() {
+            self.past.insert(message.id);
         }
     }
 
@@ -59,12 +58,8 @@ impl Desktop {
         disk: &NodeDisk,
         is_read: impl Fn(Chat, MessageId) -> bool,
     ) -> Option<MessageId> {
-        // The first sync is silent, and only the node knows where it ends.
-        if self.is_new {
-            return None;
-        }
         for (&chat, due) in self.due.iter().filter(|(_, due)| !due.is_empty()) {
-            let mut lines = disk.messages(chat).into_iter();
+            let mut lines = disk.messages(chat).into_iter().filter(|it| !self.past.contains(&it.id));
             let missing =
                 lines.find(|it| due.contains(&it.id) && !it.text.is_withdrawn() && !is_read(chat, it.id));
             if let Some(line) = missing {

@@ -36,6 +36,9 @@ pub(super) struct Setup {
     pub(super) size: usize,
     /// The percentage of datagrams that the network loses.
     pub(super) loss: u32,
+    /// Whether people send files. Years that are pinned without them stay as they are.
+    #[serde(default)]
+    pub(super) has_files: bool,
 }
 
 impl Setup {
@@ -59,6 +62,7 @@ impl Setup {
             has_backups: rng.chance(1, 2),
             size: if rng.chance(1, 8) { 9_000 } else { 0 },
             loss: rng.below(4) as u32,
+            has_files: true,
         }
     }
 

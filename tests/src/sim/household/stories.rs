@@ -17,7 +17,7 @@ impl HouseholdRun<'_> {
         let present = self.present();
         self.wait(|run, diary| checks::together(&run.setup, diary, &present))?;
         self.world.run_for(Duration::from_secs(2));
-        self.wait(|run, diary| checks::all(&run.setup, diary, &present))
+        self.await_agreement(&present)
     }
 
     /// Lets a user write a new text behind a command, if any. Returns the text's number.
@@ -135,7 +135,7 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
-    fn id_of(&self, host: HostId, text: u64) -> Option<MessageId> {
+    pub(super) fn id_of(&self, host: HostId, text: u64) -> Option<MessageId> {
         let lines = self.diary.borrow().users[host.0].disk.as_ref()?.messages(Chat::Group(self.setup.group));
         lines.iter().find(|line| super::diary::serial(&line.text) == Some(text)).map(|line| line.id)
     }

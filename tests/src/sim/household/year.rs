@@ -31,6 +31,7 @@ pub(super) enum Story {
     Trip,
     FreshStart,
     OldBackup,
+    Photos,
 }
 
 /// All that decides a run.

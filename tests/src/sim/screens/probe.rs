@@ -9,8 +9,8 @@ use decury::base::time::Instant;
 use decury_engine::rig::Rig;
 use decury_engine::session::SessionConfig;
 use decury_model::rows::{Key, Position, Receipt, Unread};
-use decury_model::timeline::{Content, Item, Request, Scene, ScreenId};
-use decury_model::{Chat, Restored};
+use decury_model::timeline::{Content, Item, Request, Scene, ScreenId, Transfer};
+use decury_model::{Chat, FileState, Restored};
 
 use super::{Ledger, Screen, Verdict};
 
@@ -120,15 +120,25 @@ impl Probe {
     }
 }
 
-/// Returns the stored items, without what only the current view knows: who still waits for a message.
+/// Returns the stored items, without what only the running program knows: who still waits for a message, and how transfers go.
 fn stored_items(scene: &Scene) -> Vec<Item> {
     let mut items: Vec<Item> = scene.items.iter().filter(|item| item.at.is_some()).cloned().collect();
     for item in &mut items {
         if let Content::Message(message) = &mut item.content {
             message.receipts.retain(|_, receipt| !matches!(receipt, Receipt::Sent | Receipt::Held));
+            if let Some(file) = &mut message.file {
+                file.transfers.retain(|transfer| transfer.by.is_none());
+                file.transfers.iter_mut().for_each(forget_progress);
+            }
         }
     }
     items
+}
+
+fn forget_progress(transfer: &mut Transfer) {
+    if transfer.state != FileState::Complete {
+        *transfer = Transfer { done: 0, bytes_per_s: None, waits_for: None, why: None, ..transfer.clone() };
+    }
 }
 
 /// Returns the unread messages in private and in these groups. Others are listed only until the node has left them.
