@@ -1,4 +1,4 @@
-//! Regression tests for schedules that once ended badly, found in a review.
+//! Unusual schedules: members that return, sides that merge, readers that stall, and floods from unknown nodes.
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, Incarnation};
