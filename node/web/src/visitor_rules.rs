@@ -99,6 +99,7 @@ fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
     match notice {
         Notice::PeerSuspected { group, .. }
         | Notice::PeerBack { group, .. }
+        | Notice::MergeRefused { group }
         | Notice::HistoryGap { group } => own.contains(group),
         Notice::People(_)
         | Notice::Progress { .. }

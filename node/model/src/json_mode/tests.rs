@@ -285,7 +285,7 @@ fn notices_and_the_last_word_have_exactly_their_fields() {
         ),
         (
             SessionEvent::Notice { re: None, notice: Notice::MergeRefused { group } },
-            r##""notice","at":7,"kind":"merge_refused","group":"lobby","text":"#lobby is split in two parts, and the other one is full; you can continue here, and they merge when there is room""##,
+            r##""notice","at":7,"kind":"merge_refused","group":"lobby","text":"#lobby is full: ten members are connected. You wait, and get in automatically when one of them disconnects; what you write until then reaches them afterwards""##,
         ),
     ] {
         assert_eq!(line(&event), format!("{{\"event\":{fields}}}\n"));

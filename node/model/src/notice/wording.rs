@@ -78,8 +78,8 @@ impl Notice {
                  version of Decury or uses the library"
             ),
             Notice::MergeRefused { group } => format!(
-                "#{group} is split in two parts, and the other one is full; you can continue here, and \
-                 they merge when there is room"
+                "#{group} is full: ten members are connected. You wait, and get in automatically when one of them \
+                 disconnects; what you write until then reaches them afterwards"
             ),
             Notice::PeerTried { host } => format!("looking for a peer at {host}"),
             Notice::Firewall { address, ports: [theirs, mine] } => {

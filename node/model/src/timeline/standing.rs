@@ -51,7 +51,13 @@ impl StandingNotices {
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
     pub(super) fn shown(&self, names: &Names, screen: &ScreenNames, is_visitor: bool) -> Vec<Standing> {
         let is_for_all = |it: &Notice| {
-            matches!(it, Notice::PeerSuspected { .. } | Notice::StoreTrouble { .. } | Notice::Syncing(_))
+            matches!(
+                it,
+                Notice::PeerSuspected { .. }
+                    | Notice::MergeRefused { .. }
+                    | Notice::StoreTrouble { .. }
+                    | Notice::Syncing(_)
+            )
         };
         let shown = |StandingNotice { number, notice, .. }: &StandingNotice| Standing {
             number: *number,

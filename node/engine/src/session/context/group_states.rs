@@ -82,7 +82,7 @@ pub(crate) struct JoinIntent {
     pub(crate) order: Option<Order>,
     /// Whether peers have said that they are in the group, and none of them was.
     pub(crate) is_misled: bool,
-    /// Whether to ask no one, because another node has the user's place.
+    /// Whether to ask no one, because the members have not let this node in.
     pub(crate) is_alone: bool,
 }
 

@@ -10,6 +10,9 @@
 //! Peers can be wrong, and without encryption their words can be forged. So a group that only they mention is never
 //! founded: if none of them is in it, this node asks them again. Otherwise a wrong order would leave it alone in another
 //! group of the same name.
+//!
+//! A newcomer's join can fail. That of a member who returns does not: whatever keeps the member out may pass, so the node
+//! enters a view of its own, which merges with the others' when it can.
 
 use std::time::Duration;
 
@@ -212,9 +215,7 @@ impl Groups {
                 core.push(Effect::RetryLines);
             }
             // A tracker that cannot write, or has no room, must not keep the user out of a stored group.
-            (Some(&GroupState::Asking(intent)), Err(QuestionFailure::Refused(refusal)))
-                if refusal != TrackerRefusal::GroupFull && core.returns_to(group) =>
-            {
+            (Some(&GroupState::Asking(intent)), Err(_)) if core.returns_to(group) => {
                 let alone = FoundGroup { order: intent.order.unwrap_or_default(), contacts: Vec::new() };
                 let FoundGroup { order, contacts } = core.find_group(group, intent.order).unwrap_or(alone);
                 let id = core.group_id(group, order);
@@ -236,7 +237,7 @@ impl Groups {
             (
                 Some(&GroupState::Joining { intent, .. }),
                 Err(QuestionFailure::Refused(TrackerRefusal::GroupFull)),
-            ) => self.abort(core, group, intent, full(group)),
+            ) if !core.returns_to(group) => self.abort(core, group, intent, full(group)),
             (Some(GroupState::Joining { .. }), Err(_)) => self.refresh(core, group, &[]),
             (Some(GroupState::Waiting(_) | GroupState::Member { .. } | GroupState::Leaving(_)) | None, _) => {
             }
@@ -323,6 +324,9 @@ impl Groups {
                 }
                 return self.enter_alone(core, group, JoinIntent { order: Some(order), ..intent });
             }
+            membership::Refusal::Full if core.returns_to(group) => {
+                return self.enter_alone(core, group, JoinIntent { order: Some(order), ..intent });
+            }
             membership::Refusal::Full => full(group),
             membership::Refusal::NameTaken => {
                 let user = core.config.name;
@@ -359,11 +363,14 @@ impl Groups {
         };
         if *until <= core.now {
             let intent = *intent;
+            let alone = Leave::Retry(JoinIntent { order: Some(*order), is_alone: true, ..intent });
             // The computer that has the user's place would refuse this one, if it could reach it.
             let is_in_reach = |key| !core.endpoint.nodes_of(key).is_empty();
             if intent.re.is_none() && core.rosters.entries(group).any(|(key, _)| is_in_reach(key)) {
                 core.notice(None, MembershipNotice::PlaceTaken(group));
-                return self.leave(core, group, Leave::Retry(JoinIntent { is_alone: true, ..intent }));
+            }
+            if core.returns_to(group) {
+                return self.leave(core, group, alone);
             }
             let text = format!("no answer from the members of #{group}; group not joined");
             return self.abort(core, group, intent, (ErrorCode::Unreachable, text.into()));
@@ -414,7 +421,7 @@ pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
 }
 
 fn full(group: GroupName) -> Refusal {
-    let text = format!("#{group} is full (limit: ten members); try again when a member has left");
+    let text = format!("#{group} is full (limit: ten members at once); try again when one has disconnected");
     (ErrorCode::GroupFull, text.into())
 }
 

@@ -7,6 +7,7 @@ mod faults;
 mod figures;
 mod files;
 mod foreign_traffic;
+mod full_group;
 mod groups;
 mod invitation;
 mod journal;

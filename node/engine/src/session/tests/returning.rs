@@ -4,6 +4,7 @@ use decury_model::SessionEvent;
 
 use super::world::SessionWorld;
 use super::{SECOND, is_notice};
+use crate::session::context::GroupState;
 
 fn is_ready(event: &SessionEvent) -> bool {
     matches!(event, SessionEvent::Ready { .. })
@@ -37,6 +38,24 @@ fn a_restarted_node_gets_everything_that_it_missed() {
     world.pass(3 * SECOND);
     assert_eq!(world.nodes[bob].texts(), numbers(6..=300));
     assert!(!world.nodes[bob].events.iter().any(|event| is_notice(event, "history_gap")));
+}
+
+#[test]
+fn a_member_whose_return_runs_out_of_time_still_gets_in_later() {
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    super::quit(&mut world, 1);
+    world.nodes[0].asleep = true;
+    let bob = world.restart(1);
+    world.wait(bob, is_ready);
+    world.pass(SECOND);
+    let state = world.nodes[bob].session.core.groups.0.get_mut(&super::world::group("lobby"));
+    let Some(GroupState::Joining { until, .. }) = state else { panic!("{state:?}") };
+    *until = world.now;
+    world.pass(SECOND);
+    world.nodes[0].asleep = false;
+    world.wait(bob, |event| matches!(event, SessionEvent::View { view, .. } if view.members.len() == 2));
+    assert!(world.nodes[bob].events.iter().all(|event| super::code(event).is_none()));
 }
 
 #[test]

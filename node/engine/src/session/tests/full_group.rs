@@ -1,0 +1,110 @@
+//! Tests of members who find all ten places of their group taken.
+
+use super::people::{boot, start, stop};
+use super::stories::stored;
+use super::timeline::open;
+use super::world::{SessionWorld, address, group};
+use super::*;
+
+/// How the members find each other, and whether their group needs an invitation.
+#[derive(Clone, Copy, Debug)]
+struct Setting {
+    has_tracker: bool,
+    is_secret: bool,
+}
+
+const OPEN_AT_TRACKER: Setting = Setting { has_tracker: true, is_secret: false };
+const SECRET_AT_TRACKER: Setting = Setting { has_tracker: true, is_secret: true };
+const SECRET_AMONG_PEERS: Setting = Setting { has_tracker: false, is_secret: true };
+
+fn add_member(world: &mut SessionWorld) -> usize {
+    let invitation = super::invitation::invite(world, 0);
+    let node = start(world, &format!("n{}", world.nodes.len()), None);
+    world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
+    assert!(matches!(super::invitation::accept(world, node, &invitation), SessionEvent::Joined { .. }));
+    world.pass(SECOND);
+    node
+}
+
+/// Returns a world in which the first ten nodes are in #camp.
+fn ten(Setting { has_tracker, is_secret }: Setting) -> SessionWorld {
+    let mut world = SessionWorld::deserted();
+    (world.is_sealed, world.has_accounts, world.rests) = (true, true, true);
+    match has_tracker {
+        true => world.start_tracker(),
+        false => world.trackers.clear(),
+    }
+    start(&mut world, "n0", None);
+    world.wait(0, |event| matches!(event, SessionEvent::Ready { .. }));
+    world.join(0, if is_secret { "!j camp --secret" } else { "!j camp" });
+    for _ in 1..10 {
+        add_member(&mut world);
+    }
+    if !has_tracker {
+        world.peers = vec![address(0)];
+    }
+    world
+}
+
+fn restart(world: &mut SessionWorld, former: usize) -> usize {
+    let node = world.restart(former);
+    boot(world, node, None)
+}
+
+/// Lets a newcomer take the place of a member, who then returns.
+fn displaced(world: &mut SessionWorld) -> usize {
+    stop(world, 9);
+    add_member(world);
+    let node = restart(world, 9);
+    world.wait(node, |event| is_notice(event, "merge_refused"));
+    node
+}
+
+fn connected(world: &SessionWorld, node: usize) -> usize {
+    world.nodes[node].session.endpoint().view(group("camp")).unwrap().members.len()
+}
+
+fn times_told(world: &SessionWorld, node: usize) -> usize {
+    world.nodes[node].events.iter().filter(|event| is_notice(event, "merge_refused")).count()
+}
+
+#[test]
+fn a_member_waits_for_room_also_after_a_restart_and_gets_in() {
+    for setting in [OPEN_AT_TRACKER, SECRET_AMONG_PEERS] {
+        let mut world = ten(setting);
+        let first_run = displaced(&mut world);
+        world.answer(first_run, "let me in");
+        stop(&mut world, first_run);
+        let late = restart(&mut world, first_run);
+        world.answer(0, "where is n9?");
+        world.pass(60 * SECOND);
+        assert_eq!((connected(&world, late), times_told(&world, late)), (1, 1), "{setting:?}");
+        assert!(!world.nodes[late].events.iter().any(|event| code(event).is_some()), "{setting:?}");
+
+        stop(&mut world, 5);
+        world.pass(20 * SECOND);
+        assert_eq!((connected(&world, late), times_told(&world, late)), (10, 1), "{setting:?}");
+        assert_eq!(open(&mut world, late, "#camp").notices, [], "{setting:?}");
+        for node in [0, late] {
+            let mut texts = stored(&mut world, node, "#camp");
+            texts.sort();
+            assert_eq!(texts, ["let me in", "where is n9?"], "{setting:?}");
+        }
+    }
+}
+
+#[test]
+fn waiting_for_room_costs_little() {
+    let mut world = ten(SECRET_AT_TRACKER);
+    let late = displaced(&mut world);
+    world.pass(60 * SECOND);
+    let sent = |world: &SessionWorld| {
+        [0, late].map(|node| world.nodes[node].session.endpoint().traffic().bytes_sent)
+    };
+    let before = sent(&world);
+    world.pass(300 * SECOND);
+    for (before, after) in before.into_iter().zip(sent(&world)) {
+        assert!((after - before) / 300 <= 400, "{} bytes a second", (after - before) / 300);
+    }
+    assert_eq!(times_told(&world, late), 1);
+}
