@@ -223,6 +223,9 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         | (Notice::Key(KeyNotice::RekeyAwaited(..)), Notice::Key(KeyNotice::Rekeyed(..))) => {
             standing.group() == news.group()
         }
+        (Notice::MergeRefused { group }, Notice::Device(DeviceNotice::Following(followed, users))) => {
+            group == followed && !users.is_empty()
+        }
         (Notice::Syncing(before), Notice::Syncing(now) | Notice::Synced(now)) => {
             (before.chat, before.source) == (now.chat, now.source)
         }

@@ -6,6 +6,7 @@ pub(super) mod departures;
 mod invitations;
 mod join;
 mod presence;
+mod room;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,6 +43,8 @@ pub(crate) struct Groups {
     founded_at: BTreeMap<GroupName, Instant>,
     /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
     aside_until: BTreeMap<GroupName, Instant>,
+    /// Groups with a full view of which the user has not been told, and when to tell if this node is still outside.
+    untold_full: BTreeMap<GroupName, Option<Instant>>,
     /// Who needs no system line on entering a view.
     company: BTreeMap<GroupName, presence::Company>,
     /// Groups whose name conflict the user knows of.
@@ -295,6 +298,7 @@ impl Groups {
             Some(_) => (Some(None), None),
         };
         self.conflicts.remove(&group);
+        self.forget_full_view(group);
         if let Some(re) = re {
             core.emit_when_stored(SessionEvent::Left { re, group });
         }
@@ -376,7 +380,9 @@ impl Part for Groups {
         let joins = core.groups.0.values().filter_map(GroupState::timeout).min_by_key(|wakeup| wakeup.at);
         let found = self.founded_at.values().chain(self.aside_until.values()).min().copied();
         let found = found.map(|at| Wakeup { at, reason: "session: create a group" });
-        Wakeup::earliest(joins, found)
+        let full = self.untold_full.values().flatten().min();
+        let full = full.map(|&at| Wakeup { at, reason: "session: report a full group" });
+        Wakeup::earliest(Wakeup::earliest(joins, found), full)
     }
 
     fn handle_timeout(&mut self, core: &mut Core) {
@@ -384,6 +390,7 @@ impl Part for Groups {
         select(&core.groups.0, is_due).for_each(|group| self.handle_join_timeout(core, group));
         select(&self.founded_at, |at| *at <= core.now).for_each(|group| self.found(core, group));
         select(&self.aside_until, |at| *at <= core.now).for_each(|group| self.end_aside(core, group));
+        self.tell_of_full_views(core);
     }
 
     fn is_idle(&self, core: &Core) -> bool {

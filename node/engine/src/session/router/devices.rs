@@ -28,6 +28,7 @@ impl Session {
                 }
                 self.devices.handle_status(core, node, status);
                 self.groups.handle_own_status(core);
+                self.groups.tell_of_full_views(core);
             }
             DeviceNote::Choices(choices) => {
                 for dated in choices {

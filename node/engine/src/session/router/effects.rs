@@ -130,6 +130,7 @@ impl Session {
                 self.facts.apply_handovers(core);
                 self.facts.take_due_offers(core);
                 self.devices.look(core);
+                self.groups.tell_of_full_views(core);
                 self.facts.show_changes(core);
                 self.facts.share(core);
                 self.facts.share_presences(core);

@@ -54,6 +54,7 @@ impl Session {
             Event::Joined { group, view } => self.handle_joined(group, view),
             Event::View { group, view, joined, left, cause } => {
                 self.groups.report(core, group, &view);
+                self.groups.forget_full_view(group);
                 self.groups.record_presence(core, group, &view, &left, cause);
                 core.enrol_view(group, Some(&view));
                 self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
@@ -73,7 +74,7 @@ impl Session {
             Event::WaitingFor { group, member: user } => {
                 core.notice(None, Notice::WaitingFor { group, user })
             }
-            Event::MergeRefused { group } => core.notice(None, Notice::MergeRefused { group }),
+            Event::MergeRefused { group } => self.groups.handle_full_view(core, group),
             Event::Writable { .. } => core.push(Effect::RetryLines),
             Event::HistoryGap { group } => {
                 core.notice(None, Notice::HistoryGap { group });

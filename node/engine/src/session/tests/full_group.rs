@@ -1,5 +1,6 @@
 //! Tests of members who find all ten places of their group taken.
 
+use super::devices::second;
 use super::people::{boot, start, stop};
 use super::stories::stored;
 use super::timeline::open;
@@ -107,4 +108,36 @@ fn waiting_for_room_costs_little() {
         assert!((after - before) / 300 <= 400, "{} bytes a second", (after - before) / 300);
     }
     assert_eq!(times_told(&world, late), 1);
+}
+
+#[test]
+fn a_second_computer_in_a_group_of_ten_has_no_problem_and_takes_over() {
+    let mut world = ten(SECRET_AT_TRACKER);
+    let laptop = second(&mut world, 3);
+    world.answer(0, "hello");
+    world.pass(30 * SECOND);
+    assert_eq!(stored(&mut world, laptop, "#camp"), ["hello"]);
+    assert_eq!(open(&mut world, laptop, "#camp").notices, []);
+    stop(&mut world, 3);
+    world.pass(30 * SECOND);
+    assert_eq!((connected(&world, laptop), times_told(&world, laptop)), (10, 0));
+}
+
+#[test]
+fn a_second_computer_is_told_once_someone_else_has_the_place_of_the_first() {
+    let mut world = ten(SECRET_AMONG_PEERS);
+    let laptop = second(&mut world, 3);
+    let members = || (0..laptop).map(|node| (node, laptop));
+    // Out of everyone's reach, it cannot know whether the group is full.
+    world.blocked.extend(members());
+    stop(&mut world, 3);
+    let newcomer = add_member(&mut world);
+    world.blocked.insert((laptop, newcomer));
+    world.answer(laptop, "anyone?");
+    world.pass(60 * SECOND);
+    assert_eq!(times_told(&world, laptop), 0);
+    world.blocked.clear();
+    world.wait(laptop, |event| is_notice(event, "merge_refused"));
+    world.pass(60 * SECOND);
+    assert_eq!((connected(&world, laptop), times_told(&world, laptop)), (1, 1));
 }
