@@ -140,6 +140,14 @@ absent: string[],
  */
 away: [string, number][],
 /**
+ * Whether ten members are connected without the user. Some of those who are `away` are among them.
+ */
+waits_for_room: boolean,
+/**
+ * What a list of the members says about the limit, once the group has reached it.
+ */
+room: string | null,
+/**
  * The first runs of messages that have waited for their turn for a while, each with its author and in words.
  */
 held: [string, string][], };

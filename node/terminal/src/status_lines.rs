@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::Cause;
+use decury::endpoint::{Cause, Reached};
 use decury_model::qr_code;
+use decury_model::roster::AwayMember;
 use decury_model::timeline::lines;
+use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    AlertRules, Arrival, Chat, HostName, Invitation, MembershipNotice, Notice, Origin, Program, SessionEvent,
-    UserSummary,
+    AlertRules, Arrival, Chat, HostName, Invitation, MemberSummary, MembershipNotice, Notice, Origin,
+    Program, SessionEvent, UserSummary,
 };
 use decury_tracker::protocol::figures::Figures;
 
@@ -55,6 +57,7 @@ pub(super) struct StatusLines {
     leaving: BTreeSet<(GroupName, UserName)>,
     /// The summary of a pause of this node, while its consequences are not complete.
     absence: Option<AbsenceSummary>,
+    standing: StandingNotices,
 }
 
 impl StatusLines {
@@ -66,6 +69,7 @@ impl StatusLines {
             following: BTreeMap::new(),
             leaving: BTreeSet::new(),
             absence: None,
+            standing: StandingNotices::default(),
         }
     }
 
@@ -97,6 +101,7 @@ impl StatusLines {
         };
         self.leaving.retain(is_in_view);
         model.apply(event);
+        self.standing.apply(at, event, event.re().is_some());
         if self.absence.as_mut().is_some_and(|absence| absence.covers(event)) {
             return (None, None);
         }
@@ -174,17 +179,7 @@ impl StatusLines {
             SessionEvent::Files { files, .. } => file_lines::listed(model.me(), model.names(), files),
             SessionEvent::Groups { groups, .. } => groups_listed(groups),
             SessionEvent::Users { users, more_after, .. } => self.users(model, users, *more_after),
-            SessionEvent::Members { group, members, away, .. } => {
-                let mut text = members_listed(*group, members, model);
-                for away in away.iter().filter(|away| members.iter().all(|member| member.name != away.name)) {
-                    text += &format!(
-                        "\n  {} (away since {})",
-                        model.name(away.name),
-                        (self.settings.time)(away.last_seen)
-                    );
-                }
-                text
-            }
+            SessionEvent::Members { group, members, away, .. } => self.members(model, *group, members, away),
             SessionEvent::Held { group, waiting, state, .. } => held_listed(*group, waiting, state, model),
             SessionEvent::Info { members, .. } => spread_listed(members, model),
             SessionEvent::Invite { group, text, .. } => {
@@ -288,6 +283,31 @@ impl StatusLines {
             parts.push(format!("#{group} has a new view"));
         }
         Some(format!("{} ({} here)", parts.join(", "), here(model, group)))
+    }
+
+    /// Formats a group's members, one per line, and then those who are away.
+    fn members(
+        &self,
+        model: &Model,
+        group: GroupName,
+        members: &[MemberSummary],
+        away: &[AwayMember],
+    ) -> String {
+        let waits_for_room = self.standing.waits_for_room(group);
+        let away = Vec::from_iter(away.iter().filter(|away| members.iter().all(|it| it.name != away.name)));
+        let mut text = members_listed(group, members, model);
+        for member in &away {
+            let state = match waits_for_room {
+                true => "not with you".to_owned(),
+                false => format!("away since {}", (self.settings.time)(member.last_seen)),
+            };
+            text += &format!("\n  {} ({state})", model.name(member.name));
+        }
+        let cut_off = members.iter().filter(|it| it.reached == Reached::No && it.obstacle.is_some()).count();
+        if let Some(room) = lines::room(members.len() - cut_off, away.len() + cut_off, waits_for_room) {
+            text += &format!("\n{room}");
+        }
+        text
     }
 
     /// Formats a list of users, one per line.

@@ -222,6 +222,10 @@ impl Drawing<'_> {
         // A retired key that is still in the view reads along, so it stays among the members.
         group.away.retain(|(user, _)| self.is_listed(*user));
         group.absent.retain(|user| self.is_listed(*user));
+        group.waits_for_room = self.reported.notices.waits_for_room(name);
+        let away: BTreeSet<&UserName> =
+            group.away.iter().map(|(user, _)| user).chain(&group.absent).collect();
+        group.room = lines::room(group.members.len(), away.len(), group.waits_for_room);
         let is_late = |held: &&HeldMessage| {
             self.reported.held_since.get(&held.id).is_some_and(|&at| at + HELD_FOR <= self.now)
         };

@@ -1,6 +1,7 @@
 //! System lines: which events leave one in a conversation, and their words.
 
 use decury::base::id::{GroupName, UserName};
+use decury::base::limits::MEMBERS_MAX;
 use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
@@ -78,6 +79,18 @@ pub(super) fn content(line: &SystemLine, rows: &[Row], names: &ScreenNames, bloc
 pub fn access(group: GroupName, is_open: bool) -> String {
     let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
     format!("#{group} is {access}; new members see recent messages")
+}
+
+/// Explains a list of members that has as many as can be connected, or more.
+pub fn room(connected: usize, away: usize, waits_for_room: bool) -> Option<String> {
+    if waits_for_room {
+        return Some(
+            "the group is full; you get in automatically when one of its ten connected members goes"
+                .to_owned(),
+        );
+    }
+    let limit = "ten members can be connected at once, and any others wait for room";
+    (connected + away >= MEMBERS_MAX).then(|| format!("{connected} connected, {away} away; {limit}"))
 }
 
 /// Says why messages of one author wait, all for the same.

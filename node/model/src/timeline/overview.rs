@@ -52,6 +52,10 @@ pub struct Group {
     /// All members who are not here, each with the time of the last presence in microseconds since 1970.
     #[ts(type = "[string, number][]")]
     pub away: Vec<(UserName, u64)>,
+    /// Whether ten members are connected without the user. Some of those who are `away` are among them.
+    pub waits_for_room: bool,
+    /// What a list of the members says about the limit, once the group has reached it.
+    pub room: Option<String>,
     /// The first runs of messages that have waited for their turn for a while, each with its author and in words.
     #[ts(type = "[string, string][]")]
     pub held: Vec<(UserName, String)>,

@@ -1,5 +1,7 @@
 //! Notices about a state that lasts. Screens show them until it is over, also those that open later.
 
+use decury::base::id::GroupName;
+
 use super::overview::Standing;
 use crate::{
     Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, ScreenNames,
@@ -46,6 +48,11 @@ impl StandingNotices {
     /// Returns the number of a notice, if it stands.
     pub fn number_of(&self, notice: &Notice) -> Option<u64> {
         self.notices.iter().find(|standing| standing.notice == *notice).map(|standing| standing.number)
+    }
+
+    /// Whether a group is full without the user.
+    pub fn waits_for_room(&self, group: GroupName) -> bool {
+        self.number_of(&Notice::MergeRefused { group }).is_some()
     }
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.

@@ -18,6 +18,7 @@ pub(super) fn of_group(state: &State) -> Option<String> {
     for &user in group.members.iter().filter(|user| !away.contains(user)).chain(&away) {
         let name = state.name(user);
         lines.push(match group.away.iter().find(|(other, _)| *other == user) {
+            _ if group.waits_for_room && away.contains(&user) => format!("{name}: not with you"),
             Some(&(_, seen)) => format!("{name}: away since {}", state.since(seen)),
             None if away.contains(&user) => format!("{name}: away"),
             None => format!("{name}: here"),
@@ -26,6 +27,7 @@ pub(super) fn of_group(state: &State) -> Option<String> {
             visitors.push(format!("{name} is a visitor of {}, in a browser.", state.name(host)));
         }
     }
+    lines.extend(group.room.as_ref().map(|room| format!("({room})")));
     if !visitors.is_empty() {
         lines.push(String::new());
         lines.append(&mut visitors);

@@ -223,7 +223,11 @@ impl App {
                     Some((Membership::Member, group)) => {
                         facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
                         let away = away(group).len();
-                        facts.extend((!has_members && away > 0).then(|| format!("{away} away")));
+                        if group.waits_for_room {
+                            facts.push("waiting for room".to_owned());
+                        } else if !has_members && away > 0 {
+                            facts.push(format!("{away} away"));
+                        }
                         facts.push(if group.is_secret { "by invitation" } else { "open to all" }.to_owned());
                         match group.members.iter().filter_map(|user| state.person(*user)?.host).count() {
                             0 => {}
@@ -301,6 +305,7 @@ impl App {
             let since = group.away.iter().find(|(away, _)| away == user).map(|&(_, seen)| state.since(seen));
             let (sign, how) = match state.person(*user).and_then(|person| person.route.as_ref()) {
                 _ if state.model.me() == Some(*user) => ('●', "you".to_owned()),
+                _ if group.waits_for_room && !group.members.contains(user) => ('○', String::new()),
                 _ if since.is_some() => ('○', since.unwrap_or_default()),
                 _ if group.absent.contains(user) => ('○', "away".to_owned()),
                 Some(Route::Lost(_)) => ('○', "silent".to_owned()),
@@ -318,7 +323,8 @@ impl App {
         let mut rows = vec![(Line::raw(" Here").dim(), Some(Action::Details))];
         for user in here.iter().chain(&away) {
             if away.first() == Some(user) && !group.away.is_empty() {
-                rows.extend([(Line::default(), None), (Line::raw(" Away since").dim(), None)]);
+                let heading = if group.waits_for_room { " Not with you" } else { " Away since" };
+                rows.extend([(Line::default(), None), (Line::raw(heading).dim(), None)]);
             }
             rows.push(row(user));
             if let Some(host) = state.person(*user).and_then(|it| it.host) {

@@ -15,7 +15,7 @@ import { notifications } from './settings.js';
 import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, report, run, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 import { open } from './view.js';
-import { listed } from './words.js';
+import { capitalised, listed } from './words.js';
 
 /** @import { Notice } from './notices.js' */
 /** @import { Item, MaybeItem } from './sheet.js' */
@@ -53,8 +53,9 @@ function aboutGroup(chat) {
     field('Group name', { value: group.title ?? '', placeholder: titleOf(chat) }, (title) => command(`!topic ${title}`, chat)),
     heading(`${group.members.length} online · ${group.is_secret ? 'by invitation' : 'open to all'}`),
     ...[...group.members].sort().map((user) => member(chat, user)),
-    away.length > 0 && heading('Away'),
+    away.length > 0 && heading(group.waits_for_room ? 'Not with you' : 'Away'),
     ...away.map((user) => member(chat, user)),
+    group.room !== null && paragraph(`${capitalised(group.room)}.`, 'soft'),
     !me.host && [...group.members, ...away].some(visitorMark) && readersThroughVisitors(),
     !me.host && action('Invite', () => invite(chat)),
   ];
@@ -112,6 +113,7 @@ function member(chat, user) {
 
 /** @type {(chat: string, user: string) => string} */
 function absence(chat, user) {
+  if (groupOf(chat)?.waits_for_room) return '';
   const [, seen] = groupOf(chat)?.away.find(([away]) => away === user) ?? [];
   if (seen === undefined) return personOf(user)?.route?.kind === 'lost' ? 'not responding' : '';
   const then = new Date(seen / 1000);

@@ -49,6 +49,7 @@ function readersOf(chat) {
   if (!group?.members.length) return isJoining(chat) ? 'joining …' : 'you are not in this group';
   const access = group.is_secret ? 'by invitation' : 'open to all';
   if (group.membership === 'invited') return `invitation pending · ${access}`;
+  if (group.waits_for_room) return `waiting for room · ${access}`;
   const silent = scene.notices.flatMap((notice) => (notice.kind === 'peer_suspected' && notice.chat === chat ? notice.user ?? [] : []));
   return listed([[...group.members].sort().map(named).join(', '), those(silent, 'not responding'), those(awayFrom(group), 'away'), access]);
 }
@@ -88,6 +89,7 @@ export function welcome() {
   if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
   if (!group?.members.length) return empty(`You are not in ${titled(chat)}`, 'Join it to read and write here.', BEGINNINGS[1]);
   if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does. If someone was removed since, you need a new invitation.');
+  if (group.waits_for_room) return empty('The group is full', 'You get in automatically when one of its ten connected members goes.');
   return empty('No one else is here', 'Invite your friends, or write something for them to find.', ['Invite', () => invite(view.chat)]);
 }
 

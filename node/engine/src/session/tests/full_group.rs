@@ -141,3 +141,14 @@ fn a_second_computer_is_told_once_someone_else_has_the_place_of_the_first() {
     world.pass(60 * SECOND);
     assert_eq!((connected(&world, laptop), times_told(&world, laptop)), (1, 1));
 }
+
+#[test]
+fn screens_say_how_many_can_be_connected_and_who_waits() {
+    let mut world = ten(SECRET_AMONG_PEERS);
+    let late = displaced(&mut world);
+    let [inside, outside] =
+        [0, late].map(|node| open(&mut world, node, "#camp").conversations.remove(0).group.unwrap());
+    assert!(inside.room.unwrap().starts_with("10 connected, 1 away; ten members can be connected at once"));
+    assert!(outside.room.unwrap().starts_with("the group is full; you get in"));
+    assert_eq!((inside.waits_for_room, outside.waits_for_room), (false, true));
+}

@@ -1,6 +1,9 @@
 //! What the everyday screens leave out, and where the user finds it.
 
+use decury::endpoint::Reached;
+use decury_model::MemberSummary;
 use decury_model::PeopleNotice;
+use decury_model::roster::AwayMember;
 use decury_model::timeline::Flag;
 use ratatui::style::{Color, Modifier};
 
@@ -146,4 +149,30 @@ fn people_nearby_are_in_the_list_and_are_no_news() {
     stage.hears(SessionEvent::Nearby { users: vec![user("bob")], groups: Vec::new() });
     stage.shows("\n bob ");
     stage.lacks("nearby");
+}
+
+#[test]
+fn a_list_of_members_explains_the_limit_and_calls_no_one_away_who_may_be_connected() {
+    let mut stage = Stage::after(0);
+    let (camp, names) =
+        ("camp".parse().unwrap(), Vec::from_iter((1..12).map(|number| user(&format!("n{number}")))));
+    let list = |connected: usize| SessionEvent::Members {
+        re: Some(99),
+        group: camp,
+        members: names[..connected].iter().map(|&name| MemberSummary::new(name, Reached::Direct)).collect(),
+        away: names[connected..].iter().map(|&name| AwayMember { name, last_seen: 7 }).collect(),
+    };
+    stage.resize(100, 30);
+    stage.hears(list(10));
+    stage.shows("n11 (away since 7)");
+    stage.shows("10 connected, 1 away; ten members can be connected at once");
+    stage.is_told(Notice::MergeRefused { group: camp });
+    stage.hears(list(1));
+    stage.shows("n11 (not with you)");
+    stage.key(KeyCode::Escape);
+    stage.camp().waits_for_room = true;
+    stage.camp().away.push((user("eve"), 7));
+    stage.settle();
+    stage.shows("#camp · waiting for room");
+    stage.shows("Not with you");
 }
