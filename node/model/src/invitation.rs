@@ -83,7 +83,7 @@ pub enum BadInvitation {
 impl Invitation {
     /// Creates an invitation from a node that is in the group.
     ///
-    /// `addresses` are the node's own ones, and `tracker` is the one that it is signed in at.
+    /// `addresses` are the node's own ones, and `tracker` is the one that it uses, even if that is out of reach now.
     pub fn new(
         inviter: Incarnation,
         (group, order, key): (GroupName, Order, Option<GroupKey>),

@@ -31,9 +31,17 @@ impl TrackerClient {
         }
     }
 
+    /// Returns the tracker to name to other users: the one that this node is signed in at, or else the first configured one.
+    ///
+    /// Among those, one on another computer is preferred, since a loopback address means nothing to others.
+    pub fn recommended_tracker(&self) -> Option<SocketAddr> {
+        let configured = self.config.trackers.iter().copied();
+        self.tracker().or(configured.min_by_key(|tracker| tracker.ip().is_loopback()))
+    }
+
     /// Returns the key that this tracker must have, unless it gets a new one at each start.
     pub fn pinned_key(&self) -> Option<TrackerKey> {
-        self.config.known_trackers.expected(self.tracker()?)
+        self.config.known_trackers.expected(self.recommended_tracker()?)
     }
 
     /// Signs in at the next tracker, if there are several.

@@ -49,10 +49,22 @@ impl TrackerClient {
         if let TokenState::Needed(token) = open.token { Some(token) } else { None }
     }
 
+    /// Returns the token to pass on with the recommended tracker. One that is out of reach cannot say whether it is closed.
+    pub fn recommended_token(&self) -> Option<TrackerToken> {
+        if self.tracker().is_some() {
+            self.needed_token()
+        } else {
+            self.token_for(self.recommended_tracker())
+        }
+    }
+
+    fn token_for(&self, tracker: Option<SocketAddr>) -> Option<TrackerToken> {
+        self.tokens.given.or_else(|| self.tokens.introduced.get(&tracker?).copied())
+    }
+
     /// Begins a connection to a tracker whose key is accepted: proves the token, if both sides have any, and signs in.
     pub(super) fn greet(&mut self, now: Instant) {
-        let token = self.tokens.given.or_else(|| self.tokens.introduced.get(&self.address()?).copied());
-        if let Some(token) = token {
+        if let Some(token) = self.token_for(self.address()) {
             let number = self.number();
             if let TrackerLink::Open(open) = &mut self.link
                 && open.frames.shares(ACCESS)

@@ -531,7 +531,7 @@ impl Core {
 
     /// Returns an invitation to a group that this node is in. It leads to the computer that has the user's place there.
     pub(crate) fn invitation(&self, group: GroupName, order: Order) -> Invitation {
-        let (me, mut tracker) = (self.endpoint.incarnation(), self.tracker.tracker());
+        let (me, mut tracker) = (self.endpoint.incarnation(), self.tracker.recommended_tracker());
         if let (TrackerChoice::Shared, Some(tracker)) = (self.config.tracker_choice, &mut tracker)
             && let Some(own) = most_useful(&self.config.addresses).iter().min_by_key(|own| own.is_ipv6())
         {
@@ -545,7 +545,7 @@ impl Core {
             addresses,
             tracker,
         )
-        .with_tracker_token(self.tracker.needed_token())
+        .with_tracker_token(self.tracker.recommended_token())
         .with_tracker_key(self.tracker.pinned_key())
     }
 

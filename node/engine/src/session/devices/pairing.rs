@@ -32,7 +32,7 @@ fn welcome(core: &Core) -> Welcome {
         |host: &&HostName| matches!(host, HostName::Address(address) if address.ip().is_loopback());
     let trackers =
         core.config.trackers.iter().filter(|host| !is_local(host)).map(HostName::to_string).collect();
-    let token = core.config.tracker_token.or(core.tracker.needed_token()).map(TrackerToken::to_bytes);
+    let token = core.config.tracker_token.or(core.tracker.recommended_token()).map(TrackerToken::to_bytes);
     Welcome { secret: core.letters.user().to_bytes(), trackers, token }
 }
 
