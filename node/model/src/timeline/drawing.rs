@@ -7,6 +7,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{HeldMessage, Reached};
 
+use super::present::Present;
 use super::reported::Reported;
 use super::seen::Seen;
 use super::{
@@ -15,60 +16,14 @@ use super::{
 };
 use crate::markup::{self, Style};
 use crate::mentions::Me;
-use crate::roster::AwayMember;
 use crate::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::rows::{Key, Receipt, Unread};
 use crate::screen_names::{is_hashed_group, isolated};
-use crate::{
-    AlertRules, Chat, FileOffer, FileReport, GroupSummary, MemberSummary, Names, ScreenNames, Text, Title,
-};
+use crate::{Chat, FileOffer, FileReport, GroupSummary, Text, Title};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
 const HELD_RUNS: usize = 3;
-
-/// What the session knows at this moment.
-#[derive(Debug)]
-pub struct Present {
-    /// The user.
-    pub me: UserName,
-    /// A visitor learns nothing about its host's disk or network.
-    pub is_visitor: bool,
-    /// The display names of known users.
-    pub names: Names,
-    /// What screens call people and groups.
-    pub screen_names: ScreenNames,
-    /// The same without strangers nearby. Stored lines must not change when a stranger goes.
-    pub lasting_names: ScreenNames,
-    /// A member of each open group in reach.
-    pub nearby_members: BTreeMap<GroupName, UserName>,
-    /// The user's choices of notifications.
-    pub alerts: AlertRules,
-    /// The users whose messages are hidden.
-    pub blocked: Vec<UserName>,
-    /// The users with whom a code was compared.
-    pub verified: BTreeSet<UserName>,
-    /// The marked names that keys had before the user accepted them, each with the handle of its person.
-    pub former_names: BTreeMap<UserName, UserName>,
-    /// The handles that lead to retired keys.
-    pub retired: BTreeSet<UserName>,
-    /// The keys that claim a known person's place. A question stands for each, so no list offers it as a new person.
-    pub claims: BTreeSet<UserName>,
-    /// The host of each visitor.
-    pub hosts: BTreeMap<UserName, UserName>,
-    /// The user's state in each group.
-    pub groups: BTreeMap<GroupName, Membership>,
-    /// Their stored titles. Events tell a title only after the group was joined.
-    pub titles: BTreeMap<GroupName, Title>,
-    /// The members in each group's view.
-    pub members: BTreeMap<GroupName, Vec<MemberSummary>>,
-    /// The members who are expected back in each group.
-    pub away: BTreeMap<GroupName, Vec<AwayMember>>,
-    /// The messages that each group holds back.
-    pub held: BTreeMap<GroupName, Vec<HeldMessage>>,
-    /// The members that lack the followed messages.
-    pub lacking: Vec<(MessageId, UserName, Receipt)>,
-}
 
 /// A message of the user that is not stored yet.
 #[derive(Clone, Debug)]
@@ -114,7 +69,7 @@ impl Drawing<'_> {
                 .extend(message.reactions.iter().flat_map(|(_, users)| users).chain(message.receipts.keys()));
         }
         // Questions and visitors refer to people who may be in no conversation.
-        let notices = reported.notices.shown(&present.names, &present.screen_names, present.is_visitor);
+        let notices = reported.notices.shown(present);
         users.extend(notices.iter().filter(|it| it.knock.is_none()).filter_map(|it| it.user));
         users.extend(Vec::from_iter(users.iter().filter_map(|user| present.hosts.get(user).copied())));
         let nearby = reported.nearby_groups.iter().filter(|group| !present.groups.contains_key(&group.name));

@@ -20,6 +20,7 @@ mod item;
 pub mod lines;
 mod overview;
 pub mod presence;
+mod present;
 mod reported;
 mod seen;
 pub mod standing;
@@ -33,9 +34,10 @@ use std::time::Duration;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 
-pub use drawing::{Pending, Present};
+pub use drawing::Pending;
 pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing};
+pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
 use crate::journal_record::StoreTrouble;

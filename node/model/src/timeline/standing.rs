@@ -3,10 +3,8 @@
 use decury::base::id::GroupName;
 
 use super::overview::Standing;
-use crate::{
-    Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, ScreenNames,
-    SessionEvent,
-};
+use super::present::Present;
+use crate::{Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice, SessionEvent};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -56,7 +54,8 @@ impl StandingNotices {
     }
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
-    pub(super) fn shown(&self, names: &Names, screen: &ScreenNames, is_visitor: bool) -> Vec<Standing> {
+    pub(super) fn shown(&self, present: &Present) -> Vec<Standing> {
+        let Present { names, screen_names: screen, is_visitor, .. } = present;
         let is_for_all = |it: &Notice| {
             matches!(
                 it,
@@ -89,13 +88,21 @@ impl StandingNotices {
             choices: notice.buttons(names, screen),
             page_text: notice.for_page(names, screen),
         };
-        self.notices.iter().filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
+        let holding = self.notices.iter().filter(|it| holds(&it.notice, present));
+        holding.filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
     }
 
     /// Returns the events that have reported the notices.
     pub fn events(&self) -> impl Iterator<Item = (u64, SessionEvent)> {
         self.notices.iter().map(|one| (one.at, SessionEvent::Notice { re: None, notice: one.notice.clone() }))
     }
+}
+
+/// Whether the present still has the state of a notice. No event says that a user out of reach has quit.
+fn holds(notice: &Notice, present: &Present) -> bool {
+    let Notice::Unreachable { group, user, .. } = notice else { return true };
+    let mut members = present.members.get(group).into_iter().flatten();
+    members.any(|member| member.name == *user && member.obstacle.is_some())
 }
 
 /// Whether a notice reports a state whose end an event shows.

@@ -348,6 +348,14 @@ impl Core {
         self.events.len()
     }
 
+    /// Returns the notices that are not reported yet.
+    pub(crate) fn queued_notices(&self) -> impl Iterator<Item = &Notice> {
+        self.events.iter().filter_map(|(_, event)| match event {
+            SessionEvent::Notice { notice, .. } => Some(notice),
+            _ => None,
+        })
+    }
+
     /// Starts to accept input. [`SessionEvent::Ready`] comes first. Returns the earlier events, for [`Core::requeue`].
     pub(crate) fn start(&mut self, tracker: Option<SocketAddr>) -> VecDeque<(u64, SessionEvent)> {
         let (user, key) = (self.config.name, self.me);

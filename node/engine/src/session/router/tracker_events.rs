@@ -66,9 +66,14 @@ impl Session {
         self.sign_in.signed_in_before = true;
         self.addresses.observe(&mut self.core, observed);
         self.adoption.handle_signed_in(&mut self.core);
-        match self.core.phase {
-            SessionPhase::Starting { .. } => self.start(Some(tracker)),
-            _ => self.core.notice(None, Notice::TrackerBack { tracker, first }),
+        let is_starting = matches!(self.core.phase, SessionPhase::Starting { .. });
+        if is_starting {
+            self.start(Some(tracker));
+        }
+        // Earlier notices follow `Ready`, so that cannot end one which says that the node is not signed in.
+        let is_refusal = |it: &Notice| matches!(it, Notice::TrackerFull { .. } | Notice::SignedInElsewhere);
+        if !is_starting || self.core.queued_notices().any(is_refusal) {
+            self.core.notice(None, Notice::TrackerBack { tracker, first });
         }
         self.sleep.handle_timeout(&mut self.core);
         self.groups.handle_signed_in(&mut self.core);

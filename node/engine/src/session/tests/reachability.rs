@@ -242,3 +242,14 @@ fn a_path_that_drops_large_datagrams_is_named_once_and_the_tracker_relays() {
     world.pass(SECOND);
     assert_eq!(world.nodes[1].texts().last(), Some(&long.to_uppercase()));
 }
+
+#[test]
+fn screens_stop_calling_a_user_unreachable_who_has_quit() {
+    let mut world = apart();
+    let kinds = |world: &mut SessionWorld| {
+        Vec::from_iter(super::timeline::open(world, 0, "#lobby").notices.iter().map(|notice| notice.kind))
+    };
+    assert_eq!(kinds(&mut world), ["unreachable"]);
+    super::quit(&mut world, 1);
+    assert_eq!(kinds(&mut world), [""; 0]);
+}

@@ -159,3 +159,13 @@ fn a_joiner_waits_for_distant_members_that_a_tracker_or_an_invitation_names() {
         assert_eq!(first_view(&joined).1, 2);
     }
 }
+
+#[test]
+fn a_tracker_that_was_full_for_a_moment_at_the_start_leaves_no_standing_notice() {
+    let mut world = SessionWorld::with(&[]);
+    let ann = world.add("ann", true);
+    let full = decury_model::Notice::TrackerFull { tracker: super::tracker_address() };
+    world.nodes[ann].session.core.notice(None, full);
+    world.wait(ann, |event| is_notice(event, "tracker_back"));
+    assert_eq!(super::timeline::open(&mut world, ann, "#lobby").notices, []);
+}

@@ -1,0 +1,54 @@
+//! The state of the session that a scene depends on, beside the store.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::endpoint::HeldMessage;
+
+use super::overview::Membership;
+use crate::roster::AwayMember;
+use crate::rows::Receipt;
+use crate::{AlertRules, MemberSummary, Names, ScreenNames, Title};
+
+/// What the session knows at this moment.
+#[derive(Debug)]
+pub struct Present {
+    /// The user.
+    pub me: UserName,
+    /// A visitor learns nothing about its host's disk or network.
+    pub is_visitor: bool,
+    /// The display names of known users.
+    pub names: Names,
+    /// What screens call people and groups.
+    pub screen_names: ScreenNames,
+    /// The same without strangers nearby. Stored lines must not change when a stranger goes.
+    pub lasting_names: ScreenNames,
+    /// A member of each open group in reach.
+    pub nearby_members: BTreeMap<GroupName, UserName>,
+    /// The user's choices of notifications.
+    pub alerts: AlertRules,
+    /// The users whose messages are hidden.
+    pub blocked: Vec<UserName>,
+    /// The users with whom a code was compared.
+    pub verified: BTreeSet<UserName>,
+    /// The marked names that keys had before the user accepted them, each with the handle of its person.
+    pub former_names: BTreeMap<UserName, UserName>,
+    /// The handles that lead to retired keys.
+    pub retired: BTreeSet<UserName>,
+    /// The keys that claim a known person's place. A question stands for each, so no list offers it as a new person.
+    pub claims: BTreeSet<UserName>,
+    /// The host of each visitor.
+    pub hosts: BTreeMap<UserName, UserName>,
+    /// The user's state in each group.
+    pub groups: BTreeMap<GroupName, Membership>,
+    /// Their stored titles. Events tell a title only after the group was joined.
+    pub titles: BTreeMap<GroupName, Title>,
+    /// The members in each group's view.
+    pub members: BTreeMap<GroupName, Vec<MemberSummary>>,
+    /// The members who are expected back in each group.
+    pub away: BTreeMap<GroupName, Vec<AwayMember>>,
+    /// The messages that each group holds back.
+    pub held: BTreeMap<GroupName, Vec<HeldMessage>>,
+    /// The members that lack the followed messages.
+    pub lacking: Vec<(MessageId, UserName, Receipt)>,
+}
