@@ -79,6 +79,18 @@ pub fn parse_in(line: &str, chat: Chat, reply_to: Option<MessageId>, names: &Nam
         (Command::Send { group: None, text }, _) => {
             return Some(message_in(chat, reply_to.map(MessageRef::Id), text.clone()));
         }
+        // The user has named neither the group nor the message, so the session must see whether a private one may be meant.
+        (
+            Command::Reply { group: None, to: to @ (MessageRef::LatestOf(_) | MessageRef::Last), text },
+            Chat::Group(_),
+        ) => {
+            let response = Response::GroupReply { text: text.clone(), names_group: false };
+            return Some(Command::People(PeopleCommand::Respond {
+                chat: Some(chat),
+                message: Some(*to),
+                response,
+            }));
+        }
         (Command::Reply { group: None, to, text }, _) => {
             return Some(message_in(chat, Some(*to), text.clone()));
         }

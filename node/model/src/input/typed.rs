@@ -71,9 +71,11 @@ pub fn text_for(command: &Command, chat: Chat) -> Option<&Bytes> {
             (group.map(Chat::Group) == Some(chat)).then_some(text)
         }
         Command::Private { to, text } => (Chat::User(*to) == chat).then_some(text),
-        Command::People(PeopleCommand::Respond { chat: its, response: Response::Reply(text), .. }) => {
-            (*its == Some(chat)).then_some(text)
-        }
+        Command::People(PeopleCommand::Respond {
+            chat: its,
+            response: Response::Reply(text) | Response::GroupReply { text, .. },
+            ..
+        }) => (*its == Some(chat)).then_some(text),
         _ => None,
     }
 }

@@ -128,7 +128,7 @@ export function refused(entry, error) {
     notice({ kind: 'question', text: warning, choices: [!me.host && ['Join', instead(`!j ${text}`, {})], send] });
   } else if (send && (error.code === 'looks_like_command' || (how.pasted && error.code === 'bad_command'))) {
     notice({ kind: 'question', text: error.text, choices: [send] });
-  } else if (text.startsWith('!')) {
+  } else if (/^[!/]/.test(text)) {
     // A user who types commands gets advice about commands. A typed name keeps its small letters.
     notice({ ...error, user: text.split(/\s+@?/).find((word) => error.text.startsWith(`${word} `)) });
   } else report(error);

@@ -82,13 +82,14 @@ fn not_found(core: &Core, message: MessageRef) -> String {
     }
 }
 
-fn is_private(message: MessageRef) -> String {
+fn is_private(message: MessageRef) -> Sentence {
     let (whose, user, named) = match message {
         MessageRef::LatestOf(user) => (format!(" of {user}"), user.to_string(), user.to_string()),
         _ => (String::new(), "USER".to_owned(), "last".to_owned()),
     };
-    format!(
-        "the latest message{whose} is private; answer with !p {user}, or name the group: !re #GROUP {named}"
+    Sentence::advising(
+        format!("the latest message{whose} is private"),
+        format!("answer with !p {user}, or name the group: !re #GROUP {named}"),
     )
 }
 

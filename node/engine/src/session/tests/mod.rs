@@ -9,6 +9,7 @@ mod files;
 mod foreign_traffic;
 mod full_group;
 mod groups;
+mod guards;
 mod invitation;
 mod journal;
 mod keep;

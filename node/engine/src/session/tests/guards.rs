@@ -1,0 +1,38 @@
+//! Tests that a line which is typed in an open conversation has the guards of line mode.
+
+use decury_model::input::typed::Typed;
+
+use super::people::{ANN, BOB, camp};
+use super::stories::{stored, write};
+use super::world::{SessionWorld, group};
+use super::*;
+
+/// Types a line in #camp, on the screen that owns the input or on one beside it. Returns the first answer.
+fn type_in_camp(world: &mut SessionWorld, is_aside: bool, text: &str) -> SessionEvent {
+    let chat = Some(decury_model::Chat::Group(group("camp")));
+    let typed = Typed { text, chat, reply_to: None, is_pasted: false, is_text: false };
+    let command = typed.command(world.nodes[ANN].session.names()).unwrap();
+    let mut line = 1_000 + world.nodes[ANN].events.len() as u64;
+    if is_aside {
+        world.nodes[ANN].session.submit_aside(world.now, InputLine { re: Some(line), command });
+    } else {
+        line = world.submit(ANN, command);
+    }
+    world.pass(SECOND);
+    world.wait(ANN, |event| answered(event) == Some(line))
+}
+
+#[test]
+fn the_answer_to_a_private_question_is_not_posted_in_the_open_group() {
+    for is_aside in [false, true] {
+        let mut world = camp();
+        write(&mut world, BOB, ["hello"]);
+        assert_eq!(code(&type_in_camp(&mut world, is_aside, "/r bob hi")), None);
+        write(&mut world, BOB, ["!p ann what is the code?"]);
+        for line in ["/r bob 4711", "!re last 4711"] {
+            assert_eq!(code(&type_in_camp(&mut world, is_aside, line)), Some(ErrorCode::BadCommand));
+        }
+        assert_eq!(code(&type_in_camp(&mut world, is_aside, "/r #camp bob later")), None);
+        assert_eq!(stored(&mut world, BOB, "#camp"), ["hello", "hi", "later"]);
+    }
+}
