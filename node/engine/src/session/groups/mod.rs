@@ -35,6 +35,8 @@ pub(crate) struct Groups {
     current_user: Option<UserName>,
     /// The conversation that the user's last text went to, if that is another than the current one.
     pub(crate) written_to: Option<Chat>,
+    /// The same for the screens beside the input.
+    pub(crate) written_aside: Option<Chat>,
     /// The latest line that has asked for another current group. Earlier ones that still wait no longer decide that.
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.
@@ -139,7 +141,7 @@ impl Groups {
 
     /// Notes that this line is about to ask for another current group.
     pub(crate) fn begin_choice(&mut self, re: Option<u64>) {
-        (self.chosen_by, self.is_chosen, self.written_to) = (re, false, None);
+        (self.chosen_by, self.is_chosen) = (re, false);
     }
 
     /// Makes no group current unless that line has chosen one: whatever has stopped it, the next lines are not meant

@@ -9,8 +9,8 @@ use decury_model::Sentence;
 use decury_model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use decury_model::payload::group_codec;
 use decury_model::{
-    Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, Response,
-    SessionEvent, StoreTask,
+    Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, PeopleCommand,
+    Response, SessionEvent, StoreTask,
 };
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
@@ -28,16 +28,7 @@ impl Session {
     /// Call this only while [`Session::wants_input`] returns true.
     pub fn submit(&mut self, now: Instant, request: InputLine) {
         self.core.now = now;
-        self.groups.written_to = match &request.command {
-            Command::Send { group, .. } | Command::Reply { group, .. } => group.map(Chat::Group),
-            Command::Private { to, .. } => Some(Chat::User(*to)),
-            Command::SendFile { chats, .. } => {
-                let is_meant =
-                    |chat: &Chat| !matches!(chat, Chat::Group(it) if self.core.groups.get(*it).is_none());
-                chats.iter().copied().find(is_meant)
-            }
-            _ => self.groups.written_to,
-        };
+        self.groups.written_to = self.written_after(&request.command, self.groups.written_to);
         if request.command.changes_group() {
             self.groups.begin_choice(request.re);
             self.execute(request);
@@ -46,6 +37,26 @@ impl Session {
             self.execute(request);
         }
         self.settle();
+    }
+
+    /// Returns where the user's last text has gone after a command, unless that is the current conversation.
+    fn written_after(&self, command: &Command, before: Option<Chat>) -> Option<Chat> {
+        match command {
+            Command::Send { group, .. } | Command::Reply { group, .. } => group.map(Chat::Group),
+            Command::Private { to, .. } => Some(Chat::User(*to)),
+            Command::People(PeopleCommand::Respond {
+                chat,
+                response: Response::Reply(_) | Response::GroupReply { .. },
+                ..
+            }) => *chat,
+            Command::SendFile { chats, .. } => {
+                let is_meant =
+                    |chat: &Chat| !matches!(chat, Chat::Group(it) if self.core.groups.get(*it).is_none());
+                chats.iter().copied().find(is_meant)
+            }
+            _ if command.changes_group() => None,
+            _ => before,
+        }
     }
 
     fn execute(&mut self, request: InputLine) {
@@ -141,6 +152,7 @@ impl Session {
         self.core.now = now;
         self.core.is_attended = true;
         self.is_aside = true;
+        self.groups.written_aside = self.written_after(&request.command, self.groups.written_aside);
         self.execute(request);
         self.is_aside = false;
         self.settle();

@@ -159,8 +159,17 @@ impl Session {
         message: Option<MessageRef>,
         response: Response,
     ) {
-        // An edit of a private line must not reach the current group.
-        let chat = chat.or(self.groups.written_to.filter(|_| message.is_none()));
+        // An edit of a private line must reach neither the current group nor an open one.
+        let written = if self.is_aside { self.groups.written_aside } else { self.groups.written_to };
+        let written = written.filter(|_| message.is_none());
+        if let Some(written) = written.filter(|written| chat.is_some_and(|open| open != *written)) {
+            let text = Sentence::advising(
+                format!("your latest message went to {}, so nothing was changed here", String::from(written)),
+                format!("for your latest one here, type {} in the place of last", self.core.config.name),
+            );
+            return self.core.error(re, ErrorCode::BadCommand, text);
+        }
+        let chat = chat.or(written);
         let (message, current) =
             (message.unwrap_or(MessageRef::LatestOf(self.core.config.name)), self.groups.current_chat());
         let chat = if let MessageRef::Id(_) = message { chat } else { chat.or(current) };

@@ -36,3 +36,19 @@ fn the_answer_to_a_private_question_is_not_posted_in_the_open_group() {
         assert_eq!(stored(&mut world, BOB, "#camp"), ["hello", "hi", "later"]);
     }
 }
+
+#[test]
+fn the_correction_of_a_private_line_changes_nothing_in_the_open_group() {
+    for is_aside in [false, true] {
+        let mut world = camp();
+        for line in ["helo", "!edit last hello", "!p bob the code is 4711"] {
+            assert_eq!(code(&type_in_camp(&mut world, is_aside, line)), None, "{line}");
+        }
+        for line in ["!edit last the code is 4712", "!unsend last"] {
+            assert_eq!(code(&type_in_camp(&mut world, is_aside, line)), Some(ErrorCode::BadCommand));
+        }
+        assert_eq!(stored(&mut world, BOB, "#camp"), ["hello"]);
+        assert_eq!(code(&type_in_camp(&mut world, is_aside, "!edit ann hello all")), None);
+        assert_eq!(stored(&mut world, BOB, "#camp"), ["hello all"]);
+    }
+}
