@@ -5,11 +5,11 @@ use decury_model::input::suggest::meant;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::rows::Key;
 use decury_model::timeline::Membership;
-use decury_model::{Chat, Command, ErrorCode, Names, Text};
+use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response};
 
 use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
-use super::requests::Asked;
+use super::requests::{Asked, Entered};
 use super::viewport::Viewport;
 use super::{App, Output, Purpose, details, menus};
 use crate::line_editor::line_history::LINE_MAX;
@@ -258,12 +258,36 @@ impl App {
             }
             command => {
                 let hint = meant(draft).filter(|_| is_message && !is_pasted);
+                let entered =
+                    Entered { chat, line: draft.to_owned(), purpose: self.purpose.clone(), is_pasted };
                 self.put_aside();
-                self.submit(command);
+                if has_text(&command) {
+                    self.requests.ask(Asked::Text(entered), command);
+                } else {
+                    self.submit(command);
+                }
+                if is_message {
+                    self.state.viewport.follow();
+                }
                 if let Some(hint) = hint {
                     self.say(hint);
                 }
             }
+        }
+    }
+
+    /// Returns a refused line to the input of its conversation. If the user has typed on there, ↑ recalls it.
+    pub(super) fn give_back(&mut self, Entered { chat, line, mut purpose, is_pasted }: Entered) {
+        // The draft that an edit had displaced has come back already.
+        if let Some(Purpose::Edit(_, former)) = &mut purpose {
+            former.clear();
+        }
+        if self.state.open != chat {
+            self.drafts.entry(chat).or_insert((line, purpose));
+        } else if self.draft.text().is_empty() && self.purpose.is_none() {
+            self.draft.replace(&line);
+            self.draft.is_pasted = is_pasted;
+            self.purpose = purpose;
         }
     }
 
@@ -276,8 +300,6 @@ impl App {
 
     pub(super) fn submit(&mut self, command: Command) {
         let opened = command.destination();
-        let written =
-            if let Command::Private { to, .. } = command { Some(Chat::User(to)) } else { self.state.open };
         // The next lines are not meant for this conversation, even if the change fails.
         if command.changes_group() {
             // Only the answer says whether the user is in that group already, or in another one of its name.
@@ -294,13 +316,6 @@ impl App {
             }
             self.state.is_joining = true;
             self.requests.ask(Asked::Change(chat), command);
-        } else if let Some((chat, text)) =
-            written.and_then(|chat| Some((chat, text_for(&command, chat)?.clone())))
-        {
-            self.requests.ask(Asked::Text(chat, Text::plain(text).safe().into_owned()), command);
-            if self.state.open == Some(chat) {
-                self.state.viewport.follow();
-            }
         } else {
             if command == Command::Quit {
                 self.begin_quitting();
@@ -321,6 +336,19 @@ impl App {
         }
         self.is_quitting = true;
         self.flash = None;
+    }
+}
+
+/// Whether a command carries words that the user would have to type again.
+fn has_text(command: &Command) -> bool {
+    match command {
+        Command::People(PeopleCommand::Respond { response, .. }) => {
+            matches!(
+                response,
+                Response::Reply(_) | Response::GroupReply { .. } | Response::Amend(Change::Edit(_))
+            )
+        }
+        _ => matches!(command, Command::Send { .. } | Command::Reply { .. } | Command::Private { .. }),
     }
 }
 

@@ -82,10 +82,8 @@ impl App {
                     self.refill();
                 }
             }
-            (Asked::Text(chat, text), SessionEvent::Error { .. }) => {
-                if self.state.open == Some(chat) && self.draft.text().is_empty() {
-                    self.draft.replace(&text);
-                }
+            (Asked::Text(entered), SessionEvent::Error { .. }) => {
+                self.give_back(entered);
                 return false;
             }
             (Asked::Change(chat), SessionEvent::Error { .. }) => {

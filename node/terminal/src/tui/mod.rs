@@ -97,7 +97,7 @@ struct Flash {
 }
 
 /// What the draft is for, beside a new message.
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 enum Purpose {
     Reply(MessageId),
     /// With the draft that the edit has displaced.

@@ -4,16 +4,27 @@ use std::collections::{BTreeMap, VecDeque};
 
 use decury_model::{Chat, Command, InputLine};
 
+use super::Purpose;
+
 /// The purpose of a line. One that has none here is a command of the user, whose answers are shown.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Asked {
     /// The answer does not matter.
     Quiet,
     Search,
-    /// A message of the user, which returns to the input if it is refused.
-    Text(Chat, String),
+    /// A line with a text of the user, which returns to the input if it is refused.
+    Text(Entered),
     /// A join or a switch that has opened this conversation.
     Change(Chat),
+}
+
+/// A line as it was typed, and where.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Entered {
+    pub(super) chat: Option<Chat>,
+    pub(super) line: String,
+    pub(super) purpose: Option<Purpose>,
+    pub(super) is_pasted: bool,
 }
 
 #[derive(Debug, Default)]

@@ -123,6 +123,31 @@ fn a_message_that_the_node_refuses_returns_to_the_input() {
 }
 
 #[test]
+fn a_refused_line_comes_back_whole_and_for_its_purpose() {
+    let refuse = |stage: &mut Stage| {
+        let re = stage.asked(|command| !matches!(command, Command::Switch { .. }));
+        stage.hears(SessionEvent::Error { re, code: ErrorCode::BadCommand, id: None, text: "no".into() });
+    };
+    for line in ["!re bob hi", "!p bob psst", "!!q", "!edit last better"] {
+        let mut stage = Stage::after(0);
+        stage.types(&format!("{line}\r"));
+        refuse(&mut stage);
+        stage.shows(&format!("#camp> {line}▏"));
+    }
+
+    let mut stage = Stage::after(0);
+    stage.says("bob", "when?");
+    stage.types("\t\r\rat seven\r");
+    stage.ctrl('k');
+    stage.types("op\r");
+    refuse(&mut stage);
+    stage.shows("#ops> ▏");
+    stage.input(Event::Key(KeyEvent::new(KeyCode::Up, Modifiers::ALT)));
+    stage.shows("Reply to bob: when?");
+    stage.shows("#camp> at seven▏");
+}
+
+#[test]
 fn a_chosen_message_is_answered_edited_and_copied() {
     let mut stage = Stage::after(0);
     let (own, bobs) = (stage.says("ann", "at sevne"), stage.says("bob", "when?"));
