@@ -297,6 +297,10 @@ invitation: GroupInvitation | null,
  */
 clock: Record<string, number>,
 /**
+ * The messages above it in the window that its author is known not to have read.
+ */
+crossed: Array<Key>,
+/**
  * How far it has come, if it is the user's own.
  */
 delivery: Delivery | null,

@@ -12,7 +12,7 @@ use super::reported::Reported;
 use super::seen::Seen;
 use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
-    NearbyGroup, Person, Route, Scene, Transfer, Window, lines, presence,
+    NearbyGroup, Person, Route, Scene, Transfer, Window, lines, mark_crossed, presence,
 };
 use crate::markup::{self, Style};
 use crate::mentions::Me;
@@ -249,6 +249,7 @@ impl Drawing<'_> {
                 }
             });
         }
+        mark_crossed(&mut items);
         for Pending { key, text, .. } in self.pending.iter().filter(|it| it.chat == chat && window.has_end) {
             let message = self.message(chat, *me, text, former.get(key).copied());
             items.push(Item { key: *key, at: None, content: Content::Message(message) });
@@ -277,6 +278,7 @@ impl Drawing<'_> {
                 code: line.invitation.to_string(),
             }),
             clock: BTreeMap::new(),
+            crossed: Vec::new(),
             delivery: Some(Delivery::Pending),
             receipts: BTreeMap::new(),
         })

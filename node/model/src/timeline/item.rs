@@ -67,6 +67,8 @@ pub struct Message {
     /// How many messages of each member its author had read in its view. Empty in `fifo` and in private.
     #[ts(type = "Record<string, number>")]
     pub clock: BTreeMap<UserName, u64>,
+    /// The messages above it in the window that its author is known not to have read.
+    pub crossed: Vec<Key>,
     /// How far it has come, if it is the user's own.
     pub delivery: Option<Delivery>,
     /// The same for each receiver. The latest messages of other authors name only those who still lack them.

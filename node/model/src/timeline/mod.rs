@@ -9,11 +9,13 @@
 //! | messages, quotes, reactions | the store (`store/rows.rs`) |
 //! | unread counts | the store's read mark, and what was seen beyond it (`timeline/seen.rs`) |
 //! | delivery status | stored ranges of receipts |
+//! | messages that have crossed | their stored clocks (`timeline/crossing.rs`) |
 //! | system lines: joins, departures, titles, removals, gaps | the store; `timeline/lines.rs` and `timeline/presence.rs` choose and word them |
 //! | members, routes, pending and held messages | the session (`router/screens.rs`) |
 //! | notices about a lasting state | `timeline/standing.rs` |
 //! | answers, errors and other notices | events, which are not part of the scene |
 
+mod crossing;
 mod diff;
 mod drawing;
 mod item;
@@ -34,6 +36,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 
+pub use crossing::mark_crossed;
 pub use drawing::Pending;
 pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing};

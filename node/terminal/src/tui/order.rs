@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::rows::Receipt;
-use decury_model::timeline::{Delivery, Flag, Group, Message};
+use decury_model::rows::{Key, Receipt};
+use decury_model::timeline::{Delivery, Group, Message};
 use ratatui::style::Stylize as _;
 use ratatui::text::{Line, Span};
 
@@ -15,22 +15,6 @@ use super::wrap::{colour_of, cut, width, wrap};
 
 const LEGEND: &str = "● wrote  ▶ got it  ○ holds it back  · on its way";
 const FIFO: &str = "In this group, messages do not show what their author had read.";
-
-/// Whether the author of the last message had not read the first one, although both are in one view.
-fn is_crossed(between: &[&Message]) -> bool {
-    let [first, .., last] = between else { return false };
-    let count = |message: &Message, of| message.clock.get(&of).copied();
-    // Clocks begin at zero in each view, and in a new one all have read what came before.
-    let restarts = |(at, message): (usize, &&Message)| {
-        let former = between[..at].iter().rfind(|other| other.author == message.author);
-        (at > 0 && message.flags.contains(&Flag::FirstOfView))
-            || former.is_some_and(|former| count(former, message.author) >= count(message, message.author))
-    };
-    count(last, first.author) < count(first, first.author)
-        && between.iter().all(|message| message.clock.keys().eq(first.clock.keys()))
-        && !between.iter().any(|message| message.flags.contains(&Flag::CaughtUp))
-        && !between.iter().enumerate().any(restarts)
-}
 
 struct Diagram<'a> {
     state: &'a State,
@@ -86,7 +70,8 @@ impl Diagram<'_> {
         // A message reaches a person only after all that this person wrote without having read it.
         let mut late: Vec<(usize, usize, UserName)> = Vec::new();
         for (at, message) in messages.iter().enumerate() {
-            for later in (at + 1..messages.len()).filter(|later| is_crossed(&messages[at..=*later])) {
+            let has_crossed = |later: &usize| messages[*later].crossed.contains(&Key::Message(ids[at]));
+            for later in (at + 1..messages.len()).filter(has_crossed) {
                 late.retain(|(_, its, user)| (*its, *user) != (at, messages[later].author));
                 late.push((later, at, messages[later].author));
             }

@@ -11,40 +11,11 @@ import { excerpt, isolated } from './words.js';
 /** Size of the diagram: its width, the room for the names, and from one message to the next. */
 const [WIDTH, TOP, STEP] = [288, 30, 40];
 
-/** A clock names the members of its view, and starts at zero in each view. */
-const members = ({ clock }) => Object.keys(clock).sort().join();
-
-/**
- * Numbers the views of a conversation's messages. The same members may have a new view, in which all have read the earlier
- * messages. The node marks its first message, or an author's own count begins again.
- * @param {object[]} messages
- * @returns {Map<object, number>}
- */
-function viewsOf(messages) {
-  let [view, names, counts] = [0, '', new Map()];
-  return new Map(messages.filter((message) => hasClock(message) && !isCaughtUp(message)).map((message) => {
-    const { author: from, clock, flags } = message;
-    if (flags.includes('first_of_view') || members(message) !== names || clock[from] <= counts.get(from)) [view, names, counts] = [view + 1, members(message), new Map()];
-    counts.set(from, clock[from]);
-    return [message, view];
-  }));
-}
-
-/** Whether the author of `later` had read `earlier`, which stands above it. */
-function hasRead(views, later, earlier) {
-  // Members that were cut off from each other had read nothing of the other side.
-  if (members(later) !== members(earlier)) return !isCaughtUp(later) || isCaughtUp(earlier) || later.author in earlier.clock;
-  if (later.author === earlier.author || later.clock[earlier.author] >= earlier.clock[earlier.author]) return true;
-  // The view of a message that was caught up on is unknown, and so is whether it crossed another one.
-  return isCaughtUp(later) || views.get(later) !== views.get(earlier);
-}
-
 /** Returns the messages that the author of `picked` had read, and those that crossed it on the way. */
 function relate(all, picked) {
-  const [place, views] = [all.indexOf(picked), viewsOf(all)];
-  const isRead = (message, index) => (index < place ? hasRead(views, picked, message) : hasRead(views, message, picked));
-  const crossing = all.filter((message, index) => hasClock(message) && !isRead(message, index));
-  return { past: all.slice(0, place).filter((message) => !crossing.includes(message)), crossing };
+  const crossing = all.filter(({ key, crossed }) => picked.crossed.includes(key) || crossed.includes(picked.key));
+  const above = isCaughtUp(picked) ? [] : all.slice(0, all.indexOf(picked));
+  return { past: above.filter((message) => !crossing.includes(message) && !isCaughtUp(message)), crossing };
 }
 
 const hasClock = ({ clock }) => Object.keys(clock).length > 0;
@@ -91,12 +62,11 @@ function diagram(all, messages, names, picked) {
   ]);
   const related = picked && relate(all, picked);
   const shown = new Set(related ? [picked, ...related.past, ...related.crossing] : messages);
-  const views = viewsOf(all);
   const ways = messages.map((message, row) => {
     const { key: id, author: from, receipts } = message;
     const arrivals = names.filter((name) => name !== from && name in message.clock).flatMap((name) => {
       // It arrived after whatever this person wrote without having read it.
-      const blind = messages.map((other, index) => index > row && other.author === name && !hasRead(views, other, message)).lastIndexOf(true);
+      const blind = messages.map((other) => other.author === name && other.crossed.includes(id)).lastIndexOf(true);
       const [end, state] = [y(Math.max(row, blind) + 0.3 + (0.4 * Math.abs(x(name) - x(from))) / WIDTH), receipts[name] ?? ''];
       return [
         shape('path', { class: `way ${state}`, d: `M${x(from)} ${y(row)}L${x(name)} ${end}` }),
@@ -129,6 +99,7 @@ function explain(all, picked) {
     crossing.length
       ? `It crossed ${what} on the way: neither author had read the other’s words.`
       : isCaughtUp(picked) ? 'It was written while you were away, so what its author had read is not known here.'
+      : all.slice(0, all.indexOf(picked)).some(isCaughtUp) ? `${named(picked.author)} had read the marked messages above. That is not known for those written while you were away.`
       : `${named(picked.author)} had read everything above when writing this.`,
   ];
 }

@@ -507,3 +507,21 @@ fn a_founders_new_key_leaves_one_conversation_with_her_and_one_group() {
     let remaining = chats(&open(&mut world, BOB, "#camp"));
     assert_eq!(remaining, Vec::from_iter(listed.into_iter().filter(|chat| chat.user() != Some(marked))));
 }
+
+#[test]
+fn a_message_names_those_that_it_has_crossed() {
+    let mut world = camp();
+    world.type_line(ANN, "tea?");
+    world.type_line(BOB, "coffee?");
+    world.pass(SECOND);
+    world.answer(CID, "both");
+    world.pass(SECOND);
+    let scene = open(&mut world, ANN, "#camp");
+    let [tea, coffee, both] =
+        scene.items.iter().filter(|item| item.message().is_some()).collect::<Vec<_>>()[..]
+    else {
+        panic!("{scene:?}")
+    };
+    let crossed = [tea, coffee, both].map(|item| item.message().unwrap().crossed.clone());
+    assert_eq!(crossed, [vec![], vec![tea.key], vec![]]);
+}

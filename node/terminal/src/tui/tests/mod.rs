@@ -209,6 +209,7 @@ impl Stage {
             file: None,
             invitation: None,
             clock: PEOPLE.map(user).map(|name| (name, self.counts.get(&name).copied().unwrap_or(0))).into(),
+            crossed: Vec::new(),
             delivery: (from == "ann").then_some(Delivery::Unknown),
             receipts: BTreeMap::new(),
         };
@@ -290,6 +291,7 @@ impl Stage {
             scene.window =
                 Some(Window { position, has_start: range.start == 0, has_end: range.end == all.len() });
             scene.items = all[range].to_vec();
+            decury_model::timeline::mark_crossed(&mut scene.items);
         }
         let shown = &self.app.state.scene;
         (scene != *shown && std::mem::take(&mut self.wants_update)).then(|| shown.diff(&scene))
