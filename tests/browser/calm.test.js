@@ -34,7 +34,7 @@ test('one list has each person once, by time, and the search marks its words as 
     return page.locator('mark').allTextContents();
   };
   assert.deepEqual(await marks('strasse cafe'), ['CAFÉ', 'Straße']);
-  assert.deepEqual([await marks('lob'), await listed(page)], [[], ['# lobby']]);
+  assert.deepEqual([await marks('LÖB'), await listed(page)], [[], ['# lobby']]);
   assert.deepEqual(await marks('שלום'), ['שָׁלוֹם']);
   assert.equal(await directionOf(page.locator('.hit')), 'rtl');
   await isAccessible(page);

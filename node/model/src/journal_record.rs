@@ -405,6 +405,8 @@ pub struct FoundMessage {
     pub chat: Chat,
     /// The message.
     pub message: HistoryEntry,
+    /// The line that a screen shows of it, in pieces, each with whether it is marked.
+    pub excerpt: Vec<(String, bool)>,
 }
 
 /// Stored messages that exceed a limit which was set after they were stored.

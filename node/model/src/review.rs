@@ -96,7 +96,7 @@ impl HistoryEntry {
 
 impl Text {
     /// Returns the words that stand for the message elsewhere. A list or a notification is no place for a group's key.
-    fn gist(&self) -> Cow<'_, str> {
+    pub(crate) fn gist(&self) -> Cow<'_, str> {
         if let Some(line) = self.invitation() {
             return format!("Invitation to {}", line.screen_name()).into();
         }
@@ -122,7 +122,7 @@ impl Text {
     }
 }
 
-fn without_markup(text: &str) -> String {
+pub(crate) fn without_markup(text: &str) -> String {
     markup::parts(text).into_iter().map(|part| &text[part.range]).collect()
 }
 

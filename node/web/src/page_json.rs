@@ -6,7 +6,7 @@
 
 use decury::base::id::{MessageId, UserName};
 use decury_model::input::command_table;
-use decury_model::journal_record::HistoryEntry;
+use decury_model::journal_record::{FoundMessage, HistoryEntry};
 use decury_model::json_mode::JsonMode;
 use decury_model::line_number::LineNumber;
 use decury_model::markup::{self, Style, StyledPart};
@@ -49,7 +49,12 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
         SessionEvent::Message(arrival) => past(&arrival.message),
         SessionEvent::History { messages, .. } => return with_messages(line, messages.iter().map(past)),
         SessionEvent::Found { messages, .. } => {
-            return with_messages(line, messages.iter().map(|found| past(&found.message)));
+            let with_excerpt = |found: &FoundMessage| {
+                let mut fields = past(&found.message);
+                fields.insert("excerpt".to_owned(), json!(found.excerpt));
+                fields
+            };
+            return with_messages(line, messages.iter().map(with_excerpt));
         }
         SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
             about_message(snapshot, *id, *from, &Text::plain(text.clone()))

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use decury::base::id::MessageId;
 use decury_model::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
 use decury_model::payload::extra::Extra;
-use decury_model::{Amendment, Change, Chat, Sieve, fold, payload};
+use decury_model::{Amendment, Change, Chat, Sieve, fold, payload, timeline};
 use rusqlite::{Connection, Error, Row, params_from_iter};
 
 use super::place::{PLACE, Place, Stretch};
@@ -217,7 +217,8 @@ impl Search {
                 && let Some((_, mut message)) = self.matching(talk, hit.id)?
             {
                 talk.add_quote(&mut message, &self.query.hidden)?;
-                found.push(FoundMessage { chat: talk.chat, message });
+                let excerpt = timeline::excerpt(&message.text, &self.query.words);
+                found.push(FoundMessage { chat: talk.chat, message, excerpt });
             }
         }
         found.reverse();

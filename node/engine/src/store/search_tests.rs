@@ -81,7 +81,8 @@ fn by_definition(db: &Connection, query: &SearchQuery) -> Vec<FoundMessage> {
         for mut message in talk.latest(query.last, &query.hidden, has_all_words).unwrap() {
             at = at.min(message.at);
             talk.add_quote(&mut message, &query.hidden).unwrap();
-            found.push((at, FoundMessage { chat: talk.chat, message }));
+            let excerpt = decury_model::timeline::excerpt(&message.text, &query.words);
+            found.push((at, FoundMessage { chat: talk.chat, message, excerpt }));
         }
     }
     found.sort_by_key(|(at, _)| Reverse(*at));

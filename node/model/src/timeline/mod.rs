@@ -18,6 +18,7 @@
 mod crossing;
 mod diff;
 mod drawing;
+mod excerpt;
 mod item;
 pub mod lines;
 mod overview;
@@ -38,6 +39,7 @@ use decury::base::time::Instant;
 
 pub use crossing::mark_crossed;
 pub use drawing::Pending;
+pub use excerpt::excerpt;
 pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing};
 pub use present::Present;

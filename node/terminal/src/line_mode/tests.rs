@@ -188,7 +188,11 @@ fn the_history_shows_the_time_of_each_message() {
         SessionEvent::History { re: Some(1), chat: Chat::Group(name("lobby")), messages: vec![] },
         SessionEvent::Found {
             re: None,
-            messages: vec![FoundMessage { chat: Chat::Group(name("ops")), message: past(4, false) }],
+            messages: vec![FoundMessage {
+                chat: Chat::Group(name("ops")),
+                message: past(4, false),
+                excerpt: vec![],
+            }],
         },
         SessionEvent::Found { re: None, messages: vec![] },
     ];

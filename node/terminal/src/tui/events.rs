@@ -76,8 +76,7 @@ impl App {
         match (asked, event) {
             (Asked::Search, SessionEvent::Found { messages, .. }) => {
                 if let Some(Overlay::Menu(menu @ Menu { kind: Kind::Search, .. })) = &mut self.overlay {
-                    menu.items = menus::found(&self.state, messages, &menu.searched);
-                    menu.index = 0;
+                    menus::show_found(&self.state, menu, messages);
                     menu.intro = if messages.is_empty() { "No messages found." } else { "" }.to_owned();
                     self.refill();
                 }
@@ -118,7 +117,9 @@ impl App {
         let is_answer = event.re().is_some();
         match (event, words) {
             (SessionEvent::Found { messages, .. }, None) => {
-                self.show(Menu::new(Kind::Answer, "Found", "", menus::found(&self.state, messages, "")));
+                let mut menu = Menu::new(Kind::Answer, "Found", "", Vec::new());
+                menus::show_found(&self.state, &mut menu, messages);
+                self.show(menu);
             }
             (SessionEvent::History { chat, messages, .. }, None) => {
                 self.switch(*chat);

@@ -8,7 +8,6 @@ use decury_model::{Alerts, Chat, FileState, NoticeChoice, fold};
 use super::details;
 use super::log::summary;
 use super::overlay::{Action, Kind, Menu};
-use super::search::{begins_with_match, excerpt};
 use super::state::{State, away, counted};
 use crate::lists::receipt_line;
 
@@ -77,19 +76,23 @@ pub(super) fn conversations(state: &State, mut listed: Vec<Chat>, query: &str) -
     items
 }
 
-/// Returns the results of a search, the latest first.
-pub(super) fn found(state: &State, messages: &[FoundMessage], query: &str) -> Items {
-    let item = |FoundMessage { chat, message }: &FoundMessage| {
+/// Fills a menu with the results of a search, the latest first.
+pub(super) fn show_found(state: &State, menu: &mut Menu, messages: &[FoundMessage]) {
+    menu.items.clear();
+    menu.marks.clear();
+    menu.index = 0;
+    for FoundMessage { chat, message, excerpt } in messages.iter().rev() {
         let time = state.local(message.text.written_at.unwrap_or(message.at)).strftime("%e %b %H:%M");
         let sign = if matches!(chat, Chat::User(_)) { "@" } else { "" };
-        let (author, mut text) = message.quote().said?;
-        if !begins_with_match(&text, query) {
-            text = excerpt(&message.text.safe(), query).unwrap_or(text);
+        let mut label = format!("{time} {sign}{} {}: ", state.label(*chat), state.name(message.from));
+        let mut marks = Vec::new();
+        for (piece, is_marked) in excerpt {
+            marks.extend(is_marked.then_some(label.len()..label.len() + piece.len()));
+            label += piece;
         }
-        let label = format!("{time} {sign}{} {}: {text}", state.label(*chat), state.name(author));
-        Some((label, Action::Jump(*chat, message.id)))
-    };
-    messages.iter().rev().filter_map(item).collect()
+        menu.items.push((label, Action::Jump(*chat, message.id)));
+        menu.marks.push(marks);
+    }
 }
 
 pub(super) fn reactions(state: &State, id: MessageId, typed: &str) -> Items {

@@ -25,7 +25,6 @@ mod order;
 mod overlay;
 mod picture;
 mod requests;
-mod search;
 mod state;
 pub mod threads;
 mod upkeep;

@@ -1,5 +1,6 @@
 //! What covers the conversation for a moment: a text, a menu, or a QR code.
 
+use std::ops::Range;
 use std::path::PathBuf;
 
 use decury::base::id::{MessageId, UserName};
@@ -9,11 +10,11 @@ use decury_model::{Chat, PassPhrase};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Position, Rect};
 use ratatui::style::{Color, Stylize as _};
-use ratatui::text::{Line, Text};
+use ratatui::text::{Line, Span, Text};
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget as _};
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::picture::Link;
-use super::search::marked;
 use super::wrap::{cut, draw_row, row_width, width, wrap};
 
 /// The columns of the text beside a QR code.
@@ -130,6 +131,8 @@ pub(super) struct Menu {
     /// The query that the node was last asked for.
     pub(super) searched: String,
     pub(super) items: Vec<(String, Action)>,
+    /// The bytes of each item's label that a search has found.
+    pub(super) marks: Vec<Vec<Range<usize>>>,
     pub(super) index: usize,
 }
 
@@ -140,8 +143,8 @@ impl Menu {
         intro: impl Into<String>,
         items: Vec<(String, Action)>,
     ) -> Menu {
-        let (query, searched) = Default::default();
-        Menu { kind, title: title.into(), intro: intro.into(), query, searched, items, index: 0 }
+        let (query, searched, marks) = Default::default();
+        Menu { kind, title: title.into(), intro: intro.into(), query, searched, items, marks, index: 0 }
     }
 
     pub(super) fn takes_text(&self) -> bool {
@@ -172,8 +175,9 @@ impl Menu {
         let room = usize::from(inner.height).saturating_sub(rows.len()).max(1);
         let shown = self.items.iter().enumerate().skip((self.index + 1).saturating_sub(room)).take(room);
         for ((at, (label, action)), area) in shown.zip(inner.rows().skip(rows.len())) {
-            let text = format!("{} {}", if at == self.index { '▸' } else { ' ' }, cut(label, columns - 2));
-            let row = marked(&text, &self.searched);
+            let label = cut(label, columns - 2);
+            let mut row = Line::raw(if at == self.index { "▸ " } else { "  " });
+            row.extend(marked(&label, self.marks.get(at).map_or(&[], Vec::as_slice)));
             draw_row(&if at == self.index { row.reversed() } else { row }, area, buffer);
             areas.clicks.push((area, action.clone()));
         }
@@ -260,4 +264,12 @@ fn code(buffer: &mut Buffer, words: &str, text: &str, shows_text: bool, areas: &
     let rest = format!("\n{words}\n\nTab     show as text\nCtrl-Y  copy\nEsc     close");
     let area = Rect { x: area.width + 2, width: beside as u16, ..screen };
     Text::from(wrap(&[rest.into()], beside.min(60), 0)).render(area, buffer);
+}
+
+/// Returns the characters of a label, of which the marked ones stand out.
+fn marked<'a>(label: &'a str, marks: &'a [Range<usize>]) -> impl Iterator<Item = Span<'a>> {
+    label.grapheme_indices(true).map(|(at, character)| match marks.iter().any(|mark| mark.contains(&at)) {
+        true => character.bold().underlined(),
+        false => Span::raw(character),
+    })
 }

@@ -2,7 +2,7 @@
 
 import { $, make } from './dom.js';
 import { avatar, nameOf } from './names.js';
-import { folded } from './words.js';
+import { beginsWith } from './words.js';
 
 /** @type {HTMLTextAreaElement} */
 const line = $('#line');
@@ -44,7 +44,7 @@ export function completeMentions(members) {
   line.addEventListener('input', () => {
     const start = typed();
     /** @param {string} user */
-    const fits = (user) => [user, ...nameOf(user).split(' ')].some((word) => folded(word).startsWith(folded(start ?? '')));
+    const fits = (user) => [user, ...nameOf(user).split(' ')].some((word) => beginsWith(word, start ?? ''));
     // After a whole name, Enter sends.
     offer(start === undefined || members().some((user) => user === start || nameOf(user) === start) ? [] : members().filter(fits).sort());
   });

@@ -1,24 +1,19 @@
 // The search above the list. It asks the node as the user types, and shows the messages with the words marked.
 
 import { $, make, update } from './dom.js';
-import { fileInWords } from './files.js';
 import { ask, isConnected } from './link.js';
-import { plainEvent } from './markup.js';
 import { titleOf } from './names.js';
 import { personOf } from './scene.js';
 import { entry, speaker } from './sidebar.js';
 import { briefTime } from './times.js';
 import { draw, open, showList } from './view.js';
-import { boundary, capitalised, direction, excerpt, folded, isolated, splitAtWords } from './words.js';
+import { capitalised, direction, isolated } from './words.js';
 
 /** @import { Failure, NodeEvent } from './link.js' */
 /** @import { Item } from './sheet.js' */
 
 /** The node finds this many messages at most. */
 const FOUND_MAX = 50;
-/** The characters of a result before its first hit, and in all. */
-const LEAD = 16;
-const LENGTH = 160;
 /** Results that stay on the screen are renewed, because a message may be edited or deleted. */
 const FRESH_MS = 5000;
 /** @type {{ words: string[], messages: NodeEvent[], failure?: Failure, at: number }} */
@@ -30,7 +25,7 @@ let found = NOTHING;
 /** One search is under way at most. The next one has all that was typed meanwhile. */
 let isAsking = false;
 
-export const soughtWords = () => folded(input.value).split(/\s+/).filter(Boolean);
+export const soughtWords = () => input.value.split(/\s+/).filter(Boolean);
 
 export function beginSearch() {
   showList();
@@ -77,50 +72,18 @@ function outcome(isAnswered) {
 /** @type {(message: NodeEvent) => Item} */
 function result(message) {
   const { id, from, group, with: user } = message;
+  /** @type {[text: string, isMarked: boolean][]} */
+  const pieces = message.excerpt;
   const chat = group ? `#${group}` : `@${user}`;
   // The scene lacks an author who has left.
   const who = speaker(chat, from, isolated(personOf(from)?.name ?? message.display_name ?? from));
   const create = () => {
-    const text = wordsOf(message);
-    const said = make('small', { class: 'hit', dir: direction(text) }, ...marked(text, found.words));
+    const dir = direction(pieces.map(([text]) => text).join(''));
+    const said = make('small', { class: 'hit', dir }, ...pieces.map(([text, isMarked]) => (isMarked ? make('mark', {}, text) : text)));
     const time = make('small', { class: 'end' }, briefTime(new Date((message.written_at ?? message.at) / 1000)));
     return entry(chat, () => open(chat, id), make('small', { class: 'said' }, make('span', {}, who), said), time);
   };
-  return [JSON.stringify([chat, id, titleOf(chat), who, message.text, found.words]), create];
-}
-
-/**
- * Returns what a message says. The name of a photo shows only if the user has searched for it.
- * @param {NodeEvent} message
- */
-function wordsOf(message) {
-  const { file_name: name, caption = '', invitation } = message;
-  if (invitation) return `Invitation to ${isolated(invitation.name)}`;
-  if (!name) return plainEvent(message);
-  return found.words.some((word) => folded(name).includes(word)) ? `${name} ${caption}` : fileInWords({ name, caption });
-}
-
-/**
- * Returns the part of a text around its first hit, with all hits marked.
- * @type {(text: string, words: string[]) => (string | Element)[]}
- */
-function marked(text, words) {
-  const hit = firstHit(text, words);
-  const start = hit > 2 * LEAD ? boundary(text, hit - LEAD) : 0;
-  const part = excerpt(start ? `…${text.slice(start)}` : text, LENGTH);
-  return splitAtWords(part, words).map((piece, index) => (index % 2 ? make('mark', {}, piece) : piece));
-}
-
-/**
- * Returns where a text first has a word. It goes in overlapping stretches, since splitting 64 KiB would be slow.
- * @type {(text: string, words: string[]) => number}
- */
-function firstHit(text, words) {
-  for (let start = 0; start < text.length; start += 2 * input.maxLength) {
-    const stretch = text.slice(start, start + 3 * input.maxLength);
-    if (words.some((word) => folded(stretch).includes(word))) return start + splitAtWords(stretch, words)[0].length;
-  }
-  return 0;
+  return [JSON.stringify([chat, id, titleOf(chat), who, pieces]), create];
 }
 
 input.oninput = () => {

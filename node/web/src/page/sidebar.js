@@ -10,7 +10,7 @@ import { endSearch, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { briefTime } from './times.js';
 import { open, view } from './view.js';
-import { folded, isRightToLeft } from './words.js';
+import { contains, isRightToLeft } from './words.js';
 
 /** @import { Conversation, NearbyGroup, Person } from 'timeline' */
 /** @import { Item } from './sheet.js' */
@@ -41,7 +41,7 @@ function otherPeople() {
 export function drawSidebar() {
   const words = soughtWords();
   /** @param {string} chat */
-  const fits = (chat) => words.every((word) => folded(titleOf(chat)).replaceAll(' ', '').includes(word));
+  const fits = (chat) => words.every((word) => contains(titleOf(chat).replaceAll(' ', ''), word));
   const entries = byTime().filter(({ chat }) => fits(chat)).map(conversationEntry);
   // Without the node, the page knows nothing about the others.
   if (isConnected()) {

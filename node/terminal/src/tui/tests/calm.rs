@@ -4,7 +4,7 @@ use decury::endpoint::Reached;
 use decury_model::MemberSummary;
 use decury_model::PeopleNotice;
 use decury_model::roster::AwayMember;
-use decury_model::timeline::Flag;
+use decury_model::timeline::{Flag, excerpt};
 use ratatui::style::{Color, Modifier};
 
 use super::*;
@@ -118,7 +118,8 @@ fn a_search_shows_and_marks_its_words_wherever_they_stand() {
     for _ in 0..2 {
         let mut answer = found(stage.asked(|it| matches!(it, Command::Find { .. })), group("camp"), 1);
         let SessionEvent::Found { messages, .. } = &mut answer else { unreachable!() };
-        messages[0].message.text = Text::plain(format!("{}Café, 坐火车去", "and so on ".repeat(30)).into());
+        let text = Text::plain(format!("{}Café, 坐火车去", "and so on ".repeat(30)).into());
+        messages[0].excerpt = excerpt(&text, &["cafe".to_owned(), "火车".to_owned()]);
         stage.hears(answer);
     }
     assert_eq!(stage.lines.iter().filter(|line| matches!(line.command, Command::Find { .. })).count(), 2);

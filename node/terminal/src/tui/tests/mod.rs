@@ -75,7 +75,8 @@ fn found(re: Option<u64>, chat: Chat, count: u64) -> SessionEvent {
     let (text, clock) = (Text::plain("found".into()), Default::default());
     let message =
         HistoryEntry { id, from: user("bob"), at: NOW, caught_up: false, clock, proven: true, text };
-    SessionEvent::Found { re, messages: vec![FoundMessage { chat, message }] }
+    let excerpt = decury_model::timeline::excerpt(&message.text, &[]);
+    SessionEvent::Found { re, messages: vec![FoundMessage { chat, message, excerpt }] }
 }
 
 fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
