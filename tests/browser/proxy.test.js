@@ -47,5 +47,5 @@ test('the documented configuration serves the page', { skip }, async () => {
 
 test('behind a plain proxy_pass, the page names WebSockets', { skip }, async () => {
   const page = await behind(EXAMPLE.replaceAll(/proxy_(?!pass).*/g, ''));
-  await page.getByRole('status').getByText('A proxy must pass WebSockets on').waitFor();
+  await page.getByRole('status').getByText('Probably a proxy does not pass WebSockets on').waitFor();
 });

@@ -102,7 +102,7 @@ impl AccountNotice {
             ),
             AccountNotice::Mailbox { .. } => "messages came while you were away".to_owned(),
             AccountNotice::LetterMissing { user } => format!(
-                "the tracker has lost a message from {who}; it comes with the later ones when {who} is back",
+                "a message from {who} is missing or damaged in your mailbox; it comes with the later ones when {who} is back",
                 who = names.of(*user)
             ),
             AccountNotice::LetterDelayed { user } => format!(

@@ -449,8 +449,8 @@ pub enum StoreTrouble {
     /// The file is no longer where the next start would look for it.
     #[error("the data directory was deleted, moved or replaced while in use")]
     Gone,
-    /// The system denies access.
-    #[error("the disk is not accessible")]
+    /// The database has any other error.
+    #[error("the file cannot be used, perhaps for its permissions or a fault of the disk")]
     Unusable,
 }
 

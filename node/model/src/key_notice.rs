@@ -80,7 +80,7 @@ impl KeyNotice {
                 .to_owned(),
             Self::OwnKeyRefused(user) => format!(
                 "{who} has accepted another key as yours, and no longer exchanges messages with this computer. If you have \
-                 started afresh, use the other computer. If not, someone poses as you: type !newkey and call {who}",
+                 started afresh, use the other computer. If not, someone may be posing as you: type !newkey and call {who}",
                 who = names.of(*user)
             ),
             Self::KeyRetired(user, Claim { user: marked, code }) => format!(

@@ -10,7 +10,7 @@ pub enum Obstacle {
         /// Whether this node's addresses are IPv4.
         is_mine_ipv4: bool,
     },
-    /// The other node can be reached only from its own machine.
+    /// The other node names only loopback addresses.
     Loopback,
     /// Datagrams are lost on the way, or a node drops them because of its limits.
     Blocked {
@@ -38,13 +38,31 @@ impl fmt::Display for Obstacle {
                 write!(f, "you have only {mine}, and they have only {theirs}; use a network or VPN with both")
             }
             Obstacle::Loopback => f.write_str(
-                "their node only accepts connections from their own computer; they must restart it without --bind",
+                "their node names only a loopback address, which other computers cannot reach; probably their \
+                 computer is in no network, or they have started with --bind",
             ),
             Obstacle::Blocked { port } => write!(
                 f,
-                "a firewall or router blocks UDP, or a node has reached a limit for peers; \
-                 use a VPN, open UDP port {port} at your router, or see the limits in --help"
+                "no UDP packets get through; probably a firewall or router blocks them, or a node has reached a limit \
+                 for peers; use a VPN, open UDP port {port} at your router, or see the limits in --help"
             ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_was_seen_comes_before_its_likely_causes() {
+        for (obstacle, seen, cause) in [
+            (Obstacle::Loopback, "loopback address", "--bind"),
+            (Obstacle::Blocked { port: 7 }, "no UDP", "firewall"),
+        ] {
+            let text = obstacle.to_string();
+            let (fact, guess) = text.split_once("; probably ").unwrap();
+            assert!(fact.contains(seen) && guess.contains(cause), "{text}");
         }
     }
 }

@@ -149,7 +149,7 @@ impl PeopleNotice {
                  shows it"
             ),
             PeopleNotice::PageAddress(None) => {
-                "this computer is in no network, so no phone can reach it".to_owned()
+                "this computer has no network address for phones; probably it is in no network".to_owned()
             }
             PeopleNotice::FilesDeleted(count) => format!(
                 "your files have filled their 1 GiB at the host, so the oldest were deleted there \

@@ -7,7 +7,7 @@ use decury_model::GroupSummary;
 
 use super::model::Model;
 
-pub(super) const NO_ONE_NEARBY: &str = "no one else is nearby yet; people appear when they start Decury in this network\n\
+pub(super) const NO_ONE_NEARBY: &str = "no one else is in sight yet; people appear when they start Decury in this network\n\
     (if they have, send them a group's !invite, or let firewalls allow UDP at the ports 7467 and 7468)";
 
 /// The users and groups of the last list.
@@ -53,7 +53,7 @@ mod tests {
         let (mut lines, model) = (NearbyLines::default(), Model::default());
         let [bob, cid] = ["bob", "cid"].map(|name| name.parse().unwrap());
         let camp = |members| [GroupSummary::open("camp".parse().unwrap(), Order::Causal, members)];
-        assert!(lines.line(&model, &[], &[]).unwrap().starts_with("no one else is nearby yet"));
+        assert!(lines.line(&model, &[], &[]).unwrap().starts_with("no one else is in sight yet"));
         let both = "nearby: bob\nopen group nearby: #camp (1 here); !j camp joins it";
         assert_eq!(lines.line(&model, &[bob], &camp(1)).unwrap(), both);
         assert_eq!(lines.line(&model, &[bob, cid], &camp(2)).unwrap(), "nearby: cid");

@@ -136,7 +136,13 @@ impl StatusLines {
     fn without_tracker(&self) -> String {
         let LineSettings { program, trackers, seeks_peers, .. } = &self.settings;
         let advice = match program {
-            Program::Node => "start one with `tracker`, or run it in this program with `node --host`",
+            Program::Node if trackers.iter().all(is_on_this_computer) => {
+                "probably none runs there: start one with `tracker`, or run it in this program with `node --host`"
+            }
+            Program::Node => {
+                "perhaps none runs there, a firewall is in the way, or it listens only on its own computer: \
+                 see `tracker --listen`"
+            }
             Program::Decury => "`decury --no-tracker` forgets it",
         };
         if !trackers.is_empty() {
@@ -393,6 +399,13 @@ pub(super) fn place(model: &Model, chat: Chat) -> String {
     match chat {
         Chat::Group(group) => format!("#{group}"),
         Chat::User(user) => format!("[private with {}]", model.name(user)),
+    }
+}
+
+fn is_on_this_computer(host: &HostName) -> bool {
+    match host {
+        HostName::Address(address) => address.ip().is_loopback(),
+        HostName::Name(name) => name.starts_with("localhost:"),
     }
 }
 

@@ -190,7 +190,7 @@ fn of_key(notice: &KeyNotice, names: &Names) -> Option<String> {
             .to_owned(),
         KeyNotice::OwnKeyRefused(user) => format!(
             "{who} has accepted another key as yours, and no longer exchanges messages with this computer. If you have started \
-             afresh, use the other computer. If not, someone poses as you: choose “Replace my key” in Settings, under \
+             afresh, use the other computer. If not, someone may be posing as you: choose “Replace my key” in Settings, under \
              Security, and call {who}.",
             who = names.of(*user)
         ),

@@ -24,7 +24,10 @@ impl Notice {
     pub fn worded(&self, names: &Names) -> String {
         match self {
             Notice::PeerSuspected { group, user } => {
-                format!("{} is not responding in #{group} and will be removed soon", names.of(*user))
+                format!(
+                    "{} is not responding in #{group}; if that lasts, the group goes on without them",
+                    names.of(*user)
+                )
             }
             Notice::PeerBack { group, user } => {
                 format!("{} is responding again in #{group}", names.of(*user))
@@ -96,7 +99,7 @@ impl Notice {
             ),
             Notice::Stranger { address, version: Some(version) } => format!("{address} {version}"),
             Notice::Stranger { address, version: None } => {
-                format!("ignoring data from {address}: not Decury")
+                format!("ignoring data from {address}: it does not look like Decury's")
             }
             Notice::NarrowPath { user } => format!(
                 "the network drops large packets on the way to {}, so you are connected only if someone else can relay. \
@@ -167,7 +170,7 @@ impl Notice {
                 who = names.of(*user)
             ),
             Notice::OnlyHere { group } => format!(
-                "no other member has what you last wrote in #{group}; they get it when you and one of them are both running \
+                "no other member has confirmed what you last wrote in #{group}; they get it when you and one of them are both running \
                  again"
             ),
             Notice::FileOnlyHere { name } => {
@@ -194,11 +197,11 @@ impl Notice {
             }
             Notice::HistoryExcess(excess) => excess.to_string(),
             Notice::Outbox { user, count: 1 } => format!(
-                "sending 1 private message to {} again; it was not confirmed before you quit",
+                "sending 1 private message to {} again; it was not confirmed in the last run",
                 names.of(*user)
             ),
             Notice::Outbox { user, count } => format!(
-                "sending {count} private messages to {} again; they were not confirmed before you quit",
+                "sending {count} private messages to {} again; they were not confirmed in the last run",
                 names.of(*user)
             ),
             Notice::People(people) => people.worded(names),
@@ -238,7 +241,7 @@ fn earlier(chat: Chat, count: u32) -> String {
 
 fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
     let advice = match from.is_some_and(|from| from.ip().is_loopback()) && !address.ip().is_loopback() {
-        true => "This computer is in no network, or --bind names a loopback address",
+        true => "Probably this computer is in no network, or --bind names a loopback address",
         false if cfg!(target_os = "macos") => {
             "Check that a node runs there, that its limits allow yours, that no firewall blocks UDP, and that macOS \
              allows this program the local network (System Settings, Privacy & Security)"

@@ -111,7 +111,9 @@ fn lines_about_members_that_come_and_go_are_dimmed() {
     let events = [ready(None), SessionEvent::Notice { re: None, notice: suspected }];
     let (_, status) = shown_with(true, true, &events);
     assert!(
-        status.ends_with("\n\x1b[2mbob is not responding in #lobby and will be removed soon\x1b[0m\n"),
+        status.ends_with(
+            "\n\x1b[2mbob is not responding in #lobby; if that lasts, the group goes on without them\x1b[0m\n"
+        ),
         "{status:?}"
     );
     assert!(!shown(true, &events).1.contains('\x1b'));

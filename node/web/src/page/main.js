@@ -135,7 +135,7 @@ function showAdvice(advice) {
 
 /** @returns {Advice} */
 function connectionAdvice(reason = '') {
-  if (isBlocked()) return { text: 'Decury answers, but its WebSocket does not get through. A proxy must pass WebSockets on, and --web-url must name this address.' };
+  if (isBlocked()) return { text: 'Decury answers, but its WebSocket does not get through. Probably a proxy does not pass WebSockets on, or --web-url does not name this address.' };
   if (reason) return { text: `Connecting to Decury … It answers: ${reason}.` };
   const question = me.user && me.isLocal ? 'Is it running?' : 'Is its computer on, and in your network?';
   const moved = isScanned ? ' If its address has changed, scan a new code.' : '';

@@ -221,7 +221,7 @@ function about(message) {
 export function waitingRow({ id, text, how, file, state }) {
   const isUnsure = state === 'unsure';
   const isStuck = isUnsure || !isConnected();
-  const why = isUnsure ? 'Decury has restarted, and may not have sent this.' : 'Waiting for the connection';
+  const why = isUnsure ? 'Decury may not have sent this; perhaps it has restarted.' : 'Waiting for the connection';
   const create = () => make('div', { class: 'msg own sending' }, make(
     'div',
     { class: file || isStuck ? 'body bubble stacked' : 'body bubble' },

@@ -18,7 +18,7 @@ const RETRY_MS = 500;
 /** What a proxy or the node answers while the node is not there yet. */
 const UNAVAILABLE = [502, 503, 504];
 
-export const UNREADABLE = 'the browser cannot read it: it is a folder, or has changed or moved. It was not sent.';
+export const UNREADABLE = 'the browser cannot read it; perhaps it is a folder, or has changed or moved. It was not sent.';
 const CANCELLED = { code: 'cancelled', text: 'cancelled' };
 
 /** One direction of the connection. Transfers take turns on it. */

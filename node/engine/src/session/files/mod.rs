@@ -397,7 +397,10 @@ impl Files {
             let is_own = file.is_sent_by(core.config.name);
             file.modified_us = None;
             if is_own {
-                file.why = Some("it is gone or has changed; send it again".to_owned());
+                file.why = Some(
+                    "it cannot be read as it was offered, so it has probably moved or changed; send it again"
+                        .to_owned(),
+                );
                 set_state(core, None, file, FileState::Failed);
             } else {
                 core.append(JournalRecord::File(Box::new(file.clone())));

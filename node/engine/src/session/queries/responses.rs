@@ -78,7 +78,7 @@ fn not_found(core: &Core, message: MessageRef) -> String {
     match message {
         MessageRef::Id(id) => format!("there is no message {id} here"),
         MessageRef::Last => "there is no message here yet".to_owned(),
-        MessageRef::LatestOf(user) => format!("{} has written nothing here", core.people.names().of(user)),
+        MessageRef::LatestOf(user) => format!("there is no message of {} here", core.people.names().of(user)),
     }
 }
 
