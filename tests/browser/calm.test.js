@@ -154,7 +154,7 @@ test('only an unproven message has a mark, and its details say why', async () =>
   const page = await world.page(node, { prepare });
   node.types('caught_up\nunproven');
   await says(page, 'unproven');
-  assert.deepEqual((await page.locator('.meta').allTextContents()).map((text) => text.replace(/\d.*/, '')), ['', 'unverified · ']);
-  await page.getByText('unverified ·').click();
+  assert.deepEqual((await page.locator('.meta').allTextContents()).map((text) => text.replace(/\d.*/, '')), ['', 'unproven · ']);
+  await page.getByText('unproven ·').click();
   await page.getByText('could have changed it').waitFor();
 });

@@ -41,7 +41,7 @@ pub(super) fn of_group(state: &State) -> Option<String> {
 /// Says what is unusual about a message, and who has reacted to it.
 pub(super) fn of_message(state: &State, message: &Message) -> String {
     let remarks = [
-        (Flag::Unproven, "Unverified: another member passed it on, and could have changed it."),
+        (Flag::Unproven, "Unproven: another member passed it on, and could have changed it."),
         (Flag::CaughtUp, "Written earlier, while you were not here."),
         (Flag::NotUniform, "Members who lost the connection may lack it."),
     ];

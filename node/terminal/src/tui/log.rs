@@ -232,7 +232,7 @@ impl<'a> Log<'a> {
             },
         }
         if has(Flag::Unproven) && !has(Flag::Withdrawn) {
-            spans.push(" (unverified)".yellow());
+            spans.push(" (unproven)".yellow());
         }
         spans.extend(has(Flag::Edited).then(|| " (edited)".dim()));
         for (emoji, users) in &message.reactions {

@@ -42,7 +42,7 @@ const RECEIPTS = {
 /** @type {Partial<Record<Flag, string>>} What the details of a message say about its way here. */
 const REMARKS = {
   caught_up: 'Written while you were away.',
-  unproven: 'Unverified: another member passed this on, and could have changed it.',
+  unproven: 'Unproven: another member passed this on, and could have changed it.',
   not_uniform: 'Members who were cut off may lack it.',
 };
 
@@ -137,7 +137,7 @@ function row(message, classes) {
   const isFirst = classes.includes('first');
   const isTile = classes.includes('tile');
   const time = at && timeOfDay(new Date(at / 1000));
-  const label = listed([flags.includes('unproven') && !flags.includes('withdrawn') && 'unverified', flags.includes('edited') && 'edited', time]);
+  const label = listed([flags.includes('unproven') && !flags.includes('withdrawn') && 'unproven', flags.includes('edited') && 'edited', time]);
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */

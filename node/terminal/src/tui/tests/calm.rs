@@ -84,7 +84,7 @@ fn only_an_unproven_message_has_a_mark() {
     stage.stores(group("camp"), "bob", "two").flags = vec![Flag::CaughtUp, Flag::Unproven];
     stage.settle();
     stage.lacks("one (");
-    stage.shows("two (unverified)");
+    stage.shows("two (unproven)");
     stage.types("\t\r");
     stage.shows("passed it on");
     stage.shows("Written earlier");
