@@ -6,7 +6,7 @@ mod scratch_dir;
 
 use proptest::test_runner::{Config, RngSeed};
 
-pub use scratch_dir::{ScratchDir, is_same};
+pub use scratch_dir::{ScratchDir, has_content, is_same};
 
 /// Returns the settings of a property test that is the same in each run.
 pub fn seeded(cases: u32) -> Config {

@@ -1,6 +1,6 @@
 //! Directories for tests.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -18,11 +18,22 @@ impl ScratchDir {
 
     /// Writes a file with a content that has no repetitions, and is another one for each size.
     pub fn write(&self, name: &str, bytes: usize) -> PathBuf {
-        let path = self.join(name);
         let content: Vec<u8> =
             (bytes..2 * bytes).map(|n| (n.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
+        self.put(name, &content)
+    }
+
+    /// Writes a file with this content.
+    pub fn put(&self, name: &str, content: &[u8]) -> PathBuf {
+        let path = self.join(name);
         fs::write(&path, content).unwrap();
         path
+    }
+
+    /// Returns all files with their contents.
+    pub fn contents(&self) -> BTreeMap<PathBuf, Vec<u8>> {
+        let paths = fs::read_dir(&self.0).unwrap().map(|entry| entry.unwrap().path());
+        paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
     }
 
     /// Changes a file's content, as an editor does. If `is_hidden`, the time of the change does not tell.
@@ -73,4 +84,9 @@ impl Deref for ScratchDir {
 /// Whether two files have the same content.
 pub fn is_same(one: &Path, other: &Path) -> bool {
     fs::read(one).unwrap() == fs::read(other).unwrap()
+}
+
+/// Whether a file exists, and has this content.
+pub fn has_content(path: &Path, content: &[u8]) -> bool {
+    fs::read(path).is_ok_and(|bytes| bytes == content)
 }

@@ -43,7 +43,7 @@ impl HouseholdRun<'_> {
     pub(super) fn download_line(&self, host: HostId, fits: impl Fn(u64) -> bool) -> Option<String> {
         let mut files = known(&self.diary.borrow(), host).into_iter();
         let (_, file) = files.rfind(|(serial, file)| file.is_elsewhere() && fits(*serial))?;
-        Some(format!("!accept {} {}", file.number, self.folders.path(host, Folder::Downloads).display()))
+        Some(format!("!accept {} {}", file.number, self.folders.get(host, Folder::Downloads).display()))
     }
 
     fn send_file(&mut self, host: HostId, chat: Chat) -> u64 {

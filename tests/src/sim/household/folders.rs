@@ -1,16 +1,16 @@
 //! The real folders of a household's computers, with the files that people send, download and cache.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use tempfile::TempDir;
+use decury_test_support::{ScratchDir, has_content};
 
 use super::diary::{marker, number_in};
+use super::setup::Setup;
 use crate::sim::HostId;
 
 /// A folder that each computer has.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Folder {
     Photos,
     Downloads,
@@ -18,13 +18,7 @@ pub(super) enum Folder {
 }
 
 /// All folders of one run, which are deleted with it.
-#[derive(Debug)]
-pub(super) struct Folders(TempDir);
-
-/// A run cannot go on without its folders.
-pub(super) fn or_abort<T>(result: io::Result<T>) -> T {
-    result.unwrap_or_else(|error| panic!("the simulator cannot use its temporary files: {error}"))
-}
+pub(super) struct Folders(BTreeMap<(HostId, Folder), ScratchDir>);
 
 /// Returns the content of a file: its marker, and then a count. Most files have several pieces.
 fn content(serial: u64) -> Vec<u8> {
@@ -34,49 +28,40 @@ fn content(serial: u64) -> Vec<u8> {
 
 /// Whether the file at this path is the one with this number, and whole.
 pub(super) fn is_whole(path: &Path, serial: u64) -> bool {
-    fs::read(path).is_ok_and(|bytes| bytes == content(serial))
+    has_content(path, &content(serial))
 }
 
 impl Folders {
-    pub(super) fn new() -> Folders {
-        Folders(or_abort(tempfile::tempdir()))
+    pub(super) fn new(setup: &Setup) -> Folders {
+        let mut folders = BTreeMap::new();
+        for host in setup.all_hosts() {
+            for folder in [Folder::Photos, Folder::Downloads, Folder::Cache] {
+                folders.insert((host, folder), ScratchDir::new());
+            }
+        }
+        Folders(folders)
     }
 
-    /// Returns the path of a folder, which then exists.
-    pub(super) fn path(&self, host: HostId, folder: Folder) -> PathBuf {
-        let path = self.0.path().join(format!("{host}-{folder:?}"));
-        or_abort(fs::create_dir_all(&path));
-        path
+    pub(super) fn get(&self, host: HostId, folder: Folder) -> &ScratchDir {
+        &self.0[&(host, folder)]
     }
 
     /// Writes the file with this number among a computer's photos.
     pub(super) fn take_photo(&self, host: HostId, serial: u64) -> PathBuf {
-        let path = self.path(host, Folder::Photos).join(marker(serial));
-        or_abort(fs::write(&path, content(serial)));
-        path
+        self.get(host, Folder::Photos).put(&marker(serial), &content(serial))
     }
 
     /// Returns the numbers of the files of which a folder has at least the beginning.
     pub(super) fn begun(&self, host: HostId, folder: Folder) -> BTreeSet<u64> {
-        self.files(host, folder).into_iter().map(|(serial, _)| serial).collect()
+        let beginning = |bytes: &[u8]| String::from_utf8_lossy(&bytes[..bytes.len().min(32)]).into_owned();
+        let files = self.get(host, folder).contents();
+        files.values().filter_map(|bytes| number_in(&beginning(bytes))).collect()
     }
 
     /// Whether a folder has all of a file, under its final name.
     pub(super) fn has(&self, host: HostId, folder: Folder, serial: u64) -> bool {
         let is_final = |path: &Path| path.extension().is_none_or(|ending| ending != "part");
-        self.files(host, folder)
-            .iter()
-            .any(|(it, path)| *it == serial && is_final(path) && is_whole(path, serial))
-    }
-
-    fn files(&self, host: HostId, folder: Folder) -> Vec<(u64, PathBuf)> {
-        let mut files = Vec::new();
-        for entry in or_abort(fs::read_dir(self.path(host, folder))) {
-            let path = or_abort(entry).path();
-            let bytes = or_abort(fs::read(&path));
-            let beginning = String::from_utf8_lossy(&bytes[..bytes.len().min(32)]);
-            files.extend(number_in(&beginning).map(|serial| (serial, path)));
-        }
-        files
+        let files = self.get(host, folder).contents();
+        files.iter().any(|(path, bytes)| is_final(path) && *bytes == content(serial))
     }
 }

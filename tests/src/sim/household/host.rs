@@ -19,7 +19,7 @@ use decury_node::cli::DecuryArgs;
 use decury_node::runtime::config_of_options;
 
 use super::diary::Diary;
-use super::folders::{Folder, Folders, or_abort};
+use super::folders::{Folder, Folders};
 use super::setup::Setup;
 use super::{Verdict, WITHOUT_SYNC};
 use crate::sim::HostId;
@@ -88,8 +88,8 @@ pub(super) fn start(
     if setup.outdated == Some(host) {
         rig.session.limit_capabilities(WITHOUT_SYNC);
     } else if setup.has_files {
-        let cache = or_abort(open_cache(folders.path(host, Folder::Cache), CACHE_BYTES));
-        rig.session.set_file_cache(boot.now, cache);
+        let cache = open_cache(folders.get(host, Folder::Cache).to_path_buf(), CACHE_BYTES);
+        rig.session.set_file_cache(boot.now, cache.unwrap_or_else(|error| panic!("no cache: {error}")));
     }
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
     diary.borrow_mut().begin_run(&setup, host, rig.store.clone(), is_new);
