@@ -80,6 +80,8 @@ impl RunHistory {
     }
 
     /// Stops checking the promises about messages and views.
+    ///
+    /// Promised: "so can anyone in the network if a program turns encryption off."
     pub(crate) fn excuse(&mut self) {
         self.is_excused = true;
     }

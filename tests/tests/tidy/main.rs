@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "a source tree that cannot be read is a test that fails")]
 
 mod circles;
+mod excuses;
 mod layers;
 mod leftovers;
 mod pages;

@@ -2,6 +2,8 @@
 //!
 //! Within the view of sending there are no gaps. In a group with mailboxes, a member that has reported a gap in the
 //! history may get the missing messages late.
+//!
+//! Promised: "After a gap, messages can arrive late"
 
 use std::collections::{BTreeMap, BTreeSet};
 

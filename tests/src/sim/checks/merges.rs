@@ -9,6 +9,10 @@
 //!
 //! Caught-up messages follow right after a view. Those that only one other side had delivered come in the order of
 //! one of its members. A member reports a gap only if it lacks a message.
+//!
+//! Promised: "Members that return get what they missed, if the others still have it."
+//!
+//! Promised: "The library may never get those messages"
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,6 +4,8 @@
 //! Only if no member that has them is left, the newcomer reports a gap instead. That never happens while all is well.
 //!
 //! A member that returns after it was in the group before gets all that it has missed.
+//!
+//! Promised: "They arise if no reachable member has the messages, or if the group splits during the transfer."
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,6 +2,8 @@
 //!
 //! A member that leaves delivers them before it reports a clean leave. This does not hold in `total` and `safe`:
 //! there the other members may have received all messages, and be gone before these are decided.
+//!
+//! Promised: "A member delivers its own messages, as long as it stays in the group."
 
 use decury::order::Order;
 

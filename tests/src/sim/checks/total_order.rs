@@ -9,6 +9,8 @@
 //!
 //! A view's positions begin where the longest of its members' previous sequences ended. Messages that two members
 //! deliver during the view have equal positions, even if the members part later.
+//!
+//! Promised: "except for messages that were ordered during the view change."
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,6 +6,8 @@
 //!
 //! Marks must be rare, or the promise would be empty. Only the last messages of a view may have one, and only if a
 //! member took no part in the view change.
+//!
+//! Promised: "Otherwise it is flagged as non-uniform."
 
 use decury::base::id::MemberId;
 use decury::order::Order;

@@ -214,11 +214,10 @@ impl Duty<'_> {
     ///
     /// The diary decides that, whatever the nodes believe. A node's own cutoff can only add to this duty.
     fn covers(&self, giver: &Store<'_>, taker: &Store<'_>, id: MessageId, time: u64) -> bool {
-        // Promised: "Bob learns from any other member when Dee joined. Until then, he gives her only what follows their
-        // first meeting."
+        // Promised: "Until another member tells Bob when Dee joined, he gives her only what follows their first meeting."
         let is_later = self.meetings.get(&[giver.host, taker.host]).is_some_and(|meeting| {
             let is_written_later = self.diary.written.get(&id).is_some_and(|it| it.evening > meeting.evening);
-            // Promised: "A message that a wrong clock has put before Dee's joining counts as one from before."
+            // Promised: "One that appears before you joined may not reach you."
             time > meeting.sort_time || (is_written_later && !self.setup.has_wrong_clock())
         });
         giver.name == taker.name || is_later || self.cutoff(giver, taker).is_some_and(|cutoff| cutoff <= time)
@@ -229,7 +228,7 @@ impl Duty<'_> {
     }
 }
 
-/// Checks everything among those of the members that sync.
+/// Checks everything among those of the members that sync. Promised: "Older releases lack some of them."
 pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
     let mut stores = Vec::new();
     for &host in members.iter().filter(|host| Some(**host) != setup.outdated) {
@@ -268,6 +267,7 @@ fn same_group(duty: &Duty<'_>, one: &Store<'_>, other: &Store<'_>) -> Verdict {
         let Some(&theirs) = other.times.get(&id) else {
             return Err(("same conversation", format!("{} lacks {id}, which {} has", other.host, one.host)));
         };
+        // Promised: "Messages from before you joined can stay in another order than the others have."
         let lower = time.min(theirs);
         let is_shared = duty.covers(one, other, id, lower) && duty.covers(other, one, id, lower);
         require(theirs == time || !is_shared, "same order", || {
@@ -315,6 +315,8 @@ fn withdrawals(author: &Store<'_>, other: &Store<'_>, chat: Chat, there: Chat) -
 
 /// Checks that each message follows what its author had read, and the position before it.
 ///
+/// Promised: "If the computers' clocks differ, an answer can appear before its question."
+///
 /// A receiver that lacks a cause goes by the author's clock, and these are minutes apart. Until the others have synced with that
 /// receiver, they have its lower times only for the messages that came from it. One that lacks the author's clock uses its own.
 fn causality(duty: &Duty<'_>, stores: &[Store<'_>], store: &Store<'_>) -> Verdict {
@@ -329,7 +331,7 @@ fn causality(duty: &Duty<'_>, stores: &[Store<'_>], store: &Store<'_>) -> Verdic
             let is_unsynced = unsynced.iter().any(|times| {
                 times.get(effect) == Some(&after) && times.get(cause).is_some_and(|lower| *lower < after)
             });
-            // Sync corrects no time from before a newcomer's floor (`docs/promises.md`).
+            // Promised: "Messages from before you joined can stay in another order than the others have."
             let mut elsewhere = stores.iter().filter_map(|other| other.times.get(cause));
             let is_before_joining =
                 setup.has_wrong_clock() && elsewhere.any(|&lower| !is_synced(*cause, lower) && lower < after);

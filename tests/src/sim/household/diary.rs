@@ -189,6 +189,8 @@ pub(super) struct Diary {
     /// The user who has made each key.
     owners: BTreeMap<UserKey, HostId>,
     /// The user who has lost all data. Until a member has accepted the new key, it takes the old one's end for a removal.
+    ///
+    /// Promised: "the old key stays in a group until an admin or all members accept the new one."
     pub(super) afresh: Option<HostId>,
     pub(super) reached: Reached,
     pub(super) ledger: Rc<RefCell<Ledger>>,
@@ -236,7 +238,7 @@ impl Diary {
         let text =
             line.rsplit_once("text").and_then(|(_, rest)| rest.split_once("end")?.0.parse::<u64>().ok());
         let user = &self.users[host.0];
-        // Promised: "... unless you confirm a thief's code."
+        // Promised: "the old key gets nothing that you write, unless you confirm a thief's code."
         if user.knows_retirement && !user.is_misled && self.stolen != Some(host) {
             self.barred.extend(text);
         }
@@ -386,7 +388,7 @@ impl Diary {
     fn note_arrival(&mut self, setup: &Setup, host: HostId, arrival: &Arrival) -> Verdict {
         let &Arrival { chat, origin, message: HistoryEntry { id, ref text, .. }, .. } = arrival;
         let user = &mut self.users[host.0];
-        // Promised: "After a gap, a message can appear twice if more messages follow than a member keeps for catching up."
+        // Promised: "After a gap, messages can arrive late, or appear twice." That takes more than a member keeps for catching up.
         let is_forgotten =
             user.has_gap && user.caught_up.get(&id).is_some_and(|before| user.stored - before >= setup.store);
         user.arrived.push((chat, id));
@@ -450,6 +452,7 @@ impl Diary {
 
     /// Checks that sync brings nothing that is older than the history which the user has got as a newcomer.
     fn check_floor(&self, setup: &Setup, host: HostId, id: MessageId) -> Verdict {
+        // Promised: "If a member who is behind admits Dee, she can get what that member had missed."
         let past = &self.users[setup.owner(host).0].past;
         // The user's other computer passes on all that it has.
         let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);

@@ -145,7 +145,7 @@ struct HouseholdRun<'a> {
 impl HouseholdRun<'_> {
     fn new(setup: Rc<Setup>, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         world.is_sealed = true;
-        let folders = Rc::new(Folders::new());
+        let folders = Rc::new(Folders::new(&setup));
         diary.borrow_mut().users.resize_with(setup.accomplice().0 + 1, Default::default);
         for host in (0..=setup.accomplice().0).map(HostId) {
             if setup.tracker == Some(host) {
@@ -386,7 +386,7 @@ impl HouseholdRun<'_> {
                     self.world.add_rule_for(rule, 2 * SUSPECT_AFTER);
                 }
             }
-            // Whether a member takes a thief's message depends on when the news has come, so their histories would differ.
+            // Promised: "Until everyone knows of your new key, some members accept a thief's messages."
             let is_silent = self.diary.borrow().stolen == Some(host);
             let lines = if self.rng.chance(1, 8) { 4 } else { 1 };
             for _ in 0..if is_silent { 0 } else { lines } {

@@ -28,8 +28,9 @@ pub(super) fn one_view(journal: &Journal, members: &[HostId]) -> Result<(), Brok
 
 /// Returns the users who must be in the group.
 ///
-/// Promised: "A removal leaves out a newcomer whom the admin has never heard of", and "If the founder removes the admin Bob while
-/// he is removing Eve, Eve stays, unless her computer has left already."
+/// Promised: "A removal leaves out a newcomer whom the admin doesn't know, until an admin admits her."
+///
+/// Promised: "If the founder removes Bob while he removes Eve, Eve stays, unless her computer has left already."
 pub(super) fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
     let (gone, newcomer) = (journal.gone(setup), setup.newcomer());
     let [invited, present] = [&journal.users[&newcomer].invitation, &journal.users[&FOUNDER].offers];
@@ -240,7 +241,7 @@ impl<'a> End<'a> {
                 self.reached.push("forged edits and withdrawals");
                 continue;
             }
-            // Promised: "If you crash right after an edit or a deletion, it may take effect for only some members."
+            // Promised: "If you crash right after an edit or a deletion, only some members may apply it."
             let is_unsigned = self.journal.crashed.contains(&message.id.sender.incarnation)
                 && self.members.iter().all(|other| {
                     self.journal.users[other]

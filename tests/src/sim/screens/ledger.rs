@@ -107,6 +107,7 @@ impl Ledger {
                 if !is_claimed || copies.contains(&copy) {
                     continue;
                 }
+                // Promised: "his node has confirmed the message, even if he has blocked you"
                 if !self.blocks.contains(&(receiver, there)) {
                     return Err((
                         "marks are true",
