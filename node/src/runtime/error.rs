@@ -64,6 +64,13 @@ pub(crate) enum RunError {
     /// The tracker refused the sign-in.
     #[error("{0}")]
     Refused(String),
+    /// The end of the input has cancelled this number of messages.
+    #[error(
+        "the input ended before {0} {messages} could be sent, and no later start will send {them}",
+        messages = if *.0 == 1 { "message" } else { "messages" },
+        them = if *.0 == 1 { "it" } else { "them" }
+    )]
+    Dropped(u64),
     /// The output is closed.
     #[error("cannot write to the output: {0}")]
     Output(io::Error),

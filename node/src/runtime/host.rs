@@ -102,6 +102,8 @@ pub(super) struct Host {
     pub(super) stuck_since: Option<Instant>,
     /// Since when lines have waited for a tracker although the program should end.
     pub(super) waiting_since: Option<Instant>,
+    /// How many messages the session had dropped when the input ended. The end is to blame for all further ones.
+    pub(super) dropped_before_end: Option<u64>,
     /// The directory and the size of the file cache, until the session has it.
     pub(super) unopened_cache: Option<(PathBuf, u64)>,
     pub(super) data_checked_at: Instant,
@@ -262,6 +264,7 @@ impl Host {
                         self.input = None;
                         if !self.stay {
                             self.why = why.or_else(|| (!terminal::is_interactive()).then(input_ended));
+                            self.note_end_of_input(&node.session);
                             node.session.finish(now);
                             return;
                         }
@@ -277,10 +280,15 @@ impl Host {
             };
             if request.command == Command::Quit {
                 self.input = None;
+                self.note_end_of_input(&node.session);
             }
             node.session.submit(now, request);
         }
         node.driver.stay_awake();
+    }
+
+    fn note_end_of_input(&mut self, session: &Session) {
+        self.dropped_before_end.get_or_insert(session.dropped_messages());
     }
 
     /// Gives the session its file cache, unless it has that already.
@@ -368,6 +376,7 @@ impl Host {
         let is_waiting = ends && !self.stalled && node.session.awaits_tracker();
         self.waiting_since = is_waiting.then(|| self.waiting_since.unwrap_or(now));
         if self.waiting_since.is_some_and(|since| now >= since + WAIT_FOR_TRACKER) {
+            self.note_end_of_input(&node.session);
             node.session.stop_waiting();
         }
     }
@@ -453,6 +462,7 @@ impl Host {
         let ending = node.session.ended().cloned();
         let is_kept = self.recall.is_some();
         let has_more = node.session.has_events();
+        let dropped = self.dropped_before_end.map_or(0, |before| node.session.dropped_messages() - before);
         let (output, shown) = self.output.close(show_until.since(node.driver.clock().now()));
         node.close(shown);
         if let Some(restart) = self.caretaker.finish(self.pages.own_place()) {
@@ -461,6 +471,7 @@ impl Host {
         match (output, ending) {
             (OutputEnd::Failed(error), _) => return Err(RunError::Output(error)),
             (_, Some(Ending::Refused(why))) => return Err(RunError::Refused(why)),
+            _ if dropped > 0 => return Err(RunError::Dropped(dropped)),
             (OutputEnd::Complete, _) if !has_more => {}
             _ if is_kept => return Err(RunError::Unread("; the next start shows the messages")),
             _ => return Err(RunError::Unread("")),

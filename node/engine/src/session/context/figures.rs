@@ -24,6 +24,8 @@ pub(crate) struct RunStatistics {
     all: GroupFigures,
     private: GroupFigures,
     groups: BTreeMap<GroupName, GroupFigures>,
+    /// The user's messages that were neither sent nor kept, for lack of time or room.
+    pub(super) dropped: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -45,7 +47,7 @@ struct Latencies {
 impl RunStatistics {
     pub(crate) fn new(now: Instant) -> RunStatistics {
         let (all, private) = Default::default();
-        RunStatistics { since: now, all, private, groups: BTreeMap::new() }
+        RunStatistics { since: now, all, private, groups: BTreeMap::new(), dropped: 0 }
     }
 
     /// Counts a message sent to a group, or in private.

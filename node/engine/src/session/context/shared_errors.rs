@@ -1,6 +1,7 @@
 //! Answers to input lines that several parts of a session give.
 
 use decury::base::id::GroupName;
+use decury::endpoint::SendError;
 use decury::order::Order;
 use decury_model::{ErrorCode, Notice, Sentence};
 
@@ -55,6 +56,23 @@ impl Core {
         if let Some(wanted) = wanted.filter(|wanted| *wanted != order) {
             self.notice(re, Notice::OrderDiffers { group, order, wanted });
         }
+    }
+
+    /// Counts the message of a line as neither sent nor kept, although nothing was wrong with it.
+    ///
+    /// A message without a line is the session's own, or that of a former run, which the store still has.
+    pub(crate) fn note_dropped(&mut self, re: Option<u64>) {
+        self.figures.dropped += u64::from(re.is_some());
+    }
+
+    pub(crate) fn dropped_messages(&self) -> u64 {
+        self.figures.dropped
+    }
+
+    /// Rejects a message that has no room, and cannot wait for it.
+    pub(crate) fn no_room(&mut self, re: Option<u64>) {
+        self.note_dropped(re);
+        self.error(re, ErrorCode::Busy, SendError::Busy.to_string());
     }
 
     /// Answers a line that the end of the session interrupts.

@@ -548,6 +548,7 @@ impl Part for Files {
     /// Abandons the files that are not offered yet, and names those that no one has fetched.
     fn give_up(&mut self, core: &mut Core) {
         for (file, _) in self.unoffered.0.drain(..) {
+            core.note_dropped(file.re);
             core.abandoned(file.re);
         }
         for number in std::mem::take(&mut self.unfetched) {

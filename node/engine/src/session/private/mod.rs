@@ -162,7 +162,7 @@ impl PrivateMessages {
         } else if core.config.input_can_wait {
             return Some(text);
         } else {
-            core.error(re, ErrorCode::Busy, SendError::Busy.to_string());
+            core.no_room(re);
         }
         None
     }
@@ -416,6 +416,9 @@ impl PrivateMessages {
 
     /// Tells the user about own messages without a confirmation, because this node ends. A later run sends them again.
     pub(crate) fn end(&self, core: &mut Core) {
+        if core.config.is_guest || core.journal.is_in_trouble() {
+            self.queues.only_here().for_each(|message| core.note_dropped(message.re));
+        }
         for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
             let text = private_codec::text(id, text.clone()).excerpt();
             let to = core.people.names().of(to);
@@ -464,6 +467,7 @@ impl Part for PrivateMessages {
             }
         }
         for (message, stage) in self.queues.give_up() {
+            core.note_dropped(message.re);
             match stage {
                 QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
                     let (to, text) = (message.to, private_codec::text(message.id, message.text).excerpt());

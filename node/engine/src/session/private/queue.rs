@@ -192,6 +192,11 @@ impl PrivateQueues {
         self.with_status(KnownStatus::Nothing)
     }
 
+    /// Returns the sent messages that neither their receiver, nor a carrier, nor a mailbox has confirmed.
+    pub(super) fn only_here(&self) -> impl Iterator<Item = &PrivateMessage> {
+        self.with_status(KnownStatus::Sent).chain(self.with_status(KnownStatus::Unconfirmed))
+    }
+
     fn with_status(&self, status: KnownStatus) -> impl Iterator<Item = &PrivateMessage> {
         self.queues.values().flat_map(|queue| &queue.messages).filter(move |it| it.status == status)
     }

@@ -11,6 +11,11 @@ use crate::session::Session;
 use crate::session::context::{Ending, Part, SessionPhase};
 
 impl Session {
+    /// Returns how many messages of the user were neither sent nor kept, because the session ended or had no room.
+    pub fn dropped_messages(&self) -> u64 {
+        self.core.dropped_messages()
+    }
+
     /// Takes the next step that waits for a time, or for other work to end. Returns false if there is none.
     pub(super) fn advance(&mut self) -> bool {
         if matches!(self.core.phase, SessionPhase::Finishing { .. }) && self.end_questions() {

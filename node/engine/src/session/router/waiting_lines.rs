@@ -113,6 +113,7 @@ impl WaitingLines {
     pub(super) fn defer(&mut self, core: &mut Core, line: WaitingLine) {
         match self.lines.len() {
             0..WAITING_MAX => self.lines.push_back(line),
+            _ if line.is_message() => core.no_room(line.re()),
             _ => core.error(line.re(), ErrorCode::Busy, SendError::Busy.to_string()),
         }
     }
@@ -157,7 +158,12 @@ impl Part for WaitingLines {
                         text: text.into(),
                     });
                 }
-                _ => core.abandoned(line.re()),
+                _ => {
+                    if line.is_message() {
+                        core.note_dropped(line.re());
+                    }
+                    core.abandoned(line.re());
+                }
             }
         }
     }
@@ -209,6 +215,10 @@ impl WaitingLine {
             WaitingLine::Again(line) => line.re,
             WaitingLine::Private { re, .. } => *re,
         }
+    }
+
+    fn is_message(&self) -> bool {
+        matches!(self, WaitingLine::Private { .. }) || self.group_message().is_some()
     }
 
     /// Returns the group and the payload, if the line is a message to a group.

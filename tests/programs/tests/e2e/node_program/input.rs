@@ -70,7 +70,7 @@ fn lines_that_wait_for_a_missing_tracker_do_not_keep_the_program() {
             node.close_input();
         }
         let ended = node.ended_by_itself();
-        assert_eq!(ended.code(), Some(0));
+        assert_eq!(ended.code(), Some(1));
         assert!(ended.events.iter().any(|event| event["re"] == 1 && event["event"] == "error"));
     }
 }

@@ -77,6 +77,29 @@ fn a_file_size_limit_is_reported_and_the_node_continues() {
 }
 
 #[test]
+fn the_exit_code_is_1_if_the_end_of_the_input_cancels_a_text() {
+    let scripts = [
+        ("!j lobby\nthe disk is full\n", 1),
+        ("!j lobby\nthe disk is full\n!q\n", 1),
+        ("!p bob the disk is full\n", 1),
+        ("!frobnicate\n!j lobby\n!lm\n", 0),
+    ];
+    // It accepts connections, and never answers.
+    let tracker = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let nodes = scripts.map(|(script, code)| {
+        let mut node = NodeProgram::start("cron", &["--tracker", &tracker.local_addr().unwrap().to_string()]);
+        node.type_bytes(script.as_bytes());
+        node.close_input();
+        (node, script, code)
+    });
+    for (node, script, code) in nodes {
+        let ended = node.ended();
+        assert_eq!(ended.code(), Some(code), "{script}: {:?}", ended.events);
+        assert_eq!(ended.stderr.contains("before 1 message could be sent"), code == 1, "{}", ended.stderr);
+    }
+}
+
+#[test]
 fn unreadable_input_is_reported() {
     let data = ProgramDir::new();
     let mut node = program(&["--name", "ann", "--no-tracker", "--bind", "127.0.0.1", "--data", data.path()]);
