@@ -16,6 +16,8 @@ use super::surroundings::Surroundings;
 /// The first pause between two questions about a group message. Each further one is longer, up to a limit.
 const PAUSE: Duration = Duration::from_millis(1);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
+/// Time for the node to keep or to refuse a private message, however short the wait is. It may have to ask a tracker.
+const DECIDED_WITHIN: Duration = Duration::from_secs(10);
 
 /// The messages of one task.
 #[derive(Debug, Default)]
@@ -63,9 +65,17 @@ pub(super) fn run(
     let line = connection.run(Command::Figures);
     posting.await_answer(connection, chat, line)?;
     match posting.follow(connection, chat, deadline) {
+        // What a node could not save ends with it.
+        Err(Stop::NodeEnded) if connection.surroundings.is_store_in_trouble && !posting.open.is_empty() => {
+            Ok(unsaved())
+        }
         Ok(()) | Err(Stop::NodeEnded) => Ok(posting.result(chat, &connection.surroundings)),
         Err(stop) => Err(stop),
     }
+}
+
+fn unsaved() -> Exit {
+    Exit::saying(REFUSED, "no one has the message yet, and it cannot be saved here".to_owned())
 }
 
 /// A member that holds a message delivers it even if its sender crashes, and confirms that much sooner than the delivery.
@@ -85,13 +95,16 @@ impl Posting {
     fn follow(&mut self, connection: &mut Connection<'_>, chat: Chat, deadline: Instant) -> Result<(), Stop> {
         let mut pause = PAUSE;
         let mut ask_at = Instant::now() + pause;
+        let decided_by = Instant::now() + DECIDED_WITHIN;
         while !self.open.is_empty() || self.unfetched.is_some() {
             let arrival = connection.next(Some(ask_at))?;
             if !matches!(arrival, Arrival::Deadline) {
                 self.handle(chat, arrival, connection)?;
                 continue;
             }
-            if ask_at >= deadline && !self.is_transferring {
+            // A private message without an id may still be refused, so it cannot be called kept.
+            let is_undecided = chat.group().is_none() && self.open.values().any(Option::is_none);
+            if ask_at >= deadline && !self.is_transferring && (!is_undecided || ask_at >= decided_by) {
                 break;
             }
             if self.questions.is_empty() && chat.group().is_some() {
@@ -126,8 +139,10 @@ impl Posting {
             SessionEvent::Error { re: Some(_), code: ErrorCode::NoSuchUser, text, .. } => {
                 return Err(Stop::Refused(text.into()));
             }
-            // A message with an id stays in the outbox, and one that the node's end interrupts in the store.
-            SessionEvent::Error { re: Some(_), id: None, code, text } if code != ErrorCode::Abandoned => {
+            // A message to a group that the node's end interrupts stays in the store.
+            SessionEvent::Error { code: ErrorCode::Abandoned, .. } if chat.group().is_some() => {}
+            // A message with an id stays in the outbox.
+            SessionEvent::Error { re: Some(_), id: None, text, .. } => {
                 return Err(Stop::Refused(text.into()));
             }
             _ => {}
@@ -159,12 +174,7 @@ impl Posting {
             _ if surroundings.is_store_in_trouble && !surroundings.is_transient => {
                 "no one has the message yet, and it cannot be saved here; the running node sends it when you meet someone"
             }
-            _ if surroundings.is_store_in_trouble => {
-                return Exit::saying(
-                    REFUSED,
-                    "no one has the message yet, and it cannot be saved here".to_owned(),
-                );
-            }
+            _ if surroundings.is_store_in_trouble => return unsaved(),
             Chat::Group(_) => "no other member has the message yet; it is kept, and sent when you meet one",
             Chat::User(_) => "the receiver does not have the message yet; it is kept, and sent when you meet",
         };

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::json;
 
-use crate::background::{Ann, WAIT};
+use crate::background::{Ann, WAIT, one_line, prints};
 use crate::harness::TestWorld;
 use crate::process;
 
@@ -124,6 +124,37 @@ fn a_node_ends_with_its_data_directory_but_not_when_that_moves() {
     fs::remove_dir_all(&ann.data).unwrap();
     process::wait_for_end(pid);
     assert!(!world.data("ann").exists() && !ann.data.exists());
+}
+
+#[test]
+fn send_calls_no_message_kept_that_the_node_is_about_to_refuse() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    // The node looks for the user as long as it looks for this peer.
+    let peer = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let peer = peer.local_addr().unwrap().to_string();
+    let said = ann.fails(&["--no-tracker", "--peer", &peer, "send", "--wait=0s", "@bob", "hello"], 1);
+    assert!(said.contains("not sent"), "{said}");
+}
+
+#[test]
+fn send_fails_if_the_node_ends_with_a_message_that_it_could_not_save() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    ann.runs(&["start", "--join", "lobby"], 0);
+    ann.runs(&["send", "--wait=0s", "lobby", "saved"], 3);
+    let tail = ann.begins(&["tail", "-f", "--json", "lobby"]);
+    prints(&tail, "saved");
+    fs::rename(ann.data.join("node.db"), ann.data.join("aside")).unwrap();
+    let mut send = ann.begins(&["send", WAIT, "lobby", "lost"]);
+    prints(&tail, "lost");
+    process::wait_until("the trouble", || {
+        ann.runs(&["status", "--json"], 0)[0].to_string().contains("store_trouble")
+    });
+    ann.runs(&["stop"], 0);
+    assert!(one_line(send.ended(), 1).contains("cannot be saved"));
 }
 
 #[test]
