@@ -10,7 +10,7 @@ use thiserror::Error;
 
 use crate::owner::ForeignOwner;
 use crate::platform::is_deleted;
-use crate::private_file;
+use crate::{pipe, private_file};
 
 /// The file that a running program locks.
 const LOCK: &str = "lock";
@@ -78,7 +78,7 @@ impl DataDir {
         let deadline = Instant::now() + FREE_WITHIN;
         loop {
             match lock.try_lock() {
-                Ok(()) => return Ok(DataDir { path: path.to_owned(), lock }),
+                Ok(()) => return Ok(DataDir { path: pipe::absolute(path), lock }),
                 Err(TryLockError::WouldBlock) if Instant::now() < deadline => thread::sleep(LOOK_EVERY),
                 Err(TryLockError::WouldBlock) => return Err(DataError::Taken(path.to_owned())),
                 Err(TryLockError::Error(error)) => return Err(unusable(error)),
@@ -86,7 +86,7 @@ impl DataDir {
         }
     }
 
-    /// Returns the directory's path.
+    /// Returns the directory's path, which does not depend on the working directory.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -32,12 +32,12 @@ pub fn is_device(path: &Path) -> bool {
     !is_standard(path) && path.metadata().is_ok_and(|found| files::is_device(&found))
 }
 
-/// Returns a path that stays right if the working directory changes.
+/// Returns a path that stays right if the working directory changes, or is deleted.
 pub fn absolute(path: &Path) -> PathBuf {
     if is_standard(path) {
         return path.to_owned();
     }
-    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+    crate::lasting_path(path).unwrap_or_else(|_| path.to_owned())
 }
 
 /// Opens a file or a pipe to read.

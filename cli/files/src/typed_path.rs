@@ -35,7 +35,7 @@ pub enum BadPath {
 
 /// Returns the path that a text means, from the root directory on.
 pub fn absolute(typed: impl AsRef<OsStr>) -> io::Result<PathBuf> {
-    std::path::absolute(read(typed).map_err(|bad| io::Error::new(io::ErrorKind::InvalidInput, bad))?)
+    crate::lasting_path(&read(typed).map_err(|bad| io::Error::new(io::ErrorKind::InvalidInput, bad))?)
 }
 
 /// Returns the path that a text means. The file need not exist.

@@ -126,12 +126,11 @@ impl DataLocation {
 
     /// The session knows files by their absolute paths, which are compared with these directories.
     fn folder(&self, name: &str) -> PathBuf {
-        let path = match self {
+        match self {
             DataLocation::Directory(directory) => directory.lock.path().join(name),
             DataLocation::Memory(Some(directory)) => directory.path().join(name),
             DataLocation::Memory(None) => Path::new(NOWHERE).join(name),
-        };
-        std::path::absolute(&path).unwrap_or(path)
+        }
     }
 }
 

@@ -104,7 +104,7 @@ impl PipedFile {
     /// Reads a pipe to its end, into a file with this name.
     pub fn save(uploads: &Path, name: &str, mut pipe: File) -> io::Result<PipedFile> {
         private_file::create_dir_all(uploads)?;
-        let source = TempDir::with_prefix_in("pipe-", std::path::absolute(uploads)?)?;
+        let source = TempDir::with_prefix_in("pipe-", decury_files::pipe::absolute(uploads))?;
         private_file::repair(source.path());
         let folder = source.path().join("1");
         private_file::create_dir_all(&folder)?;

@@ -127,6 +127,18 @@ fn a_node_ends_with_its_data_directory_but_not_when_that_moves() {
 }
 
 #[test]
+fn a_node_saves_its_data_after_the_folder_of_its_start_is_deleted() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    ann.runs_script("mkdir start; cd start; decury start --data ../ann --join lobby; cd ..; rmdir start");
+    let said = ann.fails(&["send", "--wait=1s", "lobby", "hello"], 3);
+    assert!(said.contains("it is kept"), "{said}");
+    ann.runs(&["stop"], 0);
+    assert_eq!(ann.texts("lobby", 9), ["hello"]);
+}
+
+#[test]
 fn send_calls_no_message_kept_that_the_node_is_about_to_refuse() {
     let world = TestWorld::new();
     let tracker = world.tracker();
