@@ -16,6 +16,7 @@ use rusqlite::{Connection, Error, ErrorCode, OpenFlags, Transaction, ffi};
 use thiserror::Error;
 
 use crate::owner::ForeignOwner;
+use crate::platform::is_deleted;
 use crate::private_file::{self, remove_if_there, with_suffix};
 
 /// The largest row or statement, in bytes. It is far above any that the programs write.
@@ -208,31 +209,64 @@ fn load_within_limits(connection: &mut Connection) -> Result<(), Error> {
     connection.set_limit(Limit::SQLITE_LIMIT_LENGTH, ROW_MAX).map(drop)
 }
 
-/// The place of an open file, where the next start will look for it.
+/// An open file and its log, with the places where the next start will look for them.
 ///
-/// In write-ahead mode, SQLite goes on committing to a file that is deleted.
+/// In write-ahead mode, SQLite goes on committing to files that are deleted.
+///
+/// Drop this after the connection: on Unix, closing any descriptor of a file ends all of the process's locks on it.
 #[derive(Debug)]
 pub struct FilePlace {
-    path: PathBuf,
+    file: OpenFile,
+    log: OpenFile,
+}
+
+#[derive(Debug)]
+struct OpenFile {
+    handle: fs::File,
     id: FileId,
+    /// It has no link and no `..`, so it changes only if the file moves.
+    real_path: PathBuf,
+}
+
+impl OpenFile {
+    fn at(real_path: PathBuf) -> io::Result<OpenFile> {
+        Ok(OpenFile { handle: fs::File::open(&real_path)?, id: get_file_id(&real_path)?, real_path })
+    }
+
+    /// An open file knows that it is deleted, but not that it has moved. A path that cannot be read proves neither.
+    fn is_gone(&self) -> bool {
+        let has_moved = || match get_file_id(&self.real_path) {
+            Ok(id) => id != self.id,
+            Err(error) => matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory),
+        };
+        is_deleted(&self.handle) || has_moved()
+    }
 }
 
 impl FilePlace {
-    /// Notes which file is at this path now.
-    pub fn of(path: &Path) -> Result<FilePlace, DatabaseError> {
+    /// Notes the files of a connection that [`FileFormat::open`] has just opened at this path.
+    pub fn of(connection: &Connection, path: &Path) -> Result<FilePlace, DatabaseError> {
         let unusable = |error: io::Error| DatabaseError::Unusable(path.to_owned(), error.to_string());
-        let id = get_file_id(path).map_err(unusable)?;
-        Ok(FilePlace { path: std::path::absolute(path).map_err(unusable)?, id })
+        // A new file gets its log with the first read.
+        connection.query_row("PRAGMA user_version", [], |_| Ok(())).map_err(|error| explain(path, &error))?;
+        // SQLite follows links too, and puts the log beside the real file.
+        let real_path = path.canonicalize().map_err(unusable)?;
+        let log = OpenFile::at(log_of(&real_path)).map_err(unusable)?;
+        Ok(FilePlace { file: OpenFile::at(real_path).map_err(unusable)?, log })
     }
 
-    /// Fails with SQLite's own error for that case if the file is no longer there.
-    pub fn check(&self) -> Result<(), Error> {
-        let (code, why) = match get_file_id(&self.path) {
-            Ok(id) if id == self.id => return Ok(()),
-            Err(error) if error.kind() != ErrorKind::NotFound => (ffi::SQLITE_IOERR_FSTAT, error.to_string()),
-            _ => (ffi::SQLITE_READONLY_DBMOVED, "it was deleted, moved or replaced while in use".to_owned()),
-        };
-        Err(Error::SqliteFailure(ffi::Error::new(code), Some(why)))
+    /// Fails with SQLite's own error for that case if the file or its log is gone. Call it between transactions.
+    pub fn check(&self, connection: &Connection) -> Result<(), Error> {
+        if self.log.is_gone() {
+            // The latest commits are only in the log, which no one can read once this process has ended.
+            if let Err(error) = connection.query_row("PRAGMA wal_checkpoint", [], |_| Ok(())) {
+                log::debug!("cannot merge the lost log into its file: {error}");
+            }
+        } else if !self.file.is_gone() {
+            return Ok(());
+        }
+        let why = "it or its log was deleted, moved or replaced while in use".to_owned();
+        Err(Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_READONLY_DBMOVED), Some(why)))
     }
 }
 
@@ -337,5 +371,43 @@ mod tests {
         fs::remove_file(&path).unwrap();
         fs::write(log_of(&path), "x").unwrap();
         assert!(matches!(SECOND.open(&path, read), Err(DatabaseError::Unusable(..))));
+    }
+
+    /// Opens a new file whose one row is 7, and 8 in its log.
+    #[cfg(unix)]
+    fn with_a_row(path: &Path) -> (Connection, FilePlace) {
+        let (connection, ()) = FIRST.open(path, |_| Ok(())).unwrap();
+        let place = FilePlace::of(&connection, path).unwrap();
+        connection.execute("INSERT INTO a VALUES (7)", []).unwrap();
+        connection.execute_batch("VACUUM; PRAGMA wal_checkpoint(TRUNCATE); UPDATE a SET b = 8").unwrap();
+        place.check(&connection).unwrap();
+        (connection, place)
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_deleted_log_is_noticed_and_its_commits_survive_a_crash() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, after_crash) = (directory.path().join("some.db"), directory.path().join("copy.db"));
+        let (connection, place) = with_a_row(&path);
+        fs::remove_file(log_of(&path)).unwrap();
+        assert!(is_gone(&place.check(&connection).unwrap_err()));
+        fs::copy(&path, &after_crash).unwrap();
+        let read =
+            |start: &Transaction<'_>| start.query_row("SELECT b FROM a", [], |row| row.get::<_, i64>(0));
+        assert_eq!(FIRST.open(&after_crash, read).unwrap().1, 8);
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn files_are_not_gone_with_the_path_that_has_led_to_them() {
+        let directory = tempfile::tempdir().unwrap();
+        let (start, link) = (directory.path().join("start"), directory.path().join("link"));
+        fs::create_dir(&start).unwrap();
+        std::os::unix::fs::symlink(".", &link).unwrap();
+        let (connection, place) = with_a_row(&start.join("../link/some.db"));
+        fs::remove_dir(start).unwrap();
+        fs::remove_file(link).unwrap();
+        place.check(&connection).unwrap();
     }
 }

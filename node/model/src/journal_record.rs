@@ -447,7 +447,7 @@ pub enum StoreTrouble {
     #[error("the file is damaged")]
     Damaged,
     /// The file is no longer where the next start would look for it.
-    #[error("the data directory was deleted, moved or replaced while in use")]
+    #[error("the data directory or a file in it was deleted, moved or replaced while in use")]
     Gone,
     /// The database has any other error.
     #[error("the file cannot be used, perhaps for its permissions or a fault of the disk")]

@@ -38,8 +38,9 @@ pub struct SqliteStore {
 /// The thread's state.
 struct StoreWriter {
     path: PathBuf,
-    place: FilePlace,
     connection: Connection,
+    /// It follows the connection, so that it is dropped later.
+    place: FilePlace,
     changes: Receiver<Vec<StoreChange>>,
     events: Sender<StoreEvent>,
     waker: Waker,
@@ -65,7 +66,7 @@ impl SqliteStore {
         let ((changes, receiver), (sender, events)) = (channel(), channel());
         let writer = StoreWriter {
             path: path.clone(),
-            place: FilePlace::of(&path)?,
+            place: FilePlace::of(&connection, &path)?,
             connection,
             changes: receiver,
             events: sender,
@@ -136,6 +137,7 @@ impl StoreWriter {
 
     /// Applies the changes in one transaction, and adds those that arrive meanwhile. All are durable on return.
     fn write(&mut self, batch: &mut Vec<StoreChange>) -> Result<Vec<ChangeResult>, Error> {
+        self.place.check(&self.connection)?;
         let until = Instant::now() + self.last_commit / 4;
         let transaction = self.connection.unchecked_transaction()?;
         let (mut statements, mut results) = (EntryStatements::new(&transaction)?, Vec::new());
@@ -147,7 +149,6 @@ impl StoreWriter {
             batch.extend(more);
         }
         drop(statements);
-        self.place.check()?;
         let began = Instant::now();
         transaction.commit()?;
         (self.last_len, self.last_commit) = (batch.len(), began.elapsed());
@@ -292,7 +293,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn no_change_succeeds_while_the_file_is_gone() {
+    fn no_change_succeeds_while_the_file_or_its_log_is_gone() {
         let scratch = tempfile::tempdir().unwrap();
         let (file, aside) = (scratch.path().join(TRACKER_FILE), scratch.path().join("aside"));
         let mut driver = Driver::new().unwrap();
@@ -311,6 +312,8 @@ mod tests {
         assert_eq!(set(), ChangeResult::Failed);
         std::fs::rename(&aside, &file).unwrap();
         assert_eq!(set(), ChangeResult::Done(Vec::new()));
+        std::fs::remove_file(file.with_extension("db-wal")).unwrap();
+        assert_eq!(set(), ChangeResult::Failed);
     }
 
     #[test]

@@ -36,7 +36,7 @@ const STATEMENTS: usize = 128;
 #[derive(Debug)]
 pub struct Database {
     pub(super) connection: Connection,
-    /// `None` in memory.
+    /// `None` in memory. It follows the connection, so that it is dropped later.
     place: Option<FilePlace>,
     pub(super) me: UserName,
     /// The size limit in bytes of one conversation's messages.
@@ -58,7 +58,7 @@ impl Database {
         let (connection, restored) = FORMAT.open(path, |db| start(db, me, history, fresh))?;
         let database = Database::new(connection, me, limit::in_force(history, restored.excess));
         let mut database = database.map_err(|error| explain(path, &error))?;
-        database.place = Some(FilePlace::of(path)?);
+        database.place = Some(FilePlace::of(&database.connection, path)?);
         Ok((database, restored))
     }
 
@@ -184,7 +184,7 @@ impl Database {
             forgets_file |= matches!(task, StoreTask::Append(JournalRecord::FileForgotten { .. }));
         });
         if let Some(place) = &self.place {
-            place.check()?;
+            place.check(&self.connection)?;
         }
         let transaction = self.connection.transaction()?;
         let done = Batch::new(&transaction, self.me, self.history, &mut self.cache)

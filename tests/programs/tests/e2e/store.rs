@@ -299,6 +299,26 @@ fn a_private_message_that_a_full_disk_does_not_keep_is_shown_and_confirmed_later
 }
 
 #[test]
+fn no_private_message_is_lost_with_a_deleted_log_and_a_crash() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let [mut ann, mut bob] = world.lobby(&tracker, "causal", ["ann", "bob"]);
+    bob.types("!p ann before");
+    bob.event("the receipt", |event| event["event"] == "receipt");
+    std::fs::remove_file(world.data("ann").join("node.db-wal")).unwrap();
+    bob.types("!p ann after");
+    ann.notice("store_trouble");
+    ann.kill();
+
+    let mut ann = world.node("ann", &["--tracker", &tracker.address]);
+    ann.event("the repetition", |event| event["event"] == "private" && event["text"] == "after");
+    let line = ann.types("!h bob");
+    let history = ann.answer(line);
+    let texts = Vec::from_iter(history["messages"].as_array().unwrap().iter().map(|it| &it["text"]));
+    assert_eq!(texts, ["before", "after"]);
+}
+
+#[test]
 fn a_node_whose_data_is_deleted_says_at_its_end_that_messages_are_lost() {
     let world = TestWorld::new();
     let tracker = world.tracker();
