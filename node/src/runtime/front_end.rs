@@ -10,11 +10,14 @@ use decury::base::id::GroupName;
 use decury::io::Driver;
 use decury_cli::platform::terminal;
 use decury_cli::status::{self, print_status};
+use decury_engine::session::Session;
+use decury_engine::store::Store;
 use decury_files::download_dir;
 use decury_files::typed_path;
 use decury_model::FrontEnd;
+use decury_model::journal_record::HistoryQuery;
 use decury_model::json_mode::JsonMode;
-use decury_model::{AlertRules, Chat, Command, HistoryPart, HostName, Program, Restored, SessionEvent};
+use decury_model::{AlertRules, Chat, HistoryPart, HostName, Program, Restored, SessionEvent};
 use decury_terminal::line_editor::editor::LineEditor;
 use decury_terminal::line_editor::line_history::LineHistory;
 use decury_terminal::line_editor::screen::{Caller, Screen, ScreenWriter};
@@ -94,15 +97,25 @@ fn stays_in_background(args: &NodeArgs) -> bool {
     args.stay && terminal::is_in_background()
 }
 
-/// Returns the request with which a person in line mode sees where the conversation had stopped.
-pub(crate) fn last_lines(Beginning { ui, restored, group, .. }: &Beginning<'_>) -> Option<Command> {
+/// Returns the conversation in which a person in line mode sees where it had stopped.
+pub(crate) fn resumed_chat(Beginning { ui, restored, group, .. }: &Beginning<'_>) -> Option<Chat> {
     let chat = group
         .filter(|group| restored.former.get(group).is_some_and(|it| !it.messages.is_empty()))
         .map(Chat::Group)?;
     // The session itself shows the messages that the former run has not.
     let is_needed =
         *ui == Ui::Line && terminal::is_interactive() && restored.unshown.iter().all(|it| it.chat != chat);
-    is_needed.then(|| Command::History { chats: vec![chat], last: LAST_LINES, part: HistoryPart::Latest })
+    is_needed.then_some(chat)
+}
+
+/// Shows the last stored lines of a conversation. Call this before the session runs, or newer ones would overtake them.
+pub(crate) fn show_last_lines(output: &mut OutputThread, store: &mut Store, session: &Session, chat: Chat) {
+    let (chats, hidden) = (vec![chat], session.blocked());
+    match store.read_history(HistoryQuery { chats, last: LAST_LINES, part: HistoryPart::Latest, hidden }) {
+        Ok(Some((chat, messages))) => output.begin_with(SessionEvent::History { re: None, chat, messages }),
+        Ok(None) => {}
+        Err(trouble) => print_status(&format!("cannot read earlier messages: {trouble}")),
+    }
 }
 
 fn screen_settings(args: &NodeArgs, beginning: &Beginning<'_>) -> tui::Settings {
@@ -185,10 +198,14 @@ pub(crate) fn start(
     let output = match ui {
         _ if args.background.is_some() => OutputThread::spawn(driver.waker(), Unseen),
         Ui::Json => OutputThread::spawn(driver.waker(), JsonMode::new(messages)),
-        _ => OutputThread::spawn(
-            driver.waker(),
-            LineMode::new(messages, io::stderr(), settings, Arc::default()),
-        ),
+        _ => {
+            let model = Arc::new(SharedModel::default());
+            // The last lines come before the events that say what people are called.
+            if settings.interactive {
+                model.update(|model| *model = Model::restore(restored));
+            }
+            OutputThread::spawn(driver.waker(), LineMode::new(messages, io::stderr(), settings, model))
+        }
     }?;
     let input = InputThread::spawn(driver.waker(), || terminal::Stdin)?;
     Ok(FrontEndHandles { output, input, terminal: None })

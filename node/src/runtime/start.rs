@@ -68,7 +68,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let fresh = UserSecret::from_bytes(&random_bytes()?);
     let file = data.path().map(|path| path.join(STORE_FILE));
     let limit = if args.is_transient() { HistoryLimit::Suspended } else { HistoryLimit::Enforced };
-    let (store, mut restored) =
+    let (mut store, mut restored) =
         Store::open(file.as_deref(), name, limit(args.history()), &fresh, wake(&driver))?;
     data.note_store();
     let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
@@ -79,7 +79,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
 
     let mut config =
         session_config(&driver, args, name, data.path().is_some(), &restored, &network, &trackers)?;
-    let mut first = first_requests(args, &restored);
+    let first = first_requests(args, &restored);
     // The sign-in precedes the invitation's request.
     restored.tracker_tokens.extend(args.invitation.as_ref().and_then(Invitation::closed_tracker));
     // The name of a secret group means that group, and its key is only in the store.
@@ -121,16 +121,17 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         group,
         join_links,
     };
-    if let Some(command) = front_end::last_lines(&beginning) {
-        first.push_front(command);
-    }
-    let FrontEndHandles { output, input, terminal } = front_end::start(&driver, args, &beginning)?;
+    let resumed_chat = front_end::resumed_chat(&beginning);
+    let FrontEndHandles { mut output, input, terminal } = front_end::start(&driver, args, &beginning)?;
     let local = LocalServer::start(socket, front_end::surroundings(args, &beginning), driver.waker())?;
     let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
     let files = UserFiles::start(wake(&driver), data.uploads())?;
     config.alerts = alerts;
     config.resolves_quotes = ui == Ui::Line;
     let mut session = Session::new(config, restored, driver.now());
+    if let Some(chat) = resumed_chat {
+        front_end::show_last_lines(&mut output, &mut store, &session, chat);
+    }
     let has_lost_reader = Arc::new(AtomicBool::new(false));
     // Any other node ends with its input, or has a person at it.
     if args.stay && args.background.is_none() {

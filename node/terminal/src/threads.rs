@@ -224,6 +224,8 @@ pub struct OutputThread {
     bytes: Arc<AtomicUsize>,
     /// The number of events written and flushed so far.
     shown: Arc<AtomicU64>,
+    /// The number of events before the session's first one.
+    preceding: u64,
     loop_waker: Arc<LoopWaker>,
     /// Whether the reader was given up.
     is_given_up: bool,
@@ -261,7 +263,7 @@ impl OutputThread {
                 own_waker.wake_always();
             }
         })?;
-        Ok(OutputThread { events, bytes, shown, loop_waker, is_given_up: false, failure })
+        Ok(OutputThread { events, bytes, shown, preceding: 0, loop_waker, is_given_up: false, failure })
     }
 
     /// Whether the queue has room for an event. If not, the loop is woken once it has.
@@ -292,9 +294,15 @@ impl OutputThread {
         }
     }
 
-    /// Returns how many events, counted from the first, have been written and flushed.
+    /// Shows an event that is not the session's, and has no time. Call this before [`OutputThread::show`].
+    pub fn begin_with(&mut self, event: SessionEvent) {
+        self.preceding += 1;
+        self.show(0, Some(event));
+    }
+
+    /// Returns how many events of the session, counted from the first, have been written and flushed.
     pub fn shown(&self) -> u64 {
-        self.shown.load(Ordering::Acquire)
+        self.shown.load(Ordering::Acquire).saturating_sub(self.preceding)
     }
 
     /// Whether the output has failed, so that no more events can be shown.
@@ -314,7 +322,7 @@ impl OutputThread {
             Err(RecvTimeoutError::Timeout) => OutputEnd::Incomplete,
             Err(RecvTimeoutError::Disconnected) => OutputEnd::Complete,
         };
-        (end, self.shown.load(Ordering::Acquire))
+        (end, self.shown.load(Ordering::Acquire).saturating_sub(self.preceding))
     }
 }
 
@@ -427,6 +435,15 @@ mod tests {
         drop(resume);
         until("all are shown", || output.shown() == shown);
         assert!(output.has_room());
+    }
+
+    #[test]
+    fn an_event_before_the_session_does_not_count_as_shown() {
+        let driver = Driver::new().unwrap();
+        let mut output = OutputThread::spawn(driver.waker(), Stalled(bounded(0).1)).unwrap();
+        output.begin_with(SessionEvent::Left { re: None, group: "lobby".parse().unwrap() });
+        output.show(0, None);
+        assert!(matches!(output.close(Duration::from_secs(120)), (OutputEnd::Complete, 1)));
     }
 
     #[test]

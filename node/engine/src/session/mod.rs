@@ -60,7 +60,7 @@ mod sync;
 use std::net::SocketAddr;
 
 use decury::base::address::Addresses;
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
@@ -360,6 +360,11 @@ impl Session {
         let invitation = self.core.invitation(group, self.core.view(group)?.order);
         // Only its own name leads to an open group.
         (invitation.key.is_some() || invitation.group == group).then_some(Invitation { group, ..invitation })
+    }
+
+    /// Returns the users whose messages are hidden.
+    pub fn blocked(&self) -> Vec<UserName> {
+        self.core.people.blocked()
     }
 
     /// Notes that no one types lines any more, although the session continues.

@@ -11,6 +11,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounde
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury_files::database::{DatabaseError, explain};
+use decury_model::journal_record::{HistoryQuery, HistoryResult, StoreTrouble};
 use decury_model::wake::LoopWaker;
 use decury_model::{Restored, StoreReply, StoreTask};
 
@@ -126,6 +127,13 @@ impl Store {
         if is_urgent {
             _ = self.hurry.try_send(());
         }
+    }
+
+    /// Reads earlier messages, and waits for them. Call this before any other task, since it drops all other answers.
+    pub fn read_history(&mut self, query: HistoryQuery) -> HistoryResult {
+        self.put(0, StoreTask::Query(query));
+        let history = |reply| if let StoreReply::History(history) = reply { Some(history) } else { None };
+        self.replies.iter().find_map(history).unwrap_or(Err(StoreTrouble::Unusable))
     }
 
     /// Returns the next answer.

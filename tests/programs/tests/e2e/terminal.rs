@@ -438,6 +438,34 @@ fn colours_depend_on_the_terminal_and_on_no_color() {
 }
 
 #[test]
+fn after_a_restart_the_stored_lines_come_before_all_new_ones() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, mut bob) = together(&world, &tracker, &[]);
+    for number in 1..=9 {
+        bob.types(&format!("line {number}"));
+    }
+    ann.until_row("#lobby bob: line 9");
+    ann.press("!q\r");
+    assert_eq!(ann.ended(), 0);
+    bob.sees("lobby", &["bob"]);
+    bob.types("line 10");
+    bob.types("!p ann psst");
+    bob.event("its place in the mailbox", |event| event["state"] == "stored");
+
+    // It accepts connections, and never answers.
+    let down = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let trackers = format!("{},{}", down.local_addr().unwrap(), tracker.address);
+    let ann = PseudoTerminal::start(&world, "ann", &["--tracker", &trackers], &[]);
+    ann.shows("psst");
+    ann.shows("line 10");
+    let screen = ann.screen(|screen| screen.contents());
+    let texts = Vec::from_iter(screen.lines().filter_map(|row| Some(row.split_once("bob: ")?.1.trim())));
+    assert_eq!(texts[..9], Vec::from_iter((1..=9).map(|number| format!("line {number}"))), "{screen}");
+    assert_eq!(texts.len(), 11, "{screen}");
+}
+
+#[test]
 fn a_user_without_a_name_is_asked_for_one() {
     let world = TestWorld::new();
     let tracker = world.tracker();
