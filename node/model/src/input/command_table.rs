@@ -164,8 +164,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "find users, as in !u a*",
         aliases: &["users", "people", "whois"],
         usage: "!u [PATTERN] [after NAME]",
-        about: "list all users, or those who match a pattern, as in a* or /a regular expression/; a list of more than 200 \
-                continues after a NAME",
+        about: "list all users, or those who match a pattern, as in a*, a regular expression for the start of a name, or \
+                /one for any part/; a list of more than 200 continues after a NAME",
         example: "!u a*",
         everyday: Some(10),
         user: Some(UserPlace::WholeWithSpaces),

@@ -182,16 +182,19 @@ fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: b
     let mut in_reach = core.users_in_reach();
     in_reach.insert(core.config.name);
     let in_reach = in_reach.into_iter().map(|name| summary(name, true, None));
-    let all: BTreeMap<UserName, UserSummary> =
+    let mut all: BTreeMap<UserName, UserSummary> =
         seen.chain(found_users).chain(in_reach).map(|user| (user.name, user)).collect();
     // Users after the tracker's last one belong to the next list.
     let end = found.last().filter(|_| more).map(|last| last.name);
-    let is_wanted = |user: &UserSummary| {
-        let is_in_part = Some(user.name) > search.after && end.is_none_or(|end| user.name <= end);
-        is_in_part
-            && search.pattern.as_ref().is_none_or(|pattern| pattern.matches(user.name, core.people.names()))
-    };
-    let mut wanted = all.into_values().filter(is_wanted);
+    let mut names = Vec::from_iter(all.keys().copied());
+    if let Some(pattern) = &search.pattern {
+        names = match pattern.select(&names, core.people.names()) {
+            Ok(names) => names,
+            Err(bad) => return core.error(search.re, ErrorCode::BadCommand, bad.to_string()),
+        };
+    }
+    let is_in_part = |name: &UserName| Some(*name) > search.after && end.is_none_or(|end| *name <= end);
+    let mut wanted = names.into_iter().filter(is_in_part).filter_map(|name| all.remove(&name));
     let users: Vec<UserSummary> = wanted.by_ref().take(USERS_LISTED).collect();
     let more_after = if wanted.next().is_some() { users.last().map(|last| last.name) } else { end };
     core.emit(SessionEvent::Users { re: search.re, users, more_after });

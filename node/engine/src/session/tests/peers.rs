@@ -202,6 +202,16 @@ fn users_are_found_among_peers_and_absent_ones_are_reported_after_a_moment() {
 }
 
 #[test]
+fn the_list_of_users_takes_an_expression_for_the_start_of_a_name() {
+    let mut world = SessionWorld::with(&["dan", "eve"]);
+    for (line, name) in [("/list e", "eve"), ("/list .a", "dan")] {
+        let SessionEvent::Users { users, .. } = world.answer(0, line) else { panic!() };
+        assert_eq!(Vec::from_iter(users.iter().map(|user| user.name.as_str())), [name]);
+    }
+    assert_eq!(code(&world.answer(0, "/list (e")), Some(ErrorCode::BadCommand));
+}
+
+#[test]
 fn a_silent_local_network_is_reported_once_unless_a_peer_is_known() {
     let mut world = SessionWorld::deserted();
     world.trackers.clear();
