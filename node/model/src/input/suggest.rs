@@ -36,13 +36,18 @@ pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> 
     Some(format!("did you mean !{name}?"))
 }
 
-/// Returns a hint for a message that was probably meant as a command.
-pub fn meant(message: &str) -> Option<&'static str> {
+/// Returns the advice for a message that was probably meant as a command.
+pub fn advice(message: &str) -> Option<&'static str> {
     match message.trim().to_ascii_lowercase().as_str() {
-        "help" | "?" => Some("(to see the commands, type !help)"),
-        "quit" | "exit" | "logout" | ":q" => Some("(to quit, type !q)"),
+        "help" | "?" => Some("to see the commands, type !help"),
+        "quit" | "exit" | "logout" | ":q" => Some("to quit, type !q"),
         _ => None,
     }
+}
+
+/// Returns the hint for such a message if it is sent all the same.
+pub fn meant(message: &str) -> Option<String> {
+    Some(format!("(that was sent as a message; {})", advice(message)?))
 }
 
 #[cfg(test)]

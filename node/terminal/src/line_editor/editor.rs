@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use decury::io::SystemClock;
 use decury_cli::platform::{signals, terminal};
-use decury_model::input::suggest::meant;
+use decury_model::input::suggest::{advice, meant};
 use decury_model::{Chat, Command, ErrorCode, InputLine};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
@@ -206,10 +206,19 @@ impl LineEditor {
             self.asked = Some((text, question));
             return true;
         }
-        if let Some(hint) = meant(&text).filter(|_| !is_pasted) {
+        if let Some(hint) = self.hint(&text).filter(|_| !is_pasted) {
             self.screen.add(&format!("{hint}\n"));
         }
         self.pass_on(self.commands(&text, reading), requests)
+    }
+
+    /// Returns the hint for a text that was probably meant as a command. Outside of a conversation, it is not sent now.
+    fn hint(&self, text: &str) -> Option<String> {
+        let is_sent = self.model.read(|model| match model.current() {
+            Some(group) => model.group(group).is_some(),
+            None => model.current_chat().is_some(),
+        });
+        if is_sent { meant(text) } else { Some(format!("({})", advice(text)?)) }
     }
 
     fn commands(&self, entry: &str, reading: Reading) -> Vec<(String, Command)> {

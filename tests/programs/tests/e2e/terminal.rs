@@ -477,7 +477,12 @@ fn a_user_without_a_name_is_asked_for_one() {
     });
     ann.press("ann\r");
     ann.until_line("lobby>");
+    ann.shows("you are talking to #lobby");
     ann.press("exit\r");
+    ann.until_row("(that was sent as a message; to quit, type !q)");
+    ann.press("!e\r");
+    ann.until("no group", |_, line| line.ends_with('>') && line != "lobby>");
+    ann.press("quit\r");
     ann.until_row("(to quit, type !q)");
     ann.press(CTRL_D);
     assert_eq!(ann.ended(), 0);
