@@ -19,8 +19,9 @@ use crate::token_file;
 #[derive(Debug, Parser)]
 #[command(name = "tracker", version, long_version = version(), after_help = AFTER_HELP)]
 pub struct Cli {
-    /// Address to listen on. Use 0.0.0.0:7400 to let other computers connect; port 0 picks a free port
-    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER_LISTEN", default_value = "127.0.0.1:7400", value_parser = address)]
+    /// Address to listen on. Use 0.0.0.0 to let other computers connect. The default port is 7400, and port 0 picks a
+    /// free one
+    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER_LISTEN", default_value = "127.0.0.1:7400", value_parser = address(PORT))]
     listen: SocketAddr,
 
     /// Interval at which each node must send something
@@ -41,8 +42,9 @@ pub struct Cli {
     #[arg(long, value_name = "FILE", env = "DECURY_TRACKER_TOKEN_FILE", global = true)]
     token_file: Option<PathBuf>,
 
-    /// Address at which to serve the tracker's status for Prometheus, at /metrics. Everyone who reaches it can read it
-    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER_METRICS", value_parser = address)]
+    /// Address at which to serve the tracker's status for Prometheus, at /metrics; the default port is 9464. Everyone
+    /// who reaches it can read it
+    #[arg(long, value_name = "ADDR", env = "DECURY_TRACKER_METRICS", value_parser = address(METRICS_PORT))]
     metrics: Option<SocketAddr>,
 
     /// Configuration file to use instead of ~/.config/decury/tracker.toml
@@ -198,6 +200,8 @@ const CONFIG_FILE: &str = "tracker.toml";
 
 /// Default port of trackers.
 const PORT: u16 = 7400;
+/// Default port of the metrics. It is the one that OpenTelemetry's exporters for Prometheus use.
+const METRICS_PORT: u16 = 9464;
 
 impl Cli {
     /// Reads these arguments, and this process's environment and configuration file.
@@ -270,7 +274,7 @@ fn unknown(command: &str) -> clap::Error {
 impl ResolvedAddresses {
     /// Looks up the address that the user has typed. The default port is that of trackers.
     fn parse(text: &str) -> Result<ResolvedAddresses, String> {
-        look_up(text, Some(PORT)).map(ResolvedAddresses)
+        look_up(text, PORT).map(ResolvedAddresses)
     }
 }
 
@@ -290,9 +294,9 @@ fn to_ask(named: impl IntoIterator<Item = ResolvedAddresses>, listen: SocketAddr
     }
 }
 
-/// Looks up an address with a port. A host name stands for its first address.
-fn address(text: &str) -> Result<SocketAddr, String> {
-    look_up(text, None).map(|found| found[0])
+/// Returns the parser of an address to listen on. A host name stands for its first address.
+fn address(default_port: u16) -> impl Fn(&str) -> Result<SocketAddr, String> + Clone {
+    move |text| look_up(text, default_port).map(|found| found[0])
 }
 
 fn user_name(text: &str) -> Result<UserName, String> {
@@ -331,10 +335,19 @@ mod tests {
     }
 
     #[test]
+    fn an_address_without_a_port_has_the_default_one() {
+        let arguments = ["--listen", "192.0.2.7", "--metrics", "::1"];
+        let Ok(TrackerTask::Serve(options)) = task(&arguments) else { panic!() };
+        assert_eq!(options.listen, "192.0.2.7:7400".parse().unwrap());
+        assert_eq!(options.metrics, "[::1]:9464".parse().ok());
+    }
+
+    #[test]
     fn invalid_arguments_are_refused_by_name() {
         for (arguments, expected) in [
             (&["--frobnicate"][..], "--frobnicate"),
-            (&["--listen", "nonsense"], "HOST:PORT"),
+            (&["--listen", "non sense"], "HOST:PORT"),
+            (&["--listen", "7400"], "the host is missing"),
             (&["--lease", "15"], "a number and a unit"),
             (&["--lease", "5s"], "twice as long"),
             (&["--heartbeat", "1us"], "10ms"),

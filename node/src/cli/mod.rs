@@ -36,7 +36,7 @@ pub use own_name::{OwnName, ask_name};
 use task_args::Parts;
 pub use task_args::{Background, TaskCommand};
 use values::{
-    InvitationParser, NoInvitation, address, address_and_port, history, peer, suspect_after, tracker,
+    InvitationParser, NoInvitation, address, history, hosted_tracker, peer, suspect_after, tracker,
 };
 
 /// A history below this size cannot hold one long message.
@@ -138,7 +138,7 @@ pub struct NodeArgs {
 
     /// Also run a tracker in this program, and use it instead of --tracker [default ADDR: 127.0.0.1:7400]
     #[arg(long, env = "DECURY_HOST", value_name = "ADDR", num_args = 0..=1, require_equals = true,
-        default_missing_value = HOSTED_AT, value_parser = address_and_port)]
+        default_missing_value = HOSTED_AT, value_parser = hosted_tracker)]
     pub host: Option<SocketAddr>,
 
     /// Run no tracker in this program
@@ -531,6 +531,7 @@ mod tests {
         assert_eq!(args.peer, ["192.0.2.7:4000", "[::1]:5"].map(|a| a.parse().unwrap()));
         assert!(args.discover);
         assert_eq!(parse(&["--host"]).unwrap().host, Some("127.0.0.1:7400".parse().unwrap()));
+        assert_eq!(parse(&["--host=0.0.0.0"]).unwrap().host, Some("0.0.0.0:7400".parse().unwrap()));
         // Other computers reach the page only if the user says so.
         assert_eq!(parse(&["--web"]).unwrap().web, Some("127.0.0.1:0".parse().unwrap()));
         assert_eq!(parse(&["--web", "[::]:80"]).unwrap().web, Some("[::]:80".parse().unwrap()));
@@ -571,7 +572,9 @@ mod tests {
             (&["--tracker", "local host"], "HOST:PORT"),
             (&["--tracker", "x:0"], "HOST:PORT"),
             (&["--bind", "here"], "IP address"),
-            (&["--host=here"], "HOST:PORT"),
+            (&["--host=not here"], "HOST:PORT"),
+            (&["--host=7400"], "the host is missing"),
+            (&["--tracker", "7400"], "the host is missing"),
             (&["--join", ""], "1 to 50 letters"),
             (&["--join=- -"], "cannot begin with '-'"),
             (&["--join", "a:sorted"], "fifo, causal"),

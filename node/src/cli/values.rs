@@ -103,13 +103,14 @@ pub(super) fn address(text: &str) -> Result<SocketAddr, String> {
     Ok(canonical(SocketAddr::new(ip, port.unwrap_or(0))))
 }
 
-/// Parses an address with its port. A host name resolves to its first address.
-pub(super) fn address_and_port(text: &str) -> Result<SocketAddr, String> {
-    look_up(text, None).map(|found| found[0])
+/// Parses the address of this program's own tracker. A host name resolves to its first address.
+pub(super) fn hosted_tracker(text: &str) -> Result<SocketAddr, String> {
+    look_up(text, TRACKER_PORT).map(|found| found[0])
 }
 
 pub(super) fn tracker(text: &str) -> Result<HostName, String> {
     const EXPECTED: &str = "expected HOST or HOST:PORT, as in 192.0.2.7 or tracker.example:7401";
+    split(text).map_err(|why| format!("{why}; {EXPECTED}"))?;
     HostName::parse(text, TRACKER_PORT).map_err(|_| explain_host(text, EXPECTED))
 }
 
