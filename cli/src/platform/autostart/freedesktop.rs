@@ -8,6 +8,9 @@ pub(crate) const ENDING: &str = "desktop";
 /// Words that only run the following ones. `env` would misread a path with `=`, and systemd garbles a shell's `"$@"`.
 const RUNNER: [&str; 3] = ["nice", "-n", "0"];
 
+/// The keys with which desktops turn an entry off, besides the standard's `Hidden`.
+const SWITCHES: [&str; 2] = ["X-GNOME-Autostart-enabled", "X-MATE-Autostart-enabled"];
+
 pub(crate) fn folder() -> Result<PathBuf, etcetera::HomeDirError> {
     Ok(decury_files::platform::config_dir()?.join("autostart"))
 }
@@ -30,7 +33,7 @@ pub(crate) fn command(content: &str) -> Option<Vec<String>> {
         let mut pairs = content.lines().filter_map(|line| line.split_once('='));
         pairs.find(|(name, _)| name.trim() == key).map(|(_, value)| value.trim())
     };
-    if value("Hidden") == Some("true") || value("X-GNOME-Autostart-enabled") == Some("false") {
+    if value("Hidden") == Some("true") || SWITCHES.iter().any(|switch| value(switch) == Some("false")) {
         return None;
     }
     let mut words = shlex::split(&value("Exec")?.replace(r"\\", r"\"))?;

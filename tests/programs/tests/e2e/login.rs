@@ -194,6 +194,7 @@ fn the_switch_is_on_only_if_the_login_would_start_this_node() {
     for changed in [
         format!("{entry}Hidden=true\n"),
         format!("{entry}X-GNOME-Autostart-enabled = false\n"),
+        format!("{entry}X-MATE-Autostart-enabled=false\n"),
         entry.replace("/decury\"", "/decury (deleted)\""),
         entry.replace("decury/ann", "decury/other"),
         String::new(),
