@@ -27,7 +27,7 @@ impl Autostart {
 
     /// Returns the command that the next login runs. There is none if the file is turned off, or its program is gone.
     pub fn command(&self) -> Option<Vec<String>> {
-        let content = match small_text::read(&self.path, FILE_MAX) {
+        let content = match small_text::read_bytes(&self.path, FILE_MAX) {
             Ok(content) => content,
             Err(error) => {
                 log::debug!("cannot read {}: {error}", self.path.display());
@@ -55,9 +55,8 @@ impl Autostart {
             return Err(io::Error::other("a path or an option has a control character"));
         }
         self.path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-        private_file::replace(&self.path, |file, _| {
-            file.write_all(system::content(&self.name, command).as_bytes())
-        })?;
+        let content = system::content(&self.name, command)?;
+        private_file::replace(&self.path, |file, _| file.write_all(content.as_bytes()))?;
         if self.is_disabled() { system::enable(&self.name) } else { Ok(()) }
     }
 

@@ -3,6 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
+use decury_files::small_text;
+
 pub(crate) const ENDING: &str = "desktop";
 
 /// Words that only run the following ones. `env` would misread a path with `=`, and systemd garbles a shell's `"$@"`.
@@ -15,20 +17,19 @@ pub(crate) fn folder() -> Result<PathBuf, etcetera::HomeDirError> {
     Ok(decury_files::platform::config_dir()?.join("autostart"))
 }
 
-pub(crate) fn content(_name: &str, command: &[String]) -> String {
+pub(crate) fn content(_name: &str, command: &[String]) -> io::Result<String> {
     // Desktops look for the program before they turn `%%` into `%`.
     let has_percent_sign = command.first().is_some_and(|program| program.contains('%'));
     let runner = if has_percent_sign { &RUNNER[..] } else { &[] };
     let words: Vec<String> =
         runner.iter().copied().chain(command.iter().map(String::as_str)).map(quoted).collect();
-    format!(
-        "[Desktop Entry]\nType=Application\nName=Decury\nIcon=decury\nExec={}\nTerminal=false\n",
-        words.join(" ")
-    )
+    let exec = words.join(" ");
+    Ok(format!("[Desktop Entry]\nType=Application\nName=Decury\nIcon=decury\nExec={exec}\nTerminal=false\n"))
 }
 
 /// Returns the command in a file, unless the desktop's settings have turned it off there.
-pub(crate) fn command(content: &str) -> Option<Vec<String>> {
+pub(crate) fn command(content: &[u8]) -> Option<Vec<String>> {
+    let content = small_text::decode(content).ok()?;
     let value = |key: &str| {
         let mut pairs = content.lines().filter_map(|line| line.split_once('='));
         pairs.find(|(name, _)| name.trim() == key).map(|(_, value)| value.trim())
@@ -76,16 +77,16 @@ mod tests {
     #[test]
     fn no_word_of_the_command_is_interpreted() {
         let words = ["/my programs/decury", r#"100% $HOME \ ""#].map(str::to_owned);
-        let entry = content("", &words);
+        let entry = content("", &words).unwrap();
         assert!(entry.contains(r#"Exec="/my programs/decury" "100%% \\$HOME \\\\ \\"""#));
-        assert_eq!(command(&entry).unwrap(), words);
+        assert_eq!(command(entry.as_bytes()).unwrap(), words);
     }
 
     #[test]
     fn another_program_starts_one_with_a_percent_sign_in_its_path() {
         let words = ["/100%/decury", "start"].map(str::to_owned);
-        let entry = content("", &words);
+        let entry = content("", &words).unwrap();
         assert!(entry.contains(r#"Exec="nice" "-n" "0" "/100%%/decury" "start""#));
-        assert_eq!(command(&entry).unwrap(), words);
+        assert_eq!(command(entry.as_bytes()).unwrap(), words);
     }
 }

@@ -1,8 +1,10 @@
 //! The start at login on macOS. See launchd.plist(5) and launchctl(1).
 
-use std::io;
+use std::io::{self, Cursor};
 use std::path::PathBuf;
 use std::process::Command;
+
+use plist::{Dictionary, Value};
 
 pub(crate) const ENDING: &str = "plist";
 
@@ -10,32 +12,27 @@ pub(crate) fn folder() -> Result<PathBuf, etcetera::HomeDirError> {
     Ok(etcetera::home_dir()?.join("Library/LaunchAgents"))
 }
 
-pub(crate) fn content(name: &str, command: &[String]) -> String {
-    let mut words = String::new();
-    for word in command {
-        let escaped = word.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-        words += &format!("<string>{escaped}</string>");
-    }
-    format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<plist version=\"1.0\"><dict>\n\
-         <key>Label</key><string>{name}</string>\n<key>ProgramArguments</key><array>{words}</array>\n\
-         <key>RunAtLoad</key><true/>\n<key>AbandonProcessGroup</key><true/>\n</dict></plist>\n"
-    )
+pub(crate) fn content(name: &str, command: &[String]) -> io::Result<String> {
+    let job = Dictionary::from_iter([
+        ("Label", Value::from(name)),
+        ("ProgramArguments", Value::Array(command.iter().cloned().map(Value::String).collect())),
+        ("RunAtLoad", Value::Boolean(true)),
+        ("AbandonProcessGroup", Value::Boolean(true)),
+    ]);
+    let mut xml = Vec::new();
+    Value::Dictionary(job).to_writer_xml(&mut xml).map_err(io::Error::other)?;
+    String::from_utf8(xml).map_err(io::Error::other)
 }
 
-/// Returns the command in a file, unless that says that it is disabled.
-pub(crate) fn command(content: &str) -> Option<Vec<String>> {
-    let after = |key: &str| Some(content.split_once(&format!("<key>{key}</key>"))?.1.trim_start());
-    if after("Disabled").is_some_and(|value| value.starts_with("<true")) {
+/// Returns the command in a file, unless that keeps it from running at login. `defaults write` makes the file binary.
+pub(crate) fn command(content: &[u8]) -> Option<Vec<String>> {
+    let job = Value::from_reader(Cursor::new(content)).ok()?.into_dictionary()?;
+    let is_set = |key| job.get(key).and_then(Value::as_boolean) == Some(true);
+    if is_set("Disabled") || !is_set("RunAtLoad") {
         return None;
     }
-    let (array, _) = after("ProgramArguments")?.split_once("</array>")?;
-    let mut words = Vec::new();
-    for element in array.split("<string>").skip(1) {
-        let (word, _) = element.split_once("</string>")?;
-        words.push(word.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&"));
-    }
-    Some(words)
+    let words = job.get("ProgramArguments")?.as_array()?;
+    words.iter().map(|word| Some(word.as_string()?.to_owned())).collect()
 }
 
 /// Whether `launchctl disable` has turned the file off.
@@ -70,10 +67,27 @@ mod tests {
     #[test]
     fn the_command_is_read_back_unless_it_is_disabled() {
         let words = ["/100% & <more>/decury", "&lt;"].map(str::to_owned);
-        let file = content("decury-ann", &words);
-        assert_eq!(command(&file).unwrap(), words);
-        assert_eq!(command(&file.replace("</dict>", "<key>Disabled</key>\n\t<true/></dict>")), None);
+        let file = content("decury-ann", &words).unwrap();
+        let with =
+            |addition: &str| command(file.replace("</dict>", &format!("{addition}</dict>")).as_bytes());
+        assert_eq!(with("").unwrap(), words);
+        assert_eq!(with("<!-- <key>Disabled</key><true/> -->").unwrap(), words);
+        assert_eq!(with("<key>Disabled</key><!-- for now -->\n\t<true/>"), None);
+        assert_eq!(command(file.replace("RunAtLoad", "Other").as_bytes()), None);
         let list = "disabled services = {\n\t\t\"decury-ann\" => disabled\n\t\t\"decury-an\" => enabled\n}";
         assert_eq!(["decury-ann", "decury-an"].map(|name| lists_as_disabled(list, name)), [true, false]);
+    }
+
+    #[test]
+    fn the_file_of_an_earlier_release_is_read_also_in_binary_form() {
+        let xml = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<plist version=\"1.0\"><dict>\n\
+            <key>Label</key><string>decury-ann</string>\n\
+            <key>ProgramArguments</key><array><string>/a &amp; b</string><string>start</string></array>\n\
+            <key>RunAtLoad</key><true/>\n<key>AbandonProcessGroup</key><true/>\n</dict></plist>\n";
+        let mut binary = Vec::new();
+        Value::from_reader_xml(xml.as_bytes()).unwrap().to_writer_binary(&mut binary).unwrap();
+        for file in [xml.as_bytes(), &binary] {
+            assert_eq!(command(file).unwrap(), ["/a & b", "start"]);
+        }
     }
 }
