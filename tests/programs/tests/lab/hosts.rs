@@ -28,6 +28,22 @@ struct LabHost {
     pid: String,
 }
 
+pub(crate) const ALL: &[(&str, fn())] = &[("the_script_names_a_missing_or_failing_switch", without_a_switch)];
+
+fn without_a_switch() {
+    let programs = tempfile::tempdir().unwrap();
+    let failure = || {
+        let output =
+            Command::new(script()).args(["--no-tmux", "--programs"]).arg(programs.path()).output().unwrap();
+        let said = String::from_utf8(output.stderr).unwrap();
+        assert_eq!((output.status.code(), said.lines().count()), (Some(1), 1), "{said}");
+        said
+    };
+    assert!(failure().contains("there is no program switch in"));
+    std::os::unix::fs::symlink("/bin/false", programs.path().join("switch")).unwrap();
+    assert!(failure().contains("switch has ended before the network was ready"));
+}
+
 fn script() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts/lab")
 }

@@ -57,6 +57,7 @@ fn main() {
         trials.extend(needs.trials("ip_multicast", &[Need::Lab(network), ip, nft], tests));
     }
     trials.extend(needs.trials("ip_multicast", &[lan, Need::Releases], ip_multicast::WITH_RELEASES));
+    trials.extend(needs.trials("hosts", &[lan], hosts::ALL));
     trials.extend(needs.trials("capture", &[lan], capture::ALL));
     trials.extend(needs.trials("sockets", &[lan, ip], sockets::AT_A_HOST));
     trials.extend(needs.trials("sockets", &[Need::Ipv6], sockets::WITH_IPV6));
