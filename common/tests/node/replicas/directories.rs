@@ -91,6 +91,20 @@ fn a_replica_confirms_nothing_once_its_directory_is_gone() {
     }
 }
 
+#[cfg(unix)]
+#[test]
+fn a_replica_outlasts_the_folder_and_the_link_that_have_led_to_its_directory() {
+    let place = tempdir().unwrap();
+    let (start, link) = (place.path().join("start"), place.path().join("link"));
+    fs::create_dir(&start).unwrap();
+    std::os::unix::fs::symlink(".", &link).unwrap();
+    let replica = open(&node("ann", &[]), &["ann"], start.join("../link/ann")).unwrap();
+    fs::remove_dir(start).unwrap();
+    fs::remove_file(link).unwrap();
+    write(&replica, "kept");
+    assert_eq!(text(&replica), "annkept");
+}
+
 #[test]
 fn directories_of_two_first_starts_do_not_replace_each_other() {
     let place = tempdir().unwrap();

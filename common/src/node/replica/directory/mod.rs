@@ -36,10 +36,41 @@ pub(super) struct Directory {
     /// The snapshot's bytes, until the applier takes them.
     pub(super) saved_state: Option<Box<dyn Read + Send>>,
     database: Database,
-    /// Where the next start looks for the database, and which file was there when it was opened.
-    file: PathBuf,
-    file_id: FileId,
+    file: OpenFile,
     _lock: File,
+}
+
+/// The database's file, and where the next start looks for it.
+struct OpenFile {
+    handle: File,
+    id: FileId,
+    real_path: PathBuf,
+}
+
+impl OpenFile {
+    fn at(real_path: PathBuf) -> io::Result<OpenFile> {
+        Ok(OpenFile { handle: File::open(&real_path)?, id: get_file_id(&real_path)?, real_path })
+    }
+
+    /// An open file knows that it is deleted, but not that it has moved. A path that cannot be read proves neither.
+    fn is_gone(&self) -> bool {
+        let has_moved = || match get_file_id(&self.real_path) {
+            Ok(id) => id != self.id,
+            Err(error) => matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory),
+        };
+        self.handle.metadata().is_ok_and(|about| is_deleted(&about)) || has_moved()
+    }
+}
+
+#[cfg(unix)]
+fn is_deleted(about: &fs::Metadata) -> bool {
+    std::os::unix::fs::MetadataExt::nlink(about) == 0
+}
+
+/// The standard library has no count of links here, so a deleted file shows at its path.
+#[cfg(not(unix))]
+fn is_deleted(_: &fs::Metadata) -> bool {
+    false
 }
 
 impl From<io::Error> for DirectoryProblem {
@@ -71,6 +102,8 @@ impl Directory {
             let absolute = std::path::absolute(path)?;
             let owner = Owner { member, group };
             create_directory(&absolute)?;
+            // A link, or a folder that a `..` leaves, may be deleted while the directory stays.
+            let absolute = absolute.canonicalize()?;
             let mut lock = lock(&absolute)?;
             let file = absolute.join(DATABASE);
             if lock.metadata()?.len() == 0 {
@@ -89,11 +122,8 @@ impl Directory {
                 return Err(DirectoryProblem::Newer);
             }
             let saved_state = stored.snapshot.as_ref().map(|_| database.saved_state()).transpose()?;
-            let file_id = get_file_id(&file)?;
-            Ok((
-                Directory { path: path.to_owned(), saved_state, database, file, file_id, _lock: lock },
-                stored,
-            ))
+            let file = OpenFile::at(file)?;
+            Ok((Directory { path: path.to_owned(), saved_state, database, file, _lock: lock }, stored))
         })
     }
 
@@ -128,11 +158,12 @@ impl Directory {
 
     /// The system lets a program write to a file that is deleted, and even syncs it. But a restart would find nothing.
     fn check_in_place(&self) -> Result<(), DirectoryProblem> {
-        match get_file_id(&self.file) {
-            Ok(id) if id == self.file_id => Ok(()),
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
-            _ => Err(DirectoryProblem::System("it was deleted, moved or replaced while in use".to_owned())),
+        if self.file.is_gone() {
+            return Err(DirectoryProblem::System(
+                "it was deleted, moved or replaced while in use".to_owned(),
+            ));
         }
+        Ok(())
     }
 }
 
