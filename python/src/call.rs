@@ -44,8 +44,15 @@ fn is_main_thread(py: Python<'_>) -> PyResult<bool> {
     threading.call_method0("main_thread")?.getattr("ident")?.eq(threading.call_method0("get_ident")?)
 }
 
+/// A call's work, and the process that has begun it.
 #[pyclass(frozen, generic, module = "decury._native")]
-pub(crate) struct Call(Mutex<Option<Work>>);
+pub(crate) struct Call(Mutex<Option<Work>>, u32);
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        self.cancel();
+    }
+}
 
 impl Call {
     pub(crate) fn new<T>(work: impl Future<Output = PyResult<T>> + Send + 'static) -> Call
@@ -53,7 +60,7 @@ impl Call {
         T: for<'py> IntoPyObject<'py>,
     {
         let converted = async { work.await.and_then(|value| Python::attach(|py| value.into_py_any(py))) };
-        Call(Mutex::new(Some(Box::pin(converted))))
+        Call(Mutex::new(Some(Box::pin(converted))), std::process::id())
     }
 
     fn swap(&self, work: Option<Work>) -> Option<Work> {
@@ -102,7 +109,12 @@ impl Call {
 
     /// Ends the call without a result. A message is not sent then, and an event stays in its queue.
     fn cancel(&self) {
-        self.swap(None);
+        // Dropping the work takes the library's locks, which a thread that a fork has left behind may hold.
+        if let Some(work) = self.swap(None)
+            && self.1 != std::process::id()
+        {
+            std::mem::forget(work);
+        }
     }
 }
 

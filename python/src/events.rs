@@ -8,7 +8,12 @@ use pyo3::types::{PyBytes, PyTuple};
 
 fn create<'py>(py: Python<'py>, class: &str, fields: impl PyCallArgs<'py>) -> PyResult<Py<PyAny>> {
     static EVENTS: PyOnceLock<Py<PyModule>> = PyOnceLock::new();
-    let events = EVENTS.get_or_try_init(py, || py.import("decury.events").map(Bound::unbind))?;
+    if let Some(events) = EVENTS.get(py) {
+        return events.call_method1(py, class, fields);
+    }
+    // `get_or_init` lets other threads run while the cell is locked. If one of them forks, it stays locked in the child.
+    let events = py.import("decury.events")?.unbind();
+    _ = EVENTS.set(py, events.clone_ref(py));
     events.call_method1(py, class, fields)
 }
 

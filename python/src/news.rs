@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::task::{self, Wake};
 
+use decury::io::PerProcess;
 use log::{Level, LevelFilter, Log, Metadata, Record};
 use pyo3::prelude::*;
 
@@ -13,14 +14,20 @@ const LINES_MAX: usize = 1_000;
 /// The number of a waker, or a level of Python's `logging` with a text.
 type News = (u64, Option<String>);
 
-static NEWS: Mutex<VecDeque<News>> = Mutex::new(VecDeque::new());
-static ARRIVED: Condvar = Condvar::new();
+static NEWS: PerProcess<NewsQueue> = PerProcess::new();
+
+#[derive(Default)]
+struct NewsQueue {
+    queue: Mutex<VecDeque<News>>,
+    arrived: Condvar,
+}
 
 fn post(news: News) {
-    let mut queue = NEWS.lock().unwrap_or_else(PoisonError::into_inner);
+    let NewsQueue { queue, arrived } = NEWS.get();
+    let mut queue = queue.lock().unwrap_or_else(PoisonError::into_inner);
     if news.1.is_none() || queue.len() < LINES_MAX {
         queue.push_back(news);
-        ARRIVED.notify_one();
+        arrived.notify_one();
     }
 }
 
@@ -28,8 +35,9 @@ fn post(news: News) {
 #[pyfunction]
 pub(crate) fn next_news(py: Python<'_>) -> Vec<News> {
     py.detach(|| {
-        let queue = NEWS.lock().unwrap_or_else(PoisonError::into_inner);
-        let queue = ARRIVED.wait_while(queue, |queue| queue.is_empty());
+        let NewsQueue { queue, arrived } = NEWS.get();
+        let queue = queue.lock().unwrap_or_else(PoisonError::into_inner);
+        let queue = arrived.wait_while(queue, |queue| queue.is_empty());
         queue.unwrap_or_else(PoisonError::into_inner).drain(..).collect()
     })
 }

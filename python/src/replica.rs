@@ -5,6 +5,7 @@ use std::panic::resume_unwind;
 use std::path::PathBuf;
 use std::sync::{PoisonError, RwLock};
 
+use decury::io::PerProcess;
 use decury::{CommandStamp, GroupKey, ReplicaOptions, StateMachine};
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
@@ -16,17 +17,17 @@ use crate::events::names;
 use crate::handles::{Node, secret};
 
 /// Whether Python is ending. The library's threads hold the lock while they run Python's code.
-static IS_ENDING: RwLock<bool> = RwLock::new(false);
+static IS_ENDING: PerProcess<RwLock<bool>> = PerProcess::new();
 
 fn attach<T>(work: impl FnOnce(Python<'_>) -> T) -> Option<T> {
-    let is_ending = IS_ENDING.read().unwrap_or_else(PoisonError::into_inner);
+    let is_ending = IS_ENDING.get().read().unwrap_or_else(PoisonError::into_inner);
     if *is_ending { None } else { Python::try_attach(work) }
 }
 
 /// Waits until the library's threads have left Python for good. It would kill them at its end, and crash the process.
 #[pyfunction]
 pub(crate) fn release_states() -> PyResult<Call> {
-    let released = on_thread(|| *IS_ENDING.write().unwrap_or_else(PoisonError::into_inner) = true)?;
+    let released = on_thread(|| *IS_ENDING.get().write().unwrap_or_else(PoisonError::into_inner) = true)?;
     Ok(Call::new(async {
         released.await;
         Ok(None::<bool>)

@@ -84,6 +84,41 @@ os.wait() if os.fork() else group.send("x")
         assert "does not survive fork" in process.stderr.read()
 
 
+def test_children_of_a_program_that_logs_heavily_get_their_own_log_and_only_that() -> None:
+    code = """
+import decury, logging, os, queue, signal, threading, warnings
+warnings.simplefilter("ignore", DeprecationWarning)
+lines = queue.SimpleQueue()
+logger = logging.getLogger("decury")
+logger.addFilter(lambda record: lines.put(record.getMessage()))
+ann = decury.Node("ann", bind="127.0.0.1:0")
+is_done = threading.Event()
+def warn():
+    # A node with IPv4 warns of each such peer, and sends nothing there.
+    while not is_done.is_set():
+        ann.add_peer("[::1]:1")
+thread = threading.Thread(target=warn)
+thread.start()
+lines.get()
+status = 0
+for _ in range(30):
+    if (child := os.fork()) == 0:
+        signal.alarm(20)
+        lines = queue.SimpleQueue()
+        with decury.Node("bob", bind="127.0.0.1:0", peers=["[::1]:2"]):
+            while "cannot reach" not in (line := lines.get()):
+                pass
+        os._exit("[::1]:2" not in line)
+    if status := os.waitpid(child, 0)[1]:
+        break
+is_done.set()
+thread.join()
+print(status)
+"""
+    with python(code) as process:
+        assert process.stdout.read() == "0\n", process.stderr.read()
+
+
 def test_after_ctrl_c_a_node_does_not_wait_until_it_gives_its_messages_up():
     code = """
 import decury

@@ -4,11 +4,11 @@
 //! afford none of that, so it diverts all records to a thread of their own. The macros here follow that diversion, and are
 //! otherwise those of `log`.
 
-use std::sync::OnceLock;
-
 use log::Log;
+use once_cell::race::OnceBox;
 
-static DIVERSION: OnceLock<&'static dyn Log> = OnceLock::new();
+/// Unlike a `OnceLock`, it has no lock that a fork could leave closed.
+static DIVERSION: OnceBox<&'static dyn Log> = OnceBox::new();
 
 /// Returns the logger that takes the library's records.
 pub fn logger() -> &'static dyn Log {
@@ -18,7 +18,7 @@ pub fn logger() -> &'static dyn Log {
 /// Sends all further records of the library to this logger, for as long as the process runs.
 #[cfg(feature = "io")]
 pub(crate) fn divert(to: &'static dyn Log) {
-    DIVERSION.get_or_init(|| to);
+    DIVERSION.get_or_init(|| Box::new(to));
 }
 
 macro_rules! record {

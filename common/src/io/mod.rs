@@ -46,6 +46,7 @@ pub mod limits;
 mod local_network;
 mod multicast_group;
 mod overflow;
+mod per_process;
 mod resolver;
 mod sources;
 mod spin_guard;
@@ -61,6 +62,9 @@ pub use driver::Driver;
 pub use entropy::{NoEntropy, random_bytes, random_u64};
 pub use interfaces::{is_own, nearby_address, reachable_at};
 pub use local_network::LocalNetwork;
+// The Python package needs it too.
+#[doc(hidden)]
+pub use per_process::PerProcess;
 pub(crate) use resolver::{LookUp, ask_system};
 pub use resolver::{ResolvedName, Resolver};
 pub use udp::{Udp, UdpStats};

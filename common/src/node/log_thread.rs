@@ -12,25 +12,28 @@ use log::{Level, Log, Metadata, Record};
 
 use super::limits::LOG_RECORDS;
 use crate::base::logging;
+use crate::io::PerProcess;
 
 /// The longest time for which a node that ends waits for the logger.
 const FLUSH_WITHIN: Duration = Duration::from_secs(1);
 
-static LOG_THREAD: LogThread = LogThread {
-    backlog: Mutex::new(Backlog { records: VecDeque::new(), dropped: 0, is_running: false }),
-    has_ended: Condvar::new(),
-};
+static LOG_THREAD: PerProcess<LogThread> = PerProcess::new();
 
 /// Passes all further records of the library through the thread.
 pub(super) fn install() {
-    logging::divert(&LOG_THREAD);
+    logging::divert(&Diversion);
 }
 
+/// The logger that leads to the thread of the present process.
+struct Diversion;
+
+#[derive(Default)]
 struct LogThread {
     backlog: Mutex<Backlog>,
     has_ended: Condvar,
 }
 
+#[derive(Default)]
 struct Backlog {
     records: VecDeque<OwnedRecord>,
     /// The number of records that found the queue full, and are not yet reported.
@@ -69,7 +72,7 @@ impl LogThread {
     }
 }
 
-impl Log for LogThread {
+impl Log for Diversion {
     /// Asking the application's logger would already run its code.
     fn enabled(&self, _: &Metadata<'_>) -> bool {
         true
@@ -83,7 +86,8 @@ impl Log for LogThread {
             line: record.line(),
             text: record.args().to_string(),
         };
-        let mut backlog = self.lock();
+        let log_thread = LOG_THREAD.get();
+        let mut backlog = log_thread.lock();
         if backlog.records.len() < LOG_RECORDS {
             backlog.records.push_back(record);
         } else {
@@ -91,16 +95,16 @@ impl Log for LogThread {
         }
         if !backlog.is_running {
             // If the system has no thread to spare, the records wait for the next attempt.
-            let spawned = thread::Builder::new().name("decury log".to_owned()).spawn(|| LOG_THREAD.run());
+            let spawned = thread::Builder::new().name("decury log".to_owned()).spawn(|| log_thread.run());
             backlog.is_running = spawned.is_ok();
         }
     }
 
     /// Waits until the logger has had all records, unless it is stuck.
     fn flush(&self) {
-        let waited =
-            self.has_ended.wait_timeout_while(self.lock(), FLUSH_WITHIN, |backlog| backlog.is_running);
-        drop(waited);
+        let log_thread = LOG_THREAD.get();
+        let is_running = |backlog: &mut Backlog| backlog.is_running;
+        drop(log_thread.has_ended.wait_timeout_while(log_thread.lock(), FLUSH_WITHIN, is_running));
     }
 }
 
