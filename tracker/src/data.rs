@@ -190,6 +190,7 @@ fn save(path: &Path, pair: &KeyPair) -> Result<(), KeyError> {
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use std::fs;
     use std::os::unix::fs::PermissionsExt as _;

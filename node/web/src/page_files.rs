@@ -229,6 +229,7 @@ fn read(path: &Path, at: u64, len: u64) -> io::Result<FilePart> {
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 

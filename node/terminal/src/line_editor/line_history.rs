@@ -98,6 +98,7 @@ fn lines(bytes: &[u8], is_cut: bool) -> Vec<String> {
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
