@@ -27,8 +27,8 @@ jobs:
     env:
       TARGET: ${{ matrix.target }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
         with:
           python-version: '3.12'
       - run: rustup target add "$TARGET" && pip install wheel
@@ -36,7 +36,11 @@ jobs:
         run: pip install cargo-zigbuild==0.24.1 ziglang==0.17.1
       - run: cargo xtask dist --target "$TARGET"
       - if: matrix.target == 'x86_64-unknown-linux-gnu'
-        run: sudo apt-get install -y llvm && rustup target add wasm32-wasip1 && cargo xtask playground
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y llvm
+          rustup target add wasm32-wasip1
+          cargo xtask playground
       - name: Hold a conversation with the wheel's program
         run: pip install --no-index --find-links target/dist decury && cargo xtask converse decury
       - name: Use the wheel's Python package
@@ -46,7 +50,7 @@ jobs:
       # The tests with real programs need Linux.
       - if: runner.os != 'Linux'
         run: cargo test --release --locked --no-default-features --lib -p decury -p decury-tracker
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
           path: target/dist/
@@ -58,7 +62,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           merge-multiple: true
       - run: sha256sum decury* >SHA256SUMS && gh release create "$GITHUB_REF_NAME" --draft --verify-tag decury* SHA256SUMS
