@@ -225,7 +225,7 @@ impl Groups {
         match core.endpoint.send(core.now, group, payload.clone()) {
             Ok(id) => core.note_sent(re, group, id, payload),
             Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
-            Err(error @ SendError::Busy) => core.error(re, ErrorCode::Busy, error.to_string()),
+            Err(SendError::Busy) => core.no_room(re),
             Err(error @ SendError::Size) => core.error(re, ErrorCode::TooLong, error.to_string()),
             Err(SendError::NotAMember) => core.not_a_member(re, group),
         }
