@@ -71,6 +71,9 @@ pub(crate) enum RunError {
         them = if *.0 == 1 { "it" } else { "them" }
     )]
     Dropped(u64),
+    /// The rest of a script cannot be read.
+    #[error("{0}")]
+    Input(String),
     /// The output is closed.
     #[error("cannot write to the output: {0}")]
     Output(io::Error),

@@ -104,6 +104,8 @@ pub(super) struct Host {
     pub(super) waiting_since: Option<Instant>,
     /// How many messages the session had dropped when the input ended. The end is to blame for all further ones.
     pub(super) dropped_before_end: Option<u64>,
+    /// Why the rest of a script cannot be read, if that has ended the run.
+    pub(super) input_failure: Option<String>,
     /// The directory and the size of the file cache, until the session has it.
     pub(super) unopened_cache: Option<(PathBuf, u64)>,
     pub(super) data_checked_at: Instant,
@@ -263,7 +265,13 @@ impl Host {
                     Read::End(why) => {
                         self.input = None;
                         if !self.stay {
-                            self.why = why.or_else(|| (!terminal::is_interactive()).then(input_ended));
+                            if terminal::is_interactive() {
+                                self.why = why;
+                            } else if why.is_some() {
+                                self.input_failure = why;
+                            } else {
+                                self.why = Some(input_ended());
+                            }
                             self.note_end_of_input(&node.session);
                             node.session.finish(now);
                             return;
@@ -467,6 +475,9 @@ impl Host {
         node.close(shown);
         if let Some(restart) = self.caretaker.finish(self.pages.own_place()) {
             return Ok(Some(restart));
+        }
+        if let Some(why) = self.input_failure {
+            return Err(RunError::Input(why));
         }
         match (output, ending) {
             (OutputEnd::Failed(error), _) => return Err(RunError::Output(error)),

@@ -169,6 +169,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         stuck_since: None,
         waiting_since: None,
         dropped_before_end: None,
+        input_failure: None,
         unopened_cache: data.file_cache().map(|directory| (directory, args.file_cache())),
         data_checked_at: driver.now(),
         data,

@@ -106,8 +106,8 @@ fn unreadable_input_is_reported() {
     // A directory can be opened, but reading it fails.
     let output = node.stdin(std::fs::File::open("/").unwrap()).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(0));
-    assert!(stderr.contains("received; cannot read the input: Is a directory"), "{stderr}");
+    assert_eq!(output.status.code(), Some(1));
+    assert!(stderr.contains("node: cannot read the input: Is a directory"), "{stderr}");
 }
 
 #[test]
