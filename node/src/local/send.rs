@@ -175,8 +175,12 @@ impl Posting {
                 "no one has the message yet, and it cannot be saved here; the running node sends it when you meet someone"
             }
             _ if surroundings.is_store_in_trouble => return unsaved(),
-            Chat::Group(_) => "no other member has the message yet; it is kept, and sent when you meet one",
-            Chat::User(_) => "the receiver does not have the message yet; it is kept, and sent when you meet",
+            Chat::Group(_) => {
+                "no other member has confirmed the message yet; it is kept, and sent when you meet one"
+            }
+            Chat::User(_) => {
+                "the receiver has not confirmed the message yet; it is kept, and sent when you meet"
+            }
         };
         Exit::saying(NOT_YET, words.to_owned())
     }

@@ -31,7 +31,7 @@ pub(super) const LENGTH: usize = 2;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum StreamError {
     /// The first byte is not [`VERSION`].
-    #[error("{}", self.other_version().map_or("it is not Decury".to_owned(), |version| format!("it {version}")))]
+    #[error("{}", self.other_version().map_or("it does not answer like Decury".to_owned(), |version| format!("it {version}")))]
     Version(u8),
     /// The length of a frame is 0 or exceeds the limit.
     #[error("invalid frame length {0}; expected 1 to {SEALED_MAX}")]
