@@ -221,7 +221,7 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_FAULT", value_name = "SPEC", value_delimiter = ';')]
     pub fault: Vec<FaultRule>,
 
-    /// Keep running after the end of the input
+    /// Keep running after the end of the input, and then answer the group's questions without a person
     #[arg(long, env = "DECURY_STAY")]
     pub stay: bool,
 

@@ -553,7 +553,8 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["admin"],
         brief: "let a member remove others",
         usage: "!admin USER [GROUP]",
-        about: "let USER remove others from a secret group that you have founded; only removing USER takes that back",
+        about: "let USER remove others from a secret group that you have founded, or name your successor as its last \
+                admin; only removing USER takes that back",
         example: "!admin bob",
         user: Some(UserPlace::First),
         parse: Some(|arguments| arguments.about_member(Management::Admin)),
@@ -563,8 +564,8 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["secret"],
         brief: "continue a group as its founder",
         usage: "!secret [USER...]",
-        about: "continue the current group as a secret one of yours, if it is open or its founder is gone; the members are asked \
-                to follow, except the users that you name or have blocked",
+        about: "continue the current group as a secret one of yours, if it is open, if you are its founder, or if no admin is \
+                online; the members are asked to follow, except the users that you name or have blocked",
         example: "!secret eve",
         user: Some(UserPlace::List),
         parse: Some(|arguments| {
@@ -592,7 +593,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "let phones and browsers join",
         usage: "!visitors on|off [GROUP] [--https]",
         about: "show a QR code with which phones and browsers in your network can ask to join a group through this computer; \
-                off ends the code, and admitted visitors stay. With --https, the connection is encrypted, and browsers warn once",
+                off ends the code, and admitted visitors stay. With --https, the connection is encrypted, and browsers warn about it",
         example: "!visitors on",
         everyday: Some(4),
         parse: Some(|arguments| {
@@ -639,7 +640,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "open your page on your phone",
         usage: "!link [off|--https]",
         about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off. \
-                With --https, the connection is encrypted, and browsers warn once",
+                With --https, the connection is encrypted, and browsers warn about it",
         example: "!link",
         parse: Some(|arguments| {
             let mut is_https = arguments.https();
