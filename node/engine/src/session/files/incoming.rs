@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury_model::{Chat, FileReport};
 
 use super::download::Download;
-use super::packet::FilePacket;
+use super::packet::{FilePacket, OfferTag};
 use super::speed::SpeedMeter;
 use super::task::FileTask;
 use crate::session::context::Core;
@@ -27,7 +27,9 @@ pub(super) struct IncomingFile {
     source: Option<NodeContact>,
     /// Nodes that do not have the file, or did not answer.
     tried: Vec<Incarnation>,
-    /// Whether the author's node does not have the file any more, nor does another one in reach.
+    /// A node of the author that knows of no such offer, and when it first said so.
+    denied: Option<(Incarnation, Instant)>,
+    /// Whether it has kept saying so.
     is_hopeless: bool,
     /// Whether all nodes in reach have been tried since the last piece.
     lacks_source: bool,
@@ -53,6 +55,7 @@ impl IncomingFile {
             speed,
             source: None,
             tried: Vec::new(),
+            denied: None,
             is_hopeless: false,
             lacks_source: false,
             unanswered_since: None,
@@ -115,14 +118,33 @@ impl IncomingFile {
         self.unanswered_since.is_some_and(|since| now < since + BUSY_FOR)
     }
 
-    /// Handles that a node does not have the file.
-    pub(super) fn handle_lacking(&mut self, core: &Core, file: &FileReport, from: Incarnation) {
-        if self.source.as_ref().is_some_and(|source| source.incarnation == from) {
-            let is_author = core.endpoint.name_of(from) == Some(file.from) && file.from != core.config.name;
-            self.is_hopeless |= is_author;
-            self.give_up_source();
-            self.seek(core, file);
-            self.download.change_source(core.now);
+    /// Handles that a node does not have the file. With a `tag`, another computer of its user has.
+    pub(super) fn handle_lacking(
+        &mut self,
+        core: &Core,
+        file: &FileReport,
+        from: Incarnation,
+        tag: Option<OfferTag>,
+    ) {
+        if self.source.as_ref().is_none_or(|source| source.incarnation != from) {
+            return;
+        }
+        let is_author = core.endpoint.name_of(from) == Some(file.from) && file.from != core.config.name;
+        if is_author && tag.is_none() {
+            self.note_denial(core, from);
+        }
+        self.give_up_source();
+        self.seek(core, file);
+        self.download.change_source(core.now);
+    }
+
+    /// A computer of the author that has just started may not have heard of the offer yet, so one denial is not enough.
+    fn note_denial(&mut self, core: &Core, by: Incarnation) {
+        match self.denied {
+            Some((node, since)) if node == by => {
+                self.is_hopeless |= core.now.since(since) >= core.config.suspect_after;
+            }
+            _ => self.denied = Some((by, core.now)),
         }
     }
 

@@ -86,6 +86,11 @@ impl KnownFiles {
             && !files.any(|file| file.to.group().is_some() && (file.is_there() || is_cached))
     }
 
+    /// Returns an offer of this content that the user has made on another computer.
+    pub(super) fn offered_elsewhere(&self, me: UserName, hash: FileHash) -> Option<&FileReport> {
+        self.iter().find(|file| file.offer.hash == hash && file.from == me && !file.is_sent_by(me))
+    }
+
     /// Returns a file with this hash that a node may get from this one, and whether it is the offer that the node means.
     pub(super) fn served(
         &self,

@@ -428,7 +428,7 @@ impl Files {
             }
             FilePacket::Lacking { file } => {
                 for (incoming, file) in self.incoming_of(file) {
-                    incoming.handle_lacking(core, file, from);
+                    incoming.handle_lacking(core, file, from, tag);
                 }
                 self.pump(core);
             }
@@ -464,7 +464,12 @@ impl Files {
         else {
             // Without an answer, the node asks again.
             if self.known.is_lacking(core, request.hash(), cached.is_some()) {
-                core.send_datagram(from, FilePacket::Lacking { file: request.hash().short() }.encode());
+                let lacking = FilePacket::Lacking { file: request.hash().short() };
+                let elsewhere = self.known.offered_elsewhere(core.config.name, request.hash());
+                core.send_datagram(
+                    from,
+                    elsewhere.map_or_else(|| lacking.encode(), |file| lacking.encode_for(file)),
+                );
             }
             return;
         };

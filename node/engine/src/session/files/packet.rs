@@ -19,7 +19,7 @@ pub(super) enum FilePacket<'a> {
     Want(PieceRequest),
     /// A piece.
     Piece { file: u64, number: u32, bytes: &'a [u8] },
-    /// The sender does not have this file, or no longer offers it.
+    /// The sender does not have this file, or no longer offers it. If a tag follows, its user has offered it on another computer.
     Lacking { file: u64 },
     /// The sender has the whole file.
     Complete { hash: [u8; 32] },
@@ -37,7 +37,8 @@ pub struct PieceRequest {
 
 /// Tells offers of equal content apart: a hash of the offer's author, group and file name.
 ///
-/// It follows [`FilePacket::Want`] and [`FilePacket::Complete`], where release 0.1 neither sends nor reads it.
+/// It follows [`FilePacket::Want`] and [`FilePacket::Complete`], where release 0.1 neither sends nor reads it. Releases up to
+/// 0.5 ignore it behind [`FilePacket::Lacking`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OfferTag([u8; 8]);
 

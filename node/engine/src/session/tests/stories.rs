@@ -405,6 +405,20 @@ fn a_download_without_a_source_says_for_whom_it_waits() {
 }
 
 #[test]
+fn a_download_waits_for_the_computer_that_has_offered_the_file() {
+    let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
+    let laptop = super::devices::second(&mut world, ANN);
+    stop(&mut world, laptop);
+    offer(&mut world, ANN, &files.write("photo.jpg", 3_000));
+    stop(&mut world, ANN);
+    world.submit(BOB, Command::AcceptFile { number: None, path: Some(saved.to_path_buf()) });
+    come_back(&mut world, laptop, None);
+    assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Running);
+    come_back(&mut world, ANN, None);
+    assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Complete);
+}
+
+#[test]
 fn a_group_that_becomes_secret_invites_its_absent_members() {
     let mut world = camp();
     for node in [ANN, BOB, CID] {
