@@ -105,6 +105,8 @@ pub(crate) enum Effect {
     Dispatch(UserName, UserKey, Box<ParcelContent>),
     /// The user's other computers may not know who has subscribed to a group.
     ShareSubscribers,
+    /// A member of this group has got a floor, or a lower one.
+    ShareFloors(GroupName),
     /// This node must leave a group's view for a moment: for another computer of the user, or to be rid of a shunned member.
     StepAside(GroupName),
     /// This note must reach the user with this login name and key, by whichever route comes first.

@@ -290,6 +290,9 @@ impl Core {
         if let (None, Some(entry)) = (before, entry) {
             self.tell_namesakes_apart(group, entry.name);
         }
+        if entry.is_some_and(|entry| entry.floor != before.and_then(|before| before.floor)) {
+            self.push(Effect::ShareFloors(group));
+        }
         if before.and_then(|before| before.ticket) != entry.and_then(|entry| entry.ticket) {
             self.push(Effect::ShareSubscribers);
         }

@@ -148,6 +148,7 @@ impl Session {
             Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
             Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, user, key, &content),
             Effect::NameTaken(id) => name_conflicts::tell_members(core, id),
+            Effect::ShareFloors(group) => self.sync.share_floors(core, group),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
             Effect::StepAside(group) => self.groups.step_aside(core, group),
             Effect::Follow(group, order) => self.groups.follow(core, group, order),

@@ -82,6 +82,14 @@ impl StoreSync {
         }
     }
 
+    /// Lets the user's other computers compare a whole group again, which includes its roster.
+    pub(crate) fn share_floors(&mut self, core: &Core, group: GroupName) {
+        let peers = self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group));
+        for (_, own) in peers.filter(|(_, peer)| peer.key == core.me) {
+            schedule(&mut own.news, core.now + GATHER_FOR, News::since(0));
+        }
+    }
+
     /// Compares all conversations with their peers again.
     pub(crate) fn compare_anew(&mut self, now: Instant) {
         for peer in self.peers.values_mut().filter(|peer| peer.pulled_at.is_some()) {
@@ -298,6 +306,8 @@ impl StoreSync {
         for (peer_id, peer) in self.peers.iter_mut().filter(|(its, _)| its.0 == id.0) {
             for &(_, floor) in lowered.iter().filter(|(key, _)| *key == peer.key) {
                 schedule(&mut peer.news, core.now, News::since(floor));
+                // Its roster can now lower other floors further.
+                schedule(&mut peer.pull, core.now + PAUSE, News::since(0));
             }
             if turn.is_last()
                 && *peer_id != id
