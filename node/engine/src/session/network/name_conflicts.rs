@@ -46,6 +46,14 @@ pub(crate) fn tell_members(core: &mut Core, id: GroupId) {
     }
 }
 
+/// Tells the user of a conflict. If it is about the user's own name, the members hear of it too.
+fn report(core: &mut Core, group: GroupName, user: UserName) {
+    core.notice(None, Notice::NameConflict { group, user });
+    if let Some(id) = core.groups.id(group).filter(|_| user == core.config.name) {
+        tell_members(core, id);
+    }
+}
+
 impl NameConflicts {
     /// Reports such a note, if another user has its sender's name in that group.
     pub(crate) fn handle_note(&mut self, core: &mut Core, from: UserName, key: UserKey, id: GroupId) {
@@ -55,7 +63,7 @@ impl NameConflicts {
             && core.has_older_peer()
             && self.0.insert((group, user), None) != Some(None)
         {
-            core.notice(None, Notice::NameConflict { group, user });
+            report(core, group, user);
         }
     }
 
@@ -90,10 +98,7 @@ impl Part for NameConflicts {
         self.update(core);
         for (&(group, user), report_at) in &mut self.0 {
             if report_at.take_if(|at| *at <= core.now).is_some() {
-                core.notice(None, Notice::NameConflict { group, user });
-                if let Some(id) = core.groups.id(group).filter(|_| user == core.config.name) {
-                    tell_members(core, id);
-                }
+                report(core, group, user);
             }
         }
     }
