@@ -8,15 +8,12 @@ use decury_model::journal_record::HistoryEntry;
 use decury_model::rows::Receipt;
 use decury_model::{Chat, Restored};
 
-use super::Verdict;
-use super::diary::{Diary, marker, serial};
-use super::meetings::Meeting;
+use super::diary::Diary;
+use super::meetings::{self, Meeting};
 use super::setup::Setup;
+use super::texts::{marker, serial};
+use super::{Verdict, require};
 use crate::sim::HostId;
-
-pub(super) fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) -> Verdict {
-    if holds { Ok(()) } else { Err((promise, what())) }
-}
 
 /// Checks that exactly the users of these hosts are in one view, each with one computer.
 pub(super) fn one_view(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
@@ -237,8 +234,8 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
         let times = times(disk, Chat::Group(setup.group));
         stores.push(Store { host, name: setup.name(host), disk, restored: disk.restored(), times });
     }
-    let hosts = Vec::from_iter(stores.iter().map(|store| store.host));
-    let duty = Duty { setup, diary, meetings: diary.shared_meetings(setup, &hosts) };
+    let own = stores.iter().map(|store| (store.host, &diary.users[store.host.0].meetings)).collect();
+    let duty = Duty { setup, diary, meetings: meetings::shared(setup, &own) };
     for one in &stores {
         for other in stores.iter().filter(|other| other.host != one.host) {
             require(one.name == other.name || duty.cutoff(one, other).is_some(), "cutoffs", || {

@@ -14,33 +14,15 @@ use decury_model::{
     Text,
 };
 
-use super::Verdict;
-use super::checks::require;
 use super::folders::is_whole;
-use super::meetings::Meetings;
+use super::meetings::{Meeting, Meetings};
 use super::notifications::Desktop;
 use super::setup::Setup;
+use super::texts::{marker, number_in, serial};
+use super::{Verdict, require};
 use crate::sim::HostId;
 use crate::sim::people::Reached;
 use crate::sim::screens::Ledger;
-
-/// Returns a text that can be found in any encoding of a message.
-pub(super) fn marker(serial: u64) -> String {
-    format!("text{serial}end")
-}
-
-/// Returns the number of the marker with which a text, a file or a file's name begins.
-pub(super) fn number_in(text: &str) -> Option<u64> {
-    text.strip_prefix("text")?.split_once("end")?.0.parse().ok()
-}
-
-/// Returns the number of a message's text or file.
-pub(super) fn serial(text: &Text) -> Option<u64> {
-    match text.offer() {
-        Some(offer) => number_in(&offer.name),
-        None => number_in(&text.safe()),
-    }
-}
 
 /// A copy of a computer's data, and what the computer had learned by then.
 #[derive(Clone, Debug)]
@@ -219,6 +201,19 @@ impl Diary {
         user.meetings = meetings;
         user.texts.extend(texts);
         user.got.clear();
+    }
+
+    /// Notes that these computers are in step.
+    pub(super) fn note_meeting(&mut self, setup: &Setup, hosts: &[HostId]) {
+        for &host in hosts {
+            for &other in hosts {
+                let users = [host, other].map(|host| setup.owner(host));
+                let computers = hosts.iter().filter(|host| users.contains(&setup.owner(**host)));
+                let sort_time = computers.map(|host| self.users[host.0].highest).max().unwrap_or(0);
+                let meeting = Meeting { sort_time, evening: self.evening };
+                self.users[host.0].meetings.entry(setup.owner(other)).or_insert(meeting);
+            }
+        }
     }
 
     pub(super) fn note_invitation(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use decury_model::{Chat, FileReport, FileState};
 
-use super::checks::require;
-use super::diary::{Diary, marker, number_in};
+use super::diary::Diary;
 use super::folders::{Folder, Folders};
-use super::{HouseholdRun, Verdict};
+use super::texts::{marker, number_in};
+use super::{HouseholdRun, Verdict, require};
 use crate::sim::HostId;
 
 /// Returns the files that a computer has stored as known, each with its number in the run.

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use decury_test_support::{ScratchDir, has_content};
 
-use super::diary::{marker, number_in};
 use super::setup::Setup;
+use super::texts::{marker, number_in};
 use crate::sim::HostId;
 
 /// A folder that each computer has.

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use super::diary::Diary;
 use super::setup::Setup;
 use crate::sim::HostId;
 
@@ -26,39 +25,24 @@ impl Meeting {
     }
 }
 
-impl Diary {
-    /// Notes that these computers are in step.
-    pub(super) fn note_meeting(&mut self, setup: &Setup, hosts: &[HostId]) {
-        for &host in hosts {
-            for &other in hosts {
-                let users = [host, other].map(|host| setup.owner(host));
-                let computers = hosts.iter().filter(|host| users.contains(&setup.owner(**host)));
-                let sort_time = computers.map(|host| self.users[host.0].highest).max().unwrap_or(0);
-                let meeting = Meeting { sort_time, evening: self.evening };
-                self.users[host.0].meetings.entry(setup.owner(other)).or_insert(meeting);
-            }
+/// Returns what each of these computers knows about each other one's user, once they have told each other.
+pub(super) fn shared(setup: &Setup, own: &BTreeMap<HostId, &Meetings>) -> BTreeMap<[HostId; 2], Meeting> {
+    let pairs = || own.keys().flat_map(|&host| own.keys().map(move |&other| [host, other]));
+    let mut known = BTreeMap::new();
+    for [host, other] in pairs() {
+        if setup.owner(host) == setup.owner(other) {
+            known.insert([host, other], Meeting::default());
+        } else if let Some(&meeting) = own[&host].get(&setup.owner(other)) {
+            known.insert([host, other], meeting);
         }
     }
-
-    /// Returns what each of these computers knows about each other one's user, once they have told each other.
-    pub(super) fn shared_meetings(&self, setup: &Setup, hosts: &[HostId]) -> BTreeMap<[HostId; 2], Meeting> {
-        let pairs = || hosts.iter().flat_map(|&host| hosts.iter().map(move |&other| [host, other]));
-        let mut known = BTreeMap::new();
+    for &teller in own.keys() {
         for [host, other] in pairs() {
-            if setup.owner(host) == setup.owner(other) {
-                known.insert([host, other], Meeting::default());
-            } else if let Some(&meeting) = self.users[host.0].meetings.get(&setup.owner(other)) {
-                known.insert([host, other], meeting);
+            if let Some((first, second)) = known.get(&[host, teller]).zip(known.get(&[teller, other])) {
+                let told = first.and(*second);
+                known.entry([host, other]).and_modify(|own| *own = told.min(*own)).or_insert(told);
             }
         }
-        for &teller in hosts {
-            for [host, other] in pairs() {
-                if let Some((first, second)) = known.get(&[host, teller]).zip(known.get(&[teller, other])) {
-                    let told = first.and(*second);
-                    known.entry([host, other]).and_modify(|own| *own = told.min(*own)).or_insert(told);
-                }
-            }
-        }
-        known
     }
+    known
 }

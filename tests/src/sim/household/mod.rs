@@ -18,6 +18,7 @@ mod notifications;
 mod setup;
 mod stories;
 mod strangers;
+mod texts;
 mod year;
 
 use std::cell::RefCell;
@@ -38,9 +39,10 @@ use super::people::Reached;
 use super::program::UserCommand;
 use super::run::{RunOutcome, conduct_with};
 use super::{HostId, World, tracker};
-use diary::{Diary, marker};
+use diary::Diary;
 use folders::Folders;
 use setup::{FOUNDER, Setup};
+use texts::{marker, serial};
 use year::Story;
 pub use year::Year;
 
@@ -55,6 +57,10 @@ const CLOSED_FOR: Duration = Duration::from_secs(10_000 * 24 * 3_600);
 
 /// A broken promise, and how it is broken.
 type Verdict = Result<(), (&'static str, String)>;
+
+fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) -> Verdict {
+    if holds { Ok(()) } else { Err((promise, what())) }
+}
 
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
@@ -429,14 +435,11 @@ impl HouseholdRun<'_> {
         match (self.rng.below(8), target, chat) {
             (0, Some(target), _) => format!("!react {} +1", target.id),
             (1, Some(target), _) if target.from == self.setup.name(host) => {
-                self.diary
-                    .borrow_mut()
-                    .edited
-                    .extend(diary::serial(&target.text).map(|old| (self.serial, old)));
+                self.diary.borrow_mut().edited.extend(serial(&target.text).map(|old| (self.serial, old)));
                 format!("!edit {} {text}", target.id)
             }
             (2 | 3, Some(target), _) if target.from == self.setup.name(host) => {
-                self.diary.borrow_mut().deleted.extend(diary::serial(&target.text));
+                self.diary.borrow_mut().deleted.extend(serial(&target.text));
                 format!("!unsend {}", target.id)
             }
             (_, _, Chat::User(user)) if user != self.setup.name(host) => {

@@ -5,8 +5,8 @@ use std::time::Duration;
 use decury::base::id::MessageId;
 use decury_model::Chat;
 
-use super::diary::marker;
 use super::setup::FOUNDER;
+use super::texts::{marker, serial};
 use super::{HouseholdRun, Verdict, checks};
 use crate::sim::HostId;
 
@@ -137,7 +137,7 @@ impl HouseholdRun<'_> {
 
     pub(super) fn id_of(&self, host: HostId, text: u64) -> Option<MessageId> {
         let lines = self.diary.borrow().users[host.0].disk.as_ref()?.messages(Chat::Group(self.setup.group));
-        lines.iter().find(|line| super::diary::serial(&line.text) == Some(text)).map(|line| line.id)
+        lines.iter().find(|line| serial(&line.text) == Some(text)).map(|line| line.id)
     }
 
     /// A user writes on any computer while no other member is there. The reader finds the text in the mailbox.
