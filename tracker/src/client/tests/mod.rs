@@ -507,7 +507,7 @@ fn another_program_or_version_is_distinguished_from_a_tracker() {
     client.handle_bytes(now, stream, b"SSH-2.0-OpenSSH");
     let why = ConnectionTrouble::Stream(StreamError::Version(b'S'));
     assert_eq!(client.poll_event(), Some(TrackerClientEvent::Unreachable { tracker: tracker(1), why }));
-    assert!(why.to_string().contains("not Decury"));
+    assert!(why.to_string().contains("does not answer like Decury"));
 }
 
 #[test]
