@@ -53,6 +53,5 @@ fn file(row: &Row<'_>) -> Result<FileReport, Error> {
     let path: Option<String> = row.get(8)?;
     let file = FileReport::new(row.get(0)?, parsed(row, 1)?, chat(row, 2)?, offer);
     let modified_us = row.get::<_, Option<i64>>(9)?.map(i64::cast_unsigned);
-    let done = if state == FileState::Complete { file.offer.bytes } else { 0 };
-    Ok(FileReport { state, done, path: path.map(Into::into), modified_us, ..file })
+    Ok(FileReport { state, path: path.map(Into::into), modified_us, ..file })
 }

@@ -220,7 +220,7 @@ fn the_last_state_of_an_offered_file_comes_back() {
         modified_us: Some(7),
         ..running
     };
-    let complete = FileReport { state: FileState::Complete, done: 1 << 40, ..running.clone() };
+    let complete = FileReport { state: FileState::Complete, ..running.clone() };
     let records = [running, complete.clone()].map(|file| JournalRecord::File(Box::new(file)));
     write(&mut scratch.open(PLENTY), records);
     assert_eq!(scratch.open(PLENTY).restored().unwrap().files, [complete]);

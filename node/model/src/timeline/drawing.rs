@@ -19,7 +19,7 @@ use crate::mentions::Me;
 use crate::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::rows::{Key, Receipt, Unread};
 use crate::screen_names::{is_hashed_group, isolated};
-use crate::{Chat, FileOffer, FileReport, GroupSummary, Text, Title};
+use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, Text, Title};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -334,7 +334,8 @@ impl Drawing<'_> {
         let transfer = |file @ &FileReport { by, state, done, bytes_per_s, ref why, .. }| Transfer {
             by,
             state,
-            done,
+            // The store does not keep the count.
+            done: if state == FileState::Complete { offer.bytes } else { done },
             bytes_per_s,
             waits_for: file.waits_for().map(|user| self.present.screen_names.of(user)),
             why: why.clone().filter(|_| is_host),

@@ -90,7 +90,6 @@ fn a_restarted_node_continues_its_files_and_still_offers_its_own() {
     let [_, bob_again] = [0, 1].map(|node| world.restart_in_place(node));
     let complete = wait_for(&mut world, bob_again, FileState::Complete);
     assert!(is_same(&complete.path.unwrap(), &path));
-    assert_eq!(world.nodes[bob_again].restored().files[0].done, 2_000_000);
 }
 
 #[test]
