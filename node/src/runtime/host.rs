@@ -377,6 +377,10 @@ impl Host {
     /// These lines are then processed, and the next start shows what the reader has missed.
     fn watch_reader(&mut self, node: &mut MainLoop, now: Instant) {
         let ends = self.input.as_ref().is_some_and(|input| input.ends_program(self.stay));
+        // The script can no longer react to what becomes of its last lines.
+        if ends {
+            self.note_end_of_input(&node.session);
+        }
         self.stuck_since = (ends && self.stalled).then(|| self.stuck_since.unwrap_or(now));
         if self.stuck_since.is_some_and(|since| now >= since + CONTINUE_WITHIN) {
             self.output.give_up();
@@ -384,7 +388,6 @@ impl Host {
         let is_waiting = ends && !self.stalled && node.session.awaits_tracker();
         self.waiting_since = is_waiting.then(|| self.waiting_since.unwrap_or(now));
         if self.waiting_since.is_some_and(|since| now >= since + WAIT_FOR_TRACKER) {
-            self.note_end_of_input(&node.session);
             node.session.stop_waiting();
         }
     }

@@ -69,6 +69,11 @@ fn ten_nodes_form_one_group_and_an_eleventh_is_refused_until_one_leaves() {
     let lobby = json!([{ "name": "lobby", "order": "causal", "members": 10, "limit": 10, "open": true }]);
     assert_eq!(late.answer(line)["groups"], lobby);
 
+    // A script whose text is lost in this way has failed. Its end is known before the tracker answers.
+    let mut script = world.start("cron", &["--tracker", &tracker.address]);
+    script.types("!j lobby\nthe disk is full\n!q");
+    assert_eq!(script.ended().code, Some(1));
+
     nodes[4].types("!q");
     assert_eq!(nodes[4].ended().code, Some(0));
     let nine: Vec<&str> = names.iter().map(String::as_str).filter(|name| *name != "user4").collect();

@@ -402,6 +402,7 @@ impl Groups {
         }
         if self.current() == Some(group) {
             self.clear_current(core);
+            self.has_failed_join = true;
         }
     }
 }

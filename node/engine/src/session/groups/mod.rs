@@ -41,6 +41,8 @@ pub(crate) struct Groups {
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.
     is_chosen: bool,
+    /// Whether the current group is lost because it could not be joined, although the user has asked for it rightly.
+    pub(crate) has_failed_join: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
     /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
@@ -142,6 +144,7 @@ impl Groups {
     /// Notes that this line is about to ask for another current group.
     pub(crate) fn begin_choice(&mut self, re: Option<u64>) {
         (self.chosen_by, self.is_chosen) = (re, false);
+        self.has_failed_join = false;
     }
 
     /// Makes no group current unless that line has chosen one: whatever has stopped it, the next lines are not meant

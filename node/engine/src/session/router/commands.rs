@@ -217,6 +217,9 @@ impl Session {
 
     /// Sends a text to a group, by default to the current conversation.
     fn send(&mut self, re: Option<u64>, group: Option<GroupName>, text: Bytes) {
+        if group.is_none() && self.groups.current_chat().is_none() && self.groups.has_failed_join {
+            self.core.note_dropped(re);
+        }
         match (group, self.groups.current_chat()) {
             (None, Some(Chat::User(to))) => self.write(re, to, text),
             _ => self.act_on(re, group, GroupAction::Send(group_codec::encode(&text))),

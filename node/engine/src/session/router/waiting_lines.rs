@@ -124,6 +124,9 @@ impl WaitingLines {
         let (lost, rest): (VecDeque<WaitingLine>, _) = waiting.partition(|line| line.is_for(group));
         self.lines = rest;
         for line in lost {
+            if line.is_message() {
+                core.note_dropped(line.re());
+            }
             match line.group_message() {
                 // The line is from a former run, so the user cannot tell which one is meant.
                 Some((_, payload)) if line.re().is_none() => {
