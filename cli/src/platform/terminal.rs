@@ -74,7 +74,11 @@ mod system {
                 }
                 std::thread::sleep(FOREGROUND_EVERY);
             }
-            Ok(rustix::io::read(&stdin, buffer)?)
+            match rustix::io::read(&stdin, buffer) {
+                // `nohup` replaces a terminal with a file that cannot be read, which means that there is no input.
+                Err(rustix::io::Errno::BADF) => Ok(0),
+                result => Ok(result?),
+            }
         }
     }
 

@@ -111,6 +111,15 @@ fn unreadable_input_is_reported() {
 }
 
 #[test]
+fn the_input_that_nohup_leaves_is_empty() {
+    let mut node = program(&["--name", "ann", "--no-tracker", "--bind", "127.0.0.1", "--data", ":memory:"]);
+    let output = node.stdin(std::fs::File::create("/dev/null").unwrap()).output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(0));
+    assert!(stderr.contains("use --stay"), "{stderr}");
+}
+
+#[test]
 fn a_node_always_ends_after_a_short_input() {
     // Without a tracker and other nodes, nothing else wakes the node.
     let arguments = ["--no-tracker", "--data", ":memory:"];
