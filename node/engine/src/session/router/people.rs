@@ -165,7 +165,7 @@ impl Session {
         if let Some(written) = written.filter(|written| chat.is_some_and(|open| open != *written)) {
             let text = Sentence::advising(
                 format!("your latest message went to {}, so nothing was changed here", String::from(written)),
-                format!("for your latest one here, type {} in the place of last", self.core.config.name),
+                "to change it, open that conversation first",
             );
             return self.core.error(re, ErrorCode::BadCommand, text);
         }

@@ -45,7 +45,10 @@ fn the_correction_of_a_private_line_changes_nothing_in_the_open_group() {
             assert_eq!(code(&type_in_camp(&mut world, is_aside, line)), None, "{line}");
         }
         for line in ["!edit last the code is 4712", "!unsend last"] {
-            assert_eq!(code(&type_in_camp(&mut world, is_aside, line)), Some(ErrorCode::BadCommand));
+            let SessionEvent::Error { code, text, .. } = type_in_camp(&mut world, is_aside, line) else {
+                panic!()
+            };
+            assert!(code == ErrorCode::BadCommand && text.contains("open that conversation"), "{text}");
         }
         assert_eq!(stored(&mut world, BOB, "#camp"), ["hello"]);
         assert_eq!(code(&type_in_camp(&mut world, is_aside, "!edit ann hello all")), None);
