@@ -63,11 +63,12 @@ fn as_text(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> String {
                 Membership::Joining => "joining".to_owned(),
                 Membership::Invited => "waiting for a member to answer the invitation".to_owned(),
                 Membership::Removed => "you were removed".to_owned(),
+                Membership::Member if group.waits_for_room => "waiting for room".to_owned(),
                 Membership::Member if here.is_empty() => "no one else is here".to_owned(),
                 Membership::Member => format!("here: {here}"),
             });
             let away: Vec<_> = group.away.iter().map(|(name, _)| name_of(name.as_str())).collect();
-            if !away.is_empty() {
+            if !away.is_empty() && !group.waits_for_room {
                 facts.push(format!("away: {}", away.join(", ")));
             }
         }

@@ -129,8 +129,17 @@ function personEntry(person) {
   };
   return [`${chat} ${person.name} ${group}`, create, (element) => {
     refreshEntry(element, chat);
-    $('small', element).textContent = reach(person, document.body.matches('.order')) || 'away';
+    $('small', element).textContent = reach(person, document.body.matches('.order')) || absence(person);
   }];
+}
+
+/**
+ * Says what is known of a member who is not with the user. In a full group, that one may well be online.
+ * @type {(person: Person) => string}
+ */
+function absence({ user }) {
+  const isInFull = scene.conversations.some(({ group }) => group?.waits_for_room && awayFrom(group).includes(user));
+  return isInFull ? 'not with you' : 'away';
 }
 
 /**
