@@ -265,8 +265,10 @@ impl StatusLines {
         left: &[UserName],
         cause: Cause,
     ) -> Option<String> {
-        let (gone, away): (Vec<UserName>, Vec<UserName>) =
+        let (gone, mut away): (Vec<UserName>, Vec<UserName>) =
             left.iter().partition(|user| self.leaving.remove(&(group, **user)));
+        // A restarted node takes the place of the former one in a single view.
+        away.retain(|user| !joined.contains(user));
         if !gone.is_empty() && away.is_empty() && joined.is_empty() {
             return None;
         }

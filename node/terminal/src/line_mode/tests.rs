@@ -242,6 +242,7 @@ fn view_changes_are_shown_in_words() {
         (&["cid"][..], &[][..], Cause::Join, "cid joined #lobby (2 here)\n"),
         (&[], &["bob", "cid"], Cause::Leave, "bob, cid went away from #lobby (2 here)\n"),
         (&[], &["bob"], Cause::Suspected, "bob disconnected from #lobby (2 here)\n"),
+        (&["bob"], &["bob"], Cause::Leave, "bob joined #lobby (2 here)\n"),
         (&["bob"], &[], Cause::Merge, "bob joined #lobby (2 here)\n"),
         (&["cid"], &["bob"], Cause::Leave, "cid joined #lobby, bob went away from #lobby (2 here)\n"),
     ] {
