@@ -28,7 +28,20 @@ struct LabHost {
     pid: String,
 }
 
-pub(crate) const ALL: &[(&str, fn())] = &[("the_script_names_a_missing_or_failing_switch", without_a_switch)];
+pub(crate) const ALL: &[(&str, fn())] = &[
+    ("the_script_names_a_missing_or_failing_switch", without_a_switch),
+    ("the_script_obeys_a_file_of_commands_and_ends", with_a_file_of_commands),
+];
+
+fn with_a_file_of_commands() {
+    let commands = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&commands, "cut ann bob\n").unwrap();
+    let mut lab = Command::new(script());
+    lab.args(["--no-tmux", "--hosts", "2", "--programs"])
+        .arg(Path::new(env!("CARGO_BIN_EXE_switch")).parent().unwrap());
+    let output = lab.stdin(commands.reopen().unwrap()).output().unwrap();
+    assert!(output.status.success() && output.stdout.ends_with(b"ready\nok\n"), "{output:?}");
+}
 
 fn without_a_switch() {
     let programs = tempfile::tempdir().unwrap();

@@ -77,8 +77,14 @@ fn run(args: &SwitchArgs) -> Result<(), String> {
         for event in &events {
             match taps.get(event.token().0) {
                 Some(tap) => receive(&clock, &mut fabric, event.token().0, tap, &mut buffer),
-                None if !lines.read().map_err(|error| format!("stdin: {error}"))? => return Ok(()),
-                None => lines.take().try_for_each(|line| answer(&mut fabric, clock.now(), &line))?,
+                None => {
+                    let is_open = lines.read().map_err(|error| format!("stdin: {error}"))?;
+                    lines.take().try_for_each(|line| answer(&mut fabric, clock.now(), &line))?;
+                    // An end that comes with the last lines has no event of its own.
+                    if !is_open || event.is_read_closed() {
+                        return Ok(());
+                    }
+                }
             }
         }
         while let Some((port, frame)) = fabric.poll_frame(clock.now()) {
