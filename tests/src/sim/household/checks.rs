@@ -211,7 +211,7 @@ impl Duty<'_> {
     ///
     /// The diary decides that, whatever the nodes believe. A node's own cutoff can only add to this duty.
     fn covers(&self, giver: &Store<'_>, taker: &Store<'_>, id: MessageId, time: u64) -> bool {
-        // Promised: "Until another member tells Bob when Dee joined, he gives her only what follows their first meeting."
+        // Promised: "he gives her only what follows their first meeting, until he meets someone who knows better."
         let is_later = self.meetings.get(&[giver.host, taker.host]).is_some_and(|meeting| {
             let is_written_later = self.diary.written.get(&id).is_some_and(|it| it.evening > meeting.evening);
             // Promised: "One that appears before you joined may not reach you."
@@ -280,7 +280,8 @@ fn same_private(
     (other, there): (&Store<'_>, Chat),
 ) -> Verdict {
     let (own, theirs) = (times(one.disk, here), times(other.disk, there));
-    // Promised: "If Eve is removed while your private edit or reaction waits for her, your other computers don't get it."
+    // Promised: "A removal cancels the private edits and reactions that still wait for Eve. Your other computers then don't
+    // show them."
     let is_removed = duty.diary.removed.iter().any(|user| here == Chat::User(duty.setup.name(*user)));
     let is_recalled_amendment = |id: MessageId| {
         let has_failed = || one.disk.receipts(id).values().any(|receipt| *receipt == Receipt::Failed);

@@ -28,7 +28,7 @@ impl Desktop {
         if is_for_me && message.from != me {
             self.due.entry(*chat).or_default().push(message.id);
         }
-        // Promised: "A new computer is silent while it fetches the past."
+        // Promised: "A new computer shows no notifications while it fetches the past."
         if self.is_new && origin.is_late() {
             self.past.insert(message.id);
         }

@@ -241,7 +241,7 @@ impl<'a> End<'a> {
                 self.reached.push("forged edits and withdrawals");
                 continue;
             }
-            // Promised: "If you crash right after an edit or a deletion, only some members may apply it."
+            // Promised: "If you crash within a second of an edit or a deletion, only some members may apply it."
             let is_unsigned = self.journal.crashed.contains(&message.id.sender.incarnation)
                 && self.members.iter().all(|other| {
                     self.journal.users[other]
