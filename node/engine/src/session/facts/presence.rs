@@ -30,7 +30,9 @@ impl KnownGroup {
         for (&user, departure) in &self.stored.presences {
             if !departure.is_in
                 && core.rosters.id(group) != Some(departure.group)
-                && let Some(node) = core.endpoint.nodes_of(user).into_iter().next()
+                && let Some(entry) = core.rosters.get(group, user)
+                // A conversation with any other node of the user would end the usual one, and the two would retry for ever.
+                && let Some((node, _)) = reader(core, core.people.name_of(entry.name, user))
             {
                 let note =
                     Note::Presence([departure.group].into_iter().collect(), Box::new(departure.clone()));
