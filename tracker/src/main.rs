@@ -1,7 +1,7 @@
 //! The program `tracker`.
 
 /// The main loop allocates changes, and the store's thread frees them. The system's allocator is slow at that.
-#[cfg(target_os = "linux")]
+#[cfg(all(target_os = "linux", feature = "mimalloc"))]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -2,12 +2,12 @@
 
 use decury::base::id::{BadName, GroupName, UserName};
 use serde::{Deserialize, Serialize};
-use ts_rs::TS;
 
 /// A conversation with a history of its own. As text: `#lobby`, `@bob`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(into = "String", try_from = "String")]
-#[ts(type = "string")]
+#[cfg_attr(test, ts(type = "string"))]
 pub enum Chat {
     /// The messages of a group.
     Group(GroupName),

@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use serde::Serialize;
-use ts_rs::TS;
 
 use super::chat::Chat;
 use super::file_offer::FileOffer;
 
 /// The state of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum FileState {
     /// The user can accept the file, or others can if it is the user's own.

@@ -161,7 +161,7 @@ mod tests {
             Vec::from_iter("aæøıßᾳ <\n\r\0\u{8061}\u{202e}\u{200d}\u{301}\u{304}\u{338}\u{345}👍".chars()),
             Vec::from_iter("하ㅎㅏ\u{11ab}かｶﾞ\u{3099}न\u{93c}\u{94d}\u{9c7}\u{9be}\u{f73}\u{34f}".chars()),
         ];
-        for seed in 0..1_000 {
+        for seed in 0..decury_test_support::rounds(1_000) {
             let mut rng = Rng::from_seed(seed);
             let mut below = |bound: usize| rng.below(bound as u64) as usize;
             let mut text = String::new();

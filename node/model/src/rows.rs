@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use decury::base::id::{BadMessageId, MemberId, MessageId, UserName};
 use decury::endpoint::Spread;
 use serde::{Deserialize, Serialize};
-use ts_rs::TS;
 
 use super::as_text;
 use super::chat::Chat;
@@ -15,9 +14,10 @@ use super::short_text::Title;
 pub const UNREAD_MAX: usize = 1_000;
 
 /// The identity of an item in its conversation. As text: a message's id, `line-7`, `typed-3`, `unsent-0` or `unread`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(into = "String", try_from = "String")]
-#[ts(type = "string")]
+#[cfg_attr(test, ts(type = "string"))]
 pub enum Key {
     /// A message that has its id.
     Message(MessageId),
@@ -76,7 +76,8 @@ pub enum SystemLine {
 }
 
 /// How far a message has come at one receiver. A later state replaces an earlier one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Receipt {
     /// The receiver has not confirmed it.
@@ -140,12 +141,13 @@ impl MessageRange {
 }
 
 /// The message that another one refers to.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Quote {
     /// Its key.
     pub key: Key,
     /// Its author and the beginning of its text, on one line and without markup, unless it is not stored or its author is blocked.
-    #[ts(type = "[string, string] | null")]
+    #[cfg_attr(test, ts(type = "[string, string] | null"))]
     pub said: Option<(UserName, String)>,
 }
 
@@ -157,7 +159,8 @@ impl Quote {
 }
 
 /// The messages of others that no screen has shown to the user. Withdrawn ones do not count.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Unread {
     /// Their number, up to [`UNREAD_MAX`].
     pub count: usize,
@@ -177,7 +180,8 @@ pub struct Placement {
 }
 
 /// A part of a conversation. A screen scrolls by opening another one, and gets only the difference.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Position {
     /// The conversation.
     pub chat: Chat,

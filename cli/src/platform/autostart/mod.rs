@@ -1,11 +1,11 @@
 //! The file with which each system starts a command at login, and the system's own switch for that file.
 //!
-//! Tests on Unix compile all three, so that each format is checked there.
+//! Tests on Unix with the feature `plist` compile all three, so that each format is checked there.
 
 #[cfg(any(test, all(unix, not(target_os = "macos"))))]
 #[cfg_attr(any(windows, target_os = "macos"), expect(dead_code, reason = "only its format is tested here"))]
 mod freedesktop;
-#[cfg(any(all(test, unix), target_os = "macos"))]
+#[cfg(any(all(test, unix, feature = "plist"), target_os = "macos"))]
 #[cfg_attr(not(target_os = "macos"), expect(dead_code, reason = "only its format is tested here"))]
 mod launchd;
 #[cfg(any(test, windows))]

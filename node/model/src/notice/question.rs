@@ -5,14 +5,14 @@
 
 use decury::base::id::UserName;
 use serde::Serialize;
-use ts_rs::TS;
 
 use super::Notice;
 use crate::screen_names::isolated;
 use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, ScreenNames};
 
 /// Something that the user can do about a notice.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NoticeChoice {
     /// The words on its button.
     pub label: String,

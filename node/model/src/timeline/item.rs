@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
 use serde::Serialize;
-use ts_rs::TS;
 
 use crate::markup::Style;
 use crate::rows::{Key, Quote, Receipt};
 use crate::{Chat, Emoji, FileState};
 
 /// One entry of a conversation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Item {
     /// Unique in its conversation.
     pub key: Key,
@@ -29,7 +29,8 @@ impl Item {
 }
 
 /// The kinds of items.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "kind", content = "value", rename_all = "snake_case")]
 pub enum Content {
     /// What a user has written.
@@ -43,20 +44,21 @@ pub enum Content {
 }
 
 /// A message with all that has become of it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Message {
     /// The author.
-    #[ts(type = "string")]
+    #[cfg_attr(test, ts(type = "string"))]
     pub author: UserName,
     /// The text as it was typed, or words for a file or a withdrawal.
     pub text: String,
     /// The pieces to show in its place, if it has markup.
-    #[ts(type = "[string, string[]][]")]
+    #[cfg_attr(test, ts(type = "[string, string[]][]"))]
     pub parts: Vec<(String, Vec<Style>)>,
     /// The message that it answers.
     pub quote: Option<Quote>,
     /// Each reaction with its users, the first one first.
-    #[ts(type = "[string, string[]][]")]
+    #[cfg_attr(test, ts(type = "[string, string[]][]"))]
     pub reactions: Vec<(Emoji, Vec<UserName>)>,
     /// What is unusual about it.
     pub flags: Vec<Flag>,
@@ -65,19 +67,20 @@ pub struct Message {
     /// The invitation that it consists of.
     pub invitation: Option<GroupInvitation>,
     /// How many messages of each member its author had read in its view. Empty in `fifo` and in private.
-    #[ts(type = "Record<string, number>")]
+    #[cfg_attr(test, ts(type = "Record<string, number>"))]
     pub clock: BTreeMap<UserName, u64>,
     /// The messages above it in the window that its author is known not to have read.
     pub crossed: Vec<Key>,
     /// How far it has come, if it is the user's own.
     pub delivery: Option<Delivery>,
     /// The same for each receiver. The latest messages of other authors name only those who still lack them.
-    #[ts(as = "BTreeMap<String, Receipt>")]
+    #[cfg_attr(test, ts(as = "BTreeMap<String, Receipt>"))]
     pub receipts: BTreeMap<UserName, Receipt>,
 }
 
 /// A property of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Flag {
     /// The author has changed it.
@@ -97,7 +100,8 @@ pub enum Flag {
 }
 
 /// How far a message of the user has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Delivery {
     /// It waits on this computer.
@@ -115,7 +119,8 @@ pub enum Delivery {
 }
 
 /// An invitation to a group.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct GroupInvitation {
     /// The group. On this computer it may get another name.
     pub chat: Chat,
@@ -126,7 +131,8 @@ pub struct GroupInvitation {
 }
 
 /// An offered file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct File {
     /// Its name.
     pub name: String,
@@ -135,7 +141,7 @@ pub struct File {
     /// What its author has written with it, if anything.
     pub caption: String,
     /// The pieces to show in the caption's place, if it has markup.
-    #[ts(type = "[string, string[]][]")]
+    #[cfg_attr(test, ts(type = "[string, string[]][]"))]
     pub caption_parts: Vec<(String, Vec<Style>)>,
     /// Its number at this node, unless the offer is forgotten.
     pub number: Option<u32>,
@@ -146,10 +152,11 @@ pub struct File {
 }
 
 /// The state of a file at one user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Transfer {
     /// The user, if it is another one.
-    #[ts(type = "string | null")]
+    #[cfg_attr(test, ts(type = "string | null"))]
     pub by: Option<UserName>,
     /// The state.
     pub state: FileState,

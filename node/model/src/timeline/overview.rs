@@ -3,13 +3,13 @@
 use decury::base::id::UserName;
 use decury::order::Order;
 use serde::Serialize;
-use ts_rs::TS;
 
 use crate::rows::{Quote, Unread};
 use crate::{Alerts, Chat, NoticeChoice, Title, as_text};
 
 /// A conversation in the list.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Conversation {
     /// The group, or the other user.
     pub chat: Chat,
@@ -30,39 +30,41 @@ pub struct Conversation {
 }
 
 /// A group of the user.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Group {
     /// The user's part in it.
     pub membership: Membership,
     /// Its title.
-    #[ts(type = "string | null")]
+    #[cfg_attr(test, ts(type = "string | null"))]
     pub title: Option<Title>,
     /// Its order, once the user is in it.
     #[serde(serialize_with = "as_text::serialize")]
-    #[ts(type = "string")]
+    #[cfg_attr(test, ts(type = "string"))]
     pub order: Order,
     /// Whether it needs an invitation.
     pub is_secret: bool,
     /// Those who are here, by rank, the user included.
-    #[ts(type = "string[]")]
+    #[cfg_attr(test, ts(type = "string[]"))]
     pub members: Vec<UserName>,
     /// Those who are cut off.
-    #[ts(type = "string[]")]
+    #[cfg_attr(test, ts(type = "string[]"))]
     pub absent: Vec<UserName>,
     /// All members who are not here, each with the time of the last presence in microseconds since 1970.
-    #[ts(type = "[string, number][]")]
+    #[cfg_attr(test, ts(type = "[string, number][]"))]
     pub away: Vec<(UserName, u64)>,
     /// Whether ten members are connected without the user. Some of those who are `away` are among them.
     pub waits_for_room: bool,
     /// What a list of the members says about the limit, once the group has reached it.
     pub room: Option<String>,
     /// The first runs of messages that have waited for their turn for a while, each with its author and in words.
-    #[ts(type = "[string, string][]")]
+    #[cfg_attr(test, ts(type = "[string, string][]"))]
     pub held: Vec<(UserName, String)>,
 }
 
 /// The user's part in a group.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Membership {
     /// The node is on its way in.
@@ -77,10 +79,11 @@ pub enum Membership {
 }
 
 /// A user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Person {
     /// The login name.
-    #[ts(type = "string")]
+    #[cfg_attr(test, ts(type = "string"))]
     pub user: UserName,
     /// The name to show. No two users have the same one.
     pub name: String,
@@ -91,7 +94,7 @@ pub struct Person {
     /// Whether codes were compared.
     pub is_verified: bool,
     /// The host of a visitor.
-    #[ts(type = "string | null")]
+    #[cfg_attr(test, ts(type = "string | null"))]
     pub host: Option<UserName>,
     /// How another member of a group is reached.
     pub route: Option<Route>,
@@ -100,13 +103,14 @@ pub struct Person {
 }
 
 /// The way to a member.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "kind", content = "value", rename_all = "snake_case")]
 pub enum Route {
     /// Without a relay.
     Direct,
     /// Through this user.
-    Via(#[ts(type = "string")] UserName),
+    Via(#[cfg_attr(test, ts(type = "string"))] UserName),
     /// Through the tracker.
     Tracker,
     /// There is none, maybe for a known reason.
@@ -114,7 +118,8 @@ pub enum Route {
 }
 
 /// An open group in reach that the user is not in.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NearbyGroup {
     /// The group.
     pub chat: Chat,
@@ -125,7 +130,8 @@ pub struct NearbyGroup {
 }
 
 /// A notice about a state that lasts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Standing {
     /// Unique in this run.
     pub number: u64,
@@ -136,13 +142,13 @@ pub struct Standing {
     /// The group concerned.
     pub chat: Option<Chat>,
     /// The user concerned.
-    #[ts(type = "string | null")]
+    #[cfg_attr(test, ts(type = "string | null"))]
     pub user: Option<UserName>,
     /// For a person who asks to join: the name that they have typed, and the visitor who has that name already.
-    #[ts(type = "[string, string | null] | null")]
+    #[cfg_attr(test, ts(type = "[string, string | null] | null"))]
     pub knock: Option<(String, Option<UserName>)>,
     /// The new keys that the user can trust, each as its name for `!trust` and the code to compare.
-    #[ts(type = "[string, string][]")]
+    #[cfg_attr(test, ts(type = "[string, string][]"))]
     pub codes: Vec<(UserName, String)>,
     /// What the user can do about it.
     pub choices: Vec<NoticeChoice>,

@@ -1,7 +1,6 @@
 //! What a screen and the timeline say to each other.
 
 use serde::{Deserialize, Serialize};
-use ts_rs::TS;
 
 use super::diff::{self, Diff};
 use super::item::Item;
@@ -13,7 +12,8 @@ use crate::rows::{Key, Position};
 pub type ScreenId = u64;
 
 /// A request of a screen. The first one subscribes it.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Request {
     /// Shows another part of a conversation, or none.
@@ -33,7 +33,8 @@ pub enum Request {
 }
 
 /// What the items are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Window {
     /// The request that they answer.
     pub position: Position,
@@ -44,7 +45,8 @@ pub struct Window {
 }
 
 /// All that a screen shows.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Scene {
     /// The user's groups, and then the private conversations that have begun, each by name.
     pub conversations: Vec<Conversation>,
@@ -65,7 +67,8 @@ pub struct Scene {
 }
 
 /// The changes of a [`Scene`]. The first update applies to an empty one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, TS)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Update {
     conversations: Vec<Diff<Conversation>>,
     former: Vec<Diff<Conversation>>,
