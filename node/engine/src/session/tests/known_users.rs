@@ -49,6 +49,10 @@ fn two_bobs_after(lines: &[&str]) -> (SessionWorld, usize, usize, String) {
     world.kill(bob);
     lines.iter().for_each(|line| _ = world.type_line(ann, line));
     world.pass(5 * SECOND);
+    // A resting node misses a silent peer only at its next keepalive.
+    if lines.is_empty() {
+        world.pass(60 * SECOND);
+    }
     let other = start(&mut world, "bob");
     let other_bob = match world.wait(ann, |event| is_notice(event, "key_changed")) {
         SessionEvent::Notice { notice, .. } => notice.user().unwrap(),
@@ -64,6 +68,24 @@ fn last_view(world: &SessionWorld, node: usize) -> Vec<String> {
         _ => None,
     });
     views.last().unwrap().names().map(|name| name.to_string()).collect()
+}
+
+#[test]
+fn a_resting_node_that_has_not_missed_a_user_yet_writes_to_the_known_key_alone() {
+    let mut world = SessionWorld::deserted();
+    (world.is_sealed, world.rests, world.peers, world.trackers) = (true, true, vec![address(0)], Vec::new());
+    let (ann, bob) = (start(&mut world, "ann"), start(&mut world, "bob"));
+    world.type_line(ann, "!p bob for you");
+    world.pass(2 * SECOND);
+    world.kill(bob);
+    let other = start(&mut world, "bob");
+    world.nodes[ann].session.core.is_attended = false;
+    assert!(matches!(world.answer(ann, "!p bob a secret"), SessionEvent::PrivateSent { .. }));
+    world.pass(90 * SECOND);
+    assert_eq!(texts(&world, other), [""; 0]);
+    let bob = world.restart(bob);
+    world.pass(10 * SECOND);
+    assert_eq!(texts(&world, bob), ["a secret"]);
 }
 
 #[test]

@@ -51,7 +51,7 @@ pub(super) struct SessionWorld {
     pub(super) barred: BTreeSet<usize>,
     /// Whether new nodes encrypt what they send. They then cannot use this tracker.
     pub(super) is_sealed: bool,
-    /// Whether new sessions let silent peers rest.
+    /// Whether new sessions let silent peers rest, as those of `decury` do.
     pub(super) rests: bool,
     /// Whether the users of new nodes keep their keys, and so have accounts.
     pub(super) has_accounts: bool,
@@ -73,6 +73,10 @@ pub(super) struct SessionNode {
     pub(super) takes_events: bool,
     /// Whether the node neither receives nor acts.
     pub(super) asleep: bool,
+    /// Whether it has been changed since the world last took its output. Most nodes have not, at any one step.
+    is_touched: bool,
+    /// Its next deadline, unless it is touched.
+    wakes_at: Option<Instant>,
 }
 
 impl Deref for SessionNode {
@@ -85,6 +89,7 @@ impl Deref for SessionNode {
 
 impl DerefMut for SessionNode {
     fn deref_mut(&mut self) -> &mut Rig {
+        self.is_touched = true;
         &mut self.rig
     }
 }
@@ -133,7 +138,7 @@ impl SessionWorld {
             largest: usize::MAX,
             barred: BTreeSet::new(),
             is_sealed: false,
-            rests: false,
+            rests: !decury_test_support::wants_heartbeats(),
             has_accounts: false,
         }
     }
@@ -185,6 +190,8 @@ impl SessionWorld {
             is_read: true,
             takes_events: true,
             asleep: false,
+            is_touched: true,
+            wakes_at: None,
         });
         node
     }
@@ -301,7 +308,7 @@ impl SessionWorld {
     /// Returns the first matching event, waiting for up to a minute.
     pub(super) fn wait(&mut self, node: usize, is_it: impl Fn(&SessionEvent) -> bool) -> SessionEvent {
         let end = self.now + Duration::from_secs(60);
-        self.settle();
+        self.settle_all();
         loop {
             if let Some(event) = self.nodes[node].events.iter().find(|event| is_it(event)) {
                 return event.clone();
@@ -312,16 +319,16 @@ impl SessionWorld {
 
     pub(super) fn pass(&mut self, time: Duration) {
         let end = self.now + time;
+        self.settle_all();
         while self.step(end) {}
     }
 
     /// Advances to the next instant at which something happens. If that is not before `end`, advances to `end` and
     /// returns false.
     fn step(&mut self, end: Instant) -> bool {
-        self.settle();
         let arrival = self.datagrams.front().map(|datagram| datagram.0);
         let awake = self.nodes.iter().filter(|node| !node.asleep);
-        let nodes = awake.filter_map(|node| node.wakeup()).map(|wakeup| wakeup.at);
+        let nodes = awake.filter_map(|node| node.wakes_at);
         let tracker = self.tracker.as_ref().and_then(|tracker| tracker.poll_stream_timeout());
         let next = nodes.chain(arrival).chain(tracker.map(|wakeup| wakeup.at)).min();
         let Some(next) = next.filter(|next| *next <= end) else {
@@ -335,7 +342,8 @@ impl SessionWorld {
                 self.nodes[to].session.handle_datagram(now, from, &mut bytes);
             }
         }
-        for node in self.nodes.iter_mut().filter(|node| !node.asleep) {
+        let is_due = |node: &SessionNode| node.is_touched || node.wakes_at.is_some_and(|at| at <= now);
+        for node in self.nodes.iter_mut().filter(|node| !node.asleep && is_due(node)) {
             node.session.handle_timeout(now);
             node.session.handle_stream_timeout(now);
         }
@@ -346,6 +354,12 @@ impl SessionWorld {
         true
     }
 
+    /// Looks at every node, since the test may have changed any of them.
+    fn settle_all(&mut self) {
+        self.nodes.iter_mut().for_each(|node| node.is_touched = true);
+        self.settle();
+    }
+
     /// Delivers everything that is sent at this instant.
     fn settle(&mut self) {
         let unread = std::mem::take(&mut self.unread);
@@ -354,8 +368,13 @@ impl SessionWorld {
         while busy {
             busy = false;
             for node in 0..self.nodes.len() {
-                if !self.nodes[node].asleep {
-                    busy |= self.drain(node);
+                if self.nodes[node].is_touched && !self.nodes[node].asleep {
+                    while self.drain(node) {
+                        busy = true;
+                    }
+                    let it = &mut self.nodes[node];
+                    it.wakes_at = it.wakeup().map(|wakeup| wakeup.at);
+                    it.is_touched = false;
                 }
             }
             while let Some(action) = self.tracker.as_mut().and_then(|tracker| tracker.poll_stream(self.now)) {
