@@ -42,8 +42,9 @@ fn the_library_never_calls_the_applications_logger_itself() {
         if !file.path.starts_with("common/src/") || file.path == "common/src/base/logging.rs" {
             continue;
         }
+        let code = file.code();
         for name in ["log::error", "log::warn", "log::info", "log::debug", "log::trace", "log::log"] {
-            if has_word(&file.code(), name) {
+            if has_word(&code, name) {
                 complaints.push(format!("{}: {name}", file.path));
             }
         }

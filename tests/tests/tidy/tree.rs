@@ -58,9 +58,9 @@ pub(crate) fn is_engine(path: &str, files: &[SourceFile]) -> bool {
     let mut at = format!("{krate}/src/");
     let mut parent = format!("{at}lib.rs");
     for part in module.trim_end_matches(".rs").split('/').filter(|part| !matches!(*part, "mod" | "lib")) {
-        let declared =
-            files.iter().find(|file| file.path == parent).map(SourceFile::code).unwrap_or_default();
-        if is_behind_edge(&declared, part) {
+        // Parsing takes long, and few files hide anything.
+        let hiding = files.iter().find(|file| file.path == parent && file.text.contains("#[cfg(feature"));
+        if hiding.is_some_and(|file| is_behind_edge(&file.code(), part)) {
             return false;
         }
         at.push_str(part);
