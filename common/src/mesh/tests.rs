@@ -273,6 +273,7 @@ fn a_dead_link_is_avoided_within_a_second_and_used_again_when_it_heals() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn nodes_without_a_direct_link_meet_through_relays() {
     let ring: Vec<(u64, u64)> = (1..=10).map(|n| (n, n % 10 + 1)).collect();
     let chain: Vec<(u64, u64)> = (1..10).flat_map(|n| [(n, n + 1), (n + 1, n)]).collect();
@@ -298,6 +299,7 @@ fn a_line_that_is_slow_from_the_beginning_is_not_avoided() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_ring_that_closes_after_a_long_time_is_soon_connected_again() {
     let mut ring: Vec<(u64, u64)> = (1..=10).map(|n| (n, n % 10 + 1)).collect();
     let mut net = MeshNet::only(10, &ring);

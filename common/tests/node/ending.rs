@@ -46,6 +46,7 @@ fn all_accepted_messages_arrive_however_the_sender_ends_and_although_it_reads_no
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn shutdown_returns_what_a_member_that_does_not_read_had_no_room_for() {
     let (ann, bob, group) = pair(Order::Fifo);
     (0..COUNT).for_each(|number| ann.send(group, message(number)).unwrap());

@@ -138,6 +138,7 @@ fn a_member_that_is_stuck_leaves_if_it_was_told_to() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn shutdown_returns_what_was_never_sent_and_frees_the_name() {
     let ann = node("ann", &[]);
     let group = ann.open("lobby", GroupOptions::new(Order::Fifo).never_found()).unwrap();

@@ -475,6 +475,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run"]
     fn a_flood_of_input_waits_until_lines_are_taken() {
         let driver = Driver::new().unwrap();
         let line = "x".repeat(60_000) + "\n";

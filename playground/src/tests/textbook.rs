@@ -141,7 +141,7 @@ fn play(seed: u64) {
 
 #[test]
 fn every_number_is_the_textbooks() {
-    (0..40).for_each(play);
+    (0..decury_test_support::rounds(40)).for_each(play);
 }
 
 #[test]

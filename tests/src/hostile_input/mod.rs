@@ -63,7 +63,7 @@ mod tests {
     #[test]
     fn random_bytes_are_harmless() {
         let mut rng = Rng::from_seed(1);
-        for _ in 0..300 {
+        for _ in 0..decury_test_support::rounds(300) {
             let bytes: Vec<u8> = (0..rng.below(400)).map(|_| rng.bits() as u8).collect();
             TARGETS.iter().for_each(|(_, run)| run(&bytes));
         }

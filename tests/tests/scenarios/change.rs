@@ -322,6 +322,7 @@ fn leaver_dies() {
 /// Ten nodes start and join in the same millisecond, and one of them is killed meanwhile: the result is one view of
 /// nine.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn mass_start() {
     for (victim, after) in [(0, 1), (0, 30), (4, 3), (4, 200), (9, 1_000), (0, 1_100), (3, 1_500)] {
         let mut stage = GroupStage::empty(10, Order::Causal);

@@ -34,6 +34,7 @@ fn whatever_the_order_of_arrival_three_come_into_one_view() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_crash_that_is_followed_by_one_lost_datagram_anywhere_leads_to_one_view() {
     let budget = Budget { losses: 1, ..Budget::default() };
     for scenario in [Scenario::Crash(0), Scenario::Crash(1), Scenario::Crash(2)] {

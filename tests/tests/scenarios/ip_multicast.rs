@@ -37,6 +37,7 @@ fn a_burst_leaves_its_sender_once() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn members_are_served_one_by_one_while_multicast_misses_them() {
     let mut stage = group(5, Order::Total, true);
     let views = stage.views(N[0]);
@@ -72,6 +73,7 @@ fn new_keys_replace_old_ones_and_a_member_forges_nothing() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_lone_message_in_total_order_costs_three_datagrams_for_each_peer_or_eleven_in_all() {
     for (multicast, most) in [(false, 30), (true, 15)] {
         let mut stage = group(10, Order::Total, multicast);

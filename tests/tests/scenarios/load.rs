@@ -91,6 +91,7 @@ fn one_percent_of_loss_costs_less_than_half_of_the_throughput() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_stalled_reader_slows_the_others_and_loses_nothing() {
     const MESSAGES: usize = 8_000;
     for order in ALL_ORDERS {

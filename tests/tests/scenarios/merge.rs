@@ -257,6 +257,7 @@ fn a_merge_while_catching_up() {
 
 /// A member sends all messages that it stores, in many fragments.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_whole_store_is_sent_to_a_newcomer() {
     let mut stage = together(2, Order::Fifo);
     let cut = stage.isolate(N[1]);

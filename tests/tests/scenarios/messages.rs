@@ -155,6 +155,7 @@ fn churn_credit() {
 
 /// A member is frozen and receives nothing while its application sends: it sends no message before an install.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn no_thaw() {
     let mut stage = GroupStage::with(4, Order::Causal);
     stage.kill(N[3]);

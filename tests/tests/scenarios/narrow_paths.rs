@@ -61,6 +61,7 @@ fn a_relay_takes_the_place_of_a_narrow_link() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_others_continue_without_a_member_behind_a_narrow_path() {
     for order in ALL_ORDERS {
         for (cut_off, largest, rests) in [(0, LARGEST, false), (1, LARGEST, true), (2, 600, false)] {

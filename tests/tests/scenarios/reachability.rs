@@ -201,6 +201,7 @@ fn leftover_leads() {
 
 /// Two single nodes merge beside a full view, which has the lowest id.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn two_leftovers() {
     let mut stage = GroupStage::empty(13, Order::Causal);
     let parted = stage.partition(&[&N[..10], &N[10..13]]);

@@ -35,6 +35,7 @@ fn cost(stage: &mut GroupStage, time: Duration) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn ten_silent_members_send_little() {
     let cost_of_rest = cost(&mut silent(10, Order::Total), seconds(600));
     assert!(cost_of_rest <= 200, "{cost_of_rest} bytes a second");
@@ -47,6 +48,7 @@ fn ten_silent_members_send_little() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_line_starts_no_heartbeats_among_the_others() {
     for order in [Order::Fifo, Order::Causal, Order::Total] {
         let mut stage = silent(10, order);
@@ -162,6 +164,7 @@ fn talk(mut stage: GroupStage) -> Duration {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn groups_form_and_talk_on_thin_links() {
     // These lines carry no headers, so they have less than 64, 32 and 9.6 kbit/s.
     for (members, carries) in [(10, 6), (5, 3), (3, 1)] {

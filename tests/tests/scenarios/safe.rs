@@ -242,6 +242,7 @@ fn lost_acknowledgements_are_asked_for() {
 
 /// Many simultaneous messages need few more datagrams than in `total`.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn many_messages_share_their_acknowledgements() {
     let datagrams = |order| {
         let mut stage = GroupStage::with(5, order);

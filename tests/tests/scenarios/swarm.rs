@@ -32,7 +32,7 @@ fn kind_must_hold(option: &str, seeds: RangeInclusive<u64>, run: impl Fn(u64) ->
 
 #[test]
 fn the_first_replicas_break_no_promise() {
-    kind_must_hold("--replicas", 1..=4, |seed| replica::run(seed, false).0);
+    kind_must_hold("--replicas", 1..=2, |seed| replica::run(seed, false).0);
 }
 
 #[test]
@@ -41,7 +41,13 @@ fn the_first_people_break_no_promise() {
 }
 
 #[test]
-fn the_first_household_breaks_no_promise_and_replays_from_its_file() {
+fn the_first_household_breaks_no_promise() {
+    kind_must_hold("--household", 1..=1, |seed| household::run(seed, false).0);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_household_replays_from_its_file() {
     kind_must_hold("--household", 1..=1, |seed| {
         let (outcome, _, year) = household::run(seed, false);
         let mut file = Vec::new();
@@ -54,7 +60,14 @@ fn the_first_household_breaks_no_promise_and_replays_from_its_file() {
 
 #[test]
 fn the_first_seeds_break_no_promise() {
-    seeds_must_hold(1..=6);
+    seeds_must_hold(1..=2);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn further_seeds_and_replicas_break_no_promise() {
+    seeds_must_hold(3..=6);
+    kind_must_hold("--replicas", 3..=4, |seed| replica::run(seed, false).0);
 }
 
 #[test]
@@ -113,6 +126,7 @@ fn more_groups_outgrow_their_tables() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_seed_replays_exactly() {
     let [a, b] = [people::run(2, false), people::run(2, false)];
     assert_eq!((a.0.fingerprint, a.1), (b.0.fingerprint, b.1));

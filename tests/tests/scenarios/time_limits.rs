@@ -79,6 +79,7 @@ fn senders_pause_for_two_round_trips_when_a_member_leaves() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn senders_pause_for_two_round_trips_when_a_member_joins() {
     let mut stage = company(9, Order::Causal);
     let guest = stage.add_host();

@@ -428,6 +428,7 @@ fn long_listings_come_in_parts() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_full_directory_refuses_the_next_user_and_the_next_group() {
     let mut world = DirectoryWorld::default();
     for n in 0..USERS_MAX as u64 {

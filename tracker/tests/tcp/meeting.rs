@@ -59,6 +59,7 @@ fn open_and_closed_groups_meet_at_a_tracker_and_go_on_without_it() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn groups_that_were_founded_before_the_tracker_started_merge() {
     let address = tracker().address();
     let members = ["ann", "bob"].map(|name| attend(name, &*address.to_string()));

@@ -139,7 +139,17 @@ fn halves_of_a_message_at_two_members_are_lost_at_both() {
 
 #[test]
 fn survivors_of_a_crash_deliver_the_same_set() {
-    for seed in 0..60 {
+    crash_the_first_member(0..10);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn survivors_of_more_crashes_deliver_the_same_set() {
+    crash_the_first_member(10..60);
+}
+
+fn crash_the_first_member(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         let mut rng = Rng::from_seed(seed);
         let members = 3 + rng.below(8) as usize;
         let mut net = MulticastNet::new(seed, members, Rules { loss: rng.below(300), ..ROUGH });

@@ -188,6 +188,7 @@ fn a_full_disk_stops_the_replica_and_loses_nothing() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_status_says_when_the_state_cannot_be_saved() {
     let place = tempdir().unwrap();
     let replica = open(&node("ann", &[]), &["ann"], &place).unwrap();
@@ -232,6 +233,7 @@ fn an_upgrade_can_be_rolled_back_until_its_first_command() {
 /// The test runs itself again, in a process that only restarts the replica.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_restart_with_a_full_log_needs_little_more_than_twice_the_state() {
     const RESTARTED: &str = "RESTARTED_DIRECTORY";
     const STATE: usize = 50 << 20;
@@ -254,8 +256,13 @@ fn a_restart_with_a_full_log_needs_little_more_than_twice_the_state() {
     }
     replica.shutdown().wait().unwrap();
     let mut command = Command::new(std::env::current_exe().unwrap());
-    let output = command.arg("a_restart_with_a_full_log").env(RESTARTED, place.path()).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+    let output = command
+        .args(["--ignored", "a_restart_with_a_full_log"])
+        .env(RESTARTED, place.path())
+        .output()
+        .unwrap();
+    let said = String::from_utf8_lossy(&output.stdout);
+    assert!(said.contains("ok. 1 passed"), "{said}");
 }
 
 /// A state that commands do not change.

@@ -67,6 +67,7 @@ fn stamps_rise_and_they_and_first_results_are_equal_after_a_restart_and_at_a_new
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn an_order_is_remembered_beyond_65_536_others_also_after_a_restart() {
     let place = tempdir().unwrap();
     let ann = node("ann", &[]);

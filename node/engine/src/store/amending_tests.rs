@@ -49,7 +49,7 @@ fn the_order_of_arrival_makes_no_difference() {
 
 #[test]
 fn no_copy_of_a_withdrawn_text_stays_in_a_page_that_the_row_has_left() {
-    for seed in 0..40 {
+    for seed in 0..decury_test_support::rounds(40) {
         let mut rng = Rng::from_seed(seed);
         let (mut database, _) = Database::in_memory(name("ann"), PLENTY, &secret(7)).unwrap();
         let (mut standing, mut withdrawn) = (Vec::new(), Vec::new());

@@ -119,8 +119,8 @@ fn random_payload(rng: &mut Rng, chat: Chat, target: MessageId) -> Bytes {
 
 #[test]
 fn a_search_finds_the_same_as_decoding_and_folding_every_line() {
-    let mut hits = 0;
-    for seed in 0..20 {
+    let (mut hits, rounds) = (0, decury_test_support::rounds(20));
+    for seed in 0..rounds {
         let mut rng = Rng::from_seed(seed);
         let mut database = empty();
         for chat in [Chat::Group(name("a")), Chat::Group(name("b")), Chat::User(name("bob"))] {
@@ -144,7 +144,7 @@ fn a_search_finds_the_same_as_decoding_and_folding_every_line() {
             hits += found.len();
         }
     }
-    assert!(hits > 1_000, "only {hits} hits were compared");
+    assert!(hits as u64 > 50 * rounds, "only {hits} hits were compared");
 }
 
 #[test]

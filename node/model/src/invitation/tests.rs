@@ -104,7 +104,7 @@ fn random_bytes_never_panic() {
     let mut rng = Rng::from_seed(1);
     let fields = postcard::to_stdvec(&to_lobby(&["192.0.2.7:40715"], Some("192.0.2.1:7400"))).unwrap();
     let valid = [[&[WITHOUT_TOKEN], &fields[..]].concat(), [&[VERSION], &fields[..], &[7; 16]].concat()];
-    for round in 0..20_000 {
+    for round in 0..decury_test_support::rounds(20_000) as usize {
         let length = rng.bits() as usize % 120;
         let noise: Vec<u8> = (0..length).map(|_| rng.bits() as u8).collect();
         let mut changed = valid[round % 2].clone();

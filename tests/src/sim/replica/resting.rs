@@ -42,6 +42,7 @@ fn bytes_sent(run: &ReplicaRun<'_>, host: HostId) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn ten_idle_replicas_send_little_and_take_a_command_at_once() {
     let mut world = World::new(1);
     let mut run = rested(&mut world, 10, 10);

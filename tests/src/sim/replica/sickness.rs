@@ -65,6 +65,7 @@ fn others_go_on(sicken: impl Fn(&mut ReplicaRun<'_>, HostId, usize)) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_hung_application() {
     others_go_on(|run, host, _| run.computer(host, |it| it.apply_hangs_until += FOR_EVER));
 }

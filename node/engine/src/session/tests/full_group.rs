@@ -70,6 +70,7 @@ fn times_told(world: &SessionWorld, node: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_member_waits_for_room_also_after_a_restart_and_gets_in() {
     for setting in [OPEN_AT_TRACKER, SECRET_AMONG_PEERS] {
         let mut world = ten(setting);
@@ -95,6 +96,7 @@ fn a_member_waits_for_room_also_after_a_restart_and_gets_in() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn waiting_for_room_costs_little() {
     let mut world = ten(SECRET_AT_TRACKER);
     let late = displaced(&mut world);
@@ -111,6 +113,7 @@ fn waiting_for_room_costs_little() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_second_computer_in_a_group_of_ten_has_no_problem_and_takes_over() {
     let mut world = ten(SECRET_AT_TRACKER);
     let laptop = second(&mut world, 3);
@@ -124,6 +127,7 @@ fn a_second_computer_in_a_group_of_ten_has_no_problem_and_takes_over() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_second_computer_is_told_once_someone_else_has_the_place_of_the_first() {
     let mut world = ten(SECRET_AMONG_PEERS);
     let laptop = second(&mut world, 3);
@@ -143,6 +147,7 @@ fn a_second_computer_is_told_once_someone_else_has_the_place_of_the_first() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn screens_say_how_many_can_be_connected_and_who_waits() {
     let mut world = ten(SECRET_AMONG_PEERS);
     let late = displaced(&mut world);

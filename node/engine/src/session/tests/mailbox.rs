@@ -234,6 +234,7 @@ fn post_junk(world: &mut SessionWorld, from: usize, count: u64, parts: usize) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn incomplete_letters_hide_no_later_ones_and_cost_no_connection() {
     let mut world = with_accounts(&["ann", "bob", "eve"]);
     quit(&mut world, 1);

@@ -21,6 +21,7 @@ fn is_proven(world: &mut SessionWorld, node: usize, text: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() {
     for mut world in [camp(), super::routes::camp()] {
         let laptop = second(&mut world, BOB);

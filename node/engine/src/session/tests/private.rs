@@ -241,6 +241,7 @@ fn a_restarted_user_gets_a_new_conversation() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_full_queue_makes_piped_input_wait_and_typed_input_fail() {
     for input_can_wait in [true, false] {
         let mut world = SessionWorld::with(&["bob"]);

@@ -84,6 +84,7 @@ fn no_member_gets_the_plain_name_of_another() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn after_new_keys_a_person_is_listed_once_and_her_lost_computer_never() {
     let (mut world, fang) = family();
     second(&mut world, fang);

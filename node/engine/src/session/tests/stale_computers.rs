@@ -64,6 +64,7 @@ fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_removal_outlasts_the_founders_old_backup_and_no_one_is_dropped_silently() {
     for knows_removal in [true, false] {
         let mut world = camp();

@@ -107,6 +107,7 @@ fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn ten_restarts_of_a_member_with_two_visitors_leave_no_line() {
     for join in ["!j camp", "!j camp --secret"] {
         assert_restarts_leave_no_line(super::invitation::strangers(&[]), join);
@@ -114,6 +115,7 @@ fn ten_restarts_of_a_member_with_two_visitors_leave_no_line() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn ten_restarts_leave_no_line_with_a_tracker() {
     for join in ["!j camp", "!j camp --secret"] {
         assert_restarts_leave_no_line(SessionWorld::deserted(), join);

@@ -14,6 +14,7 @@ fn numbers(stage: &Stage) -> Vec<usize> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn scrolling_passes_every_message_and_keeps_few() {
     let mut stage = Stage::after(1_500);
     for (key, last) in [(KeyCode::PageUp, 1), (KeyCode::PageDown, 1_500)] {

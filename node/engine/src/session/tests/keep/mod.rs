@@ -254,6 +254,7 @@ fn new_members_learn_the_subscription_and_restarted_ones_remember_it() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_full_mailbox_leaves_a_gap_until_the_others_are_back() {
     let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
@@ -269,6 +270,7 @@ fn a_full_mailbox_leaves_a_gap_until_the_others_are_back() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_mailbox_full_of_private_messages_leaves_a_gap_too() {
     let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
