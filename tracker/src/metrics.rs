@@ -124,6 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "slow: .ci/run"]
     fn a_client_that_sends_byte_by_byte_is_dropped() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();

@@ -314,6 +314,7 @@ fn a_ring_that_closes_after_a_long_time_is_soon_connected_again() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn flapping_links_cause_no_storm() {
     let mut net = MeshNet::new(10, ms(2000), &[]);
     net.run(ms(3_000));

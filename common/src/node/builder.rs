@@ -224,6 +224,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run"]
     fn a_name_that_appears_after_the_start_is_found() {
         assert!(!joins_directly("late.test"));
     }

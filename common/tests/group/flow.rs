@@ -84,6 +84,7 @@ fn a_slow_reader_is_not_named_and_shows_progress_until_it_stops() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn withheld_room_slows_the_others_but_not_the_member_itself() {
     let mut net = three(Order::Total);
     let (now, most) = (net.now, UNDELIVERED_MAX + DELIVERIES_MAX + QUEUE_MESSAGES);

@@ -95,6 +95,7 @@ fn after_many_visitors_a_leave_is_still_clean() {
 
 /// The application takes no events for a while.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_slow_application_in_a_change_does_not_spin() {
     let mut net = EndpointNet::new();
     for n in 1..=3 {
@@ -229,6 +230,7 @@ fn a_beacon_with_the_largest_number_is_harmless() {
 
 /// Pieces of nodes that are gone make room for new ones.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_node_can_join_after_many_crashes() {
     let mut net = EndpointNet::new();
     for n in 1..=10 {

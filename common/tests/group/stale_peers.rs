@@ -105,6 +105,7 @@ fn short_lived_nodes_of_one_network_do_not_use_up_its_share() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn short_lived_nodes_of_this_machine_do_not_use_up_the_tables() {
     let port = |n| SocketAddr::from(([127, 0, 0, 1], 1_000 + n));
     let longest = longest_wait(SESSIONS_MAX as u16 + 20, port, NodeEnd::Close, 5);

@@ -82,7 +82,7 @@ fn check_reasons(run: &Run, member: usize) -> Result<usize, String> {
 
 #[test]
 fn random_schedules_keep_their_order_give_true_reasons_and_replay_exactly() {
-    play_random_schedules(0..24);
+    play_random_schedules(0..decury_test_support::rounds(24));
 }
 
 #[test]

@@ -339,6 +339,7 @@ fn mass_start() {
 
 /// The coordinator dies at each step of a join: the joiner is admitted, and receives the whole history once.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_newcomer_comes_in_though_the_coordinator_dies() {
     for order in ALL_ORDERS {
         for kind in [

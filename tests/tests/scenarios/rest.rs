@@ -97,6 +97,7 @@ fn a_link_that_has_died_in_silence_is_avoided_without_a_view_change() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_router_that_forgets_early_splits_a_group_only_until_the_keepalives_have_adapted() {
     for (members, inside, forgets_after) in
         [(2, 0, 15), (2, 1, 15), (3, 0, 15), (3, 1, 15), (3, 2, 15), (2, 0, 8), (2, 1, 8)]

@@ -165,6 +165,7 @@ fn sides_merge_and_catch_up_within_five_seconds_after_healing() {
 
 /// The view after a crash comes at most 300 ms after the suspicion.
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_view_without_a_dead_member_follows_the_suspicion_at_once() {
     let mut times: Vec<Duration> = Vec::new();
     for victim in [N[0], N[5], N[9]] {

@@ -111,6 +111,7 @@ impl Net {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_member_that_answers_slows_those_who_ask_and_sets_few_events_aside() {
     const QUESTIONS: usize = 4_000;
     const ANSWERS: usize = 3;

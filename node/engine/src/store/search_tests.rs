@@ -148,6 +148,7 @@ fn a_search_finds_the_same_as_decoding_and_folding_every_line() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn no_message_is_lost_or_repeated_between_slices() {
     let db = &haystack().connection;
     let found = Search::start(db, search_for("h")).unwrap().finish(db).unwrap();

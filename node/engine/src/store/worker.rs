@@ -336,6 +336,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run"]
     fn a_disk_without_room_costs_messages_of_groups_and_no_private_one() {
         let scratch = StoreDir::new();
         let (mut worker, ..) = worker(scratch.open(u64::MAX));

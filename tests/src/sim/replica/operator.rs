@@ -202,11 +202,13 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow: .ci/run"]
     fn the_newest_copy_stops_instead_of_taking_the_others_entries() {
         leads_to("members that stop because they differ", 3, u64::MAX / 8, go_on_from_backups);
     }
 
     #[test]
+    #[ignore = "slow: .ci/run"]
     fn the_newest_copy_stops_instead_of_taking_the_others_state() {
         leads_to("members that stop because they differ", 3, 1_000, go_on_from_backups);
     }

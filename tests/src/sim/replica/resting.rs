@@ -61,6 +61,7 @@ fn ten_idle_replicas_send_little_and_take_a_command_at_once() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_command_replaces_the_leader_that_has_died_during_the_rest() {
     for resting in [2, 3] {
         let mut world = World::new(2);

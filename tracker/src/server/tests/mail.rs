@@ -131,6 +131,7 @@ fn a_client_learns_of_mail_that_comes_while_it_is_connected() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_mailbox_takes_a_thousand_messages_or_eight_mebibytes() {
     for (len, parts, limit) in
         [(1, 1, MAILBOX_MESSAGES), (LETTER_PART_MAX, 8, MAILBOX_BYTES / LETTER_PART_MAX)]

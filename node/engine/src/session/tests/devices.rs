@@ -260,6 +260,7 @@ fn the_later_decision_counts_on_computers_that_run_in_turns() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_second_computer_removes_and_invites() {
     let mut world = camp();
     write(&mut world, BOB, numbers(150));

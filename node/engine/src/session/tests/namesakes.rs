@@ -15,6 +15,7 @@ fn joined(world: &SessionWorld, node: usize) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_secret_and_an_open_group_of_one_name_stay_apart_on_two_computers() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);

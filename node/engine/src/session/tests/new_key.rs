@@ -62,6 +62,7 @@ fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() 
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_computer_with_a_retired_key_shows_no_delivery_of_what_the_receiver_drops() {
     let mut world = camp();
     let laptop = second(&mut world, BOB);
@@ -79,6 +80,7 @@ fn a_computer_with_a_retired_key_shows_no_delivery_of_what_the_receiver_drops() 
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn members_shut_the_old_key_out_while_the_admin_is_away() {
     let mut world = camp();
     let dee = enter(&mut world, "dee", ANN, None);
@@ -113,6 +115,7 @@ fn a_new_key_notifies_those_who_must_act_unless_they_have_turned_that_off() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_thief_who_is_first_causes_a_conflict_and_gets_nothing() {
     let mut world = super::routes::camp();
     let laptop = second(&mut world, BOB);
@@ -137,6 +140,7 @@ fn a_thief_who_is_first_causes_a_conflict_and_gets_nothing() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn trust_in_a_thiefs_key_can_be_corrected() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);
@@ -152,6 +156,7 @@ fn trust_in_a_thiefs_key_can_be_corrected() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_founder_with_a_new_key_continues_the_group_and_trust_follows() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);

@@ -293,6 +293,7 @@ fn peers_in_touch_are_stored_once() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_name_conflict_between_two_sides_is_reported_once() {
     let mut world = chain(&["ann"]);
     world.peers.clear();

@@ -167,6 +167,7 @@ fn a_visitor_refuses_the_key_from_members_who_know_no_hosts() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_full_roster_drops_who_was_away_longest_and_says_so() {
     let mut world = camp();
     stop(&mut world, CID);

@@ -24,6 +24,7 @@ fn travel(world: &mut SessionWorld, former: usize, out_of_reach: &[usize]) -> us
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_laptop_in_a_hotel_takes_part_while_the_desktop_is_on_at_home() {
     for (mut world, out_of_reach) in [(camp(), &[ANN][..]), (super::routes::camp(), &[ANN, BOB, CID])] {
         let laptop = second(&mut world, ANN);
@@ -46,6 +47,7 @@ fn a_laptop_in_a_hotel_takes_part_while_the_desktop_is_on_at_home() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);
@@ -102,6 +104,7 @@ fn a_removal_outlasts_the_founders_old_backup_and_no_one_is_dropped_silently() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn after_a_new_key_all_members_see_that_the_finders_friend_stays() {
     let mut world = camp();
     let laptop = second(&mut world, BOB);
@@ -116,6 +119,7 @@ fn after_a_new_key_all_members_see_that_the_finders_friend_stays() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_departure_holds_for_a_computer_that_was_off_and_the_user_can_join_again() {
     for mut world in [camp(), super::routes::camp()] {
         let desktop = second(&mut world, CID);

@@ -372,6 +372,7 @@ fn a_member_who_stays_on_keeps_a_photo_for_the_others_and_for_itself() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_cache_has_the_latest_small_files_that_fit_and_are_not_withdrawn() {
     let (mut world, files, cache) = (camp(), ScratchDir::new(), ScratchDir::new());
     give_cache(&mut world, CID, &cache, 9_000_000);

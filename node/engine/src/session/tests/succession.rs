@@ -84,6 +84,7 @@ fn the_office_passes_on_twice_and_to_a_member_who_is_off() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn members_follow_with_their_history_and_an_unattended_node_follows_the_majority() {
     let mut world = camp();
     let [pi, eve] = ["pi", "eve"].map(|name| enter(&mut world, name, ANN, None));

@@ -50,6 +50,7 @@ fn take_over(world: &mut SessionWorld, node: usize) -> Scope {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn a_sync_that_is_killed_at_any_point_continues() {
     let mut world = camp();
     stop(&mut world, CID);

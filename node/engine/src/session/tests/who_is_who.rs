@@ -84,6 +84,7 @@ fn a_second_bob_gets_a_conversation_of_his_own_with_or_without_an_answer() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn every_way_of_saying_yes_shuts_out_the_lost_laptop() {
     for way in ["buttons", "!verify NAME CODE", "!trust NAME", "!trust NAME CODE"] {
         let mut world = camp();
@@ -316,6 +317,7 @@ fn a_pi_follows_one_person_only_after_the_founder_has_been_away_for_a_week_and_a
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_conversation_with_a_key_before_its_acceptance_gets_no_copy_of_the_persons() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);

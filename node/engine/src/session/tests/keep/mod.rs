@@ -405,6 +405,7 @@ fn wander(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn everything_comes_once_however_members_come_and_go() {
     wander(0);
 }
