@@ -62,7 +62,7 @@ fn a_member_whose_clock_was_ahead_gives_a_newcomer_all_that_follows_their_meetin
     let [_, dee, bob] = meet_behind(&mut world, EPOCH + YEAR);
     stop(&mut world, bob);
     let bob = restart(&mut world, bob, 3, EPOCH);
-    let since = Vec::from_iter(numbers(5).map(|number| format!("since {number}")));
+    let since = Vec::from_iter(numbers(105).map(|number| format!("since {number}")));
     write(&mut world, bob, &since);
     let dee = come_back(&mut world, dee, None);
     assert!(stored(&mut world, dee, "#camp").ends_with(&since));
