@@ -76,14 +76,21 @@ impl KnownFiles {
 
     /// Whether a node that does not get a file should hear that this one lacks it.
     ///
-    /// A member may be outside of this node's view for a moment, and an unknown file may be on another computer of the user.
-    pub(super) fn is_lacking(&self, core: &Core, hash: FileHash, is_cached: bool) -> bool {
+    /// A member may be outside of this node's view for a moment, a receiver's new key may not be accepted yet, and an unknown
+    /// file may be on another computer of the user.
+    pub(super) fn is_lacking(&self, core: &Core, hash: FileHash, node: Incarnation, is_cached: bool) -> bool {
+        let may_get_later = |file: &FileReport| match file.to {
+            Chat::Group(_) => file.is_there() || is_cached,
+            Chat::User(to) => {
+                let asker = core.endpoint.name_of(node);
+                file.is_there() && asker.is_some_and(|user| user.unmarked() == to.unmarked())
+            }
+        };
         let is_elsewhere = |file: &FileReport| {
             file.from == core.config.name && file.is_elsewhere() && !core.devices.is_empty()
         };
         let mut files = self.iter().filter(|file| file.offer.hash == hash && !is_elsewhere(file)).peekable();
-        (files.peek().is_some() || core.devices.is_empty())
-            && !files.any(|file| file.to.group().is_some() && (file.is_there() || is_cached))
+        (files.peek().is_some() || core.devices.is_empty()) && !files.any(may_get_later)
     }
 
     /// Returns an offer of this content that the user has made on another computer.

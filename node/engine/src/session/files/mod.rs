@@ -463,7 +463,7 @@ impl Files {
         let Some((file, is_meant)) = self.known.served(core, request.hash(), tag, from, cached.is_some())
         else {
             // Without an answer, the node asks again.
-            if self.known.is_lacking(core, request.hash(), cached.is_some()) {
+            if self.known.is_lacking(core, request.hash(), from, cached.is_some()) {
                 let lacking = FilePacket::Lacking { file: request.hash().short() };
                 let elsewhere = self.known.offered_elsewhere(core.config.name, request.hash());
                 core.send_datagram(
@@ -504,11 +504,10 @@ impl Files {
         for number in self.incoming.keys().copied().collect::<Vec<_>>() {
             self.pump_file(core, number, turn == Some(number));
         }
-        if self.cache.is_fetching() {
-            self.tasks.extend(self.cache.pump(core, turn.is_none()));
-            if !self.cache.is_fetching() {
-                self.plan_cache(core);
-            }
+        self.tasks.extend(self.cache.pump(core, turn.is_none()));
+        // The cache's turn also comes when the user's downloads stall.
+        if turn.is_none() && !self.cache.is_fetching() {
+            self.plan_cache(core);
         }
     }
 

@@ -392,6 +392,20 @@ fn the_cache_has_the_latest_small_files_that_fit_and_are_not_withdrawn() {
 }
 
 #[test]
+fn the_cache_fetches_a_file_once_the_download_before_it_stalls() {
+    let (mut world, files, saved, cache) = (camp(), ScratchDir::new(), ScratchDir::new(), ScratchDir::new());
+    run(&mut world, ANN, &format!("!send bob {}", files.write("film.mp4", 300_000).display()));
+    // The group must not wait for her.
+    run(&mut world, ANN, "!e camp");
+    give_cache(&mut world, BOB, &cache, 10_000);
+    world.kill(ANN);
+    world.submit(BOB, Command::AcceptFile { number: None, path: Some(saved.to_path_buf()) });
+    offer(&mut world, CID, &files.write("photo.jpg", 3_000));
+    world.pass(20 * SECOND);
+    assert_eq!(cache.sizes(), [3_000].into());
+}
+
+#[test]
 fn a_download_without_a_source_says_for_whom_it_waits() {
     let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
     offer(&mut world, ANN, &files.write("photo.jpg", 300_000));
@@ -416,6 +430,19 @@ fn a_download_waits_for_the_computer_that_has_offered_the_file() {
     come_back(&mut world, laptop, None);
     assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Running);
     come_back(&mut world, ANN, None);
+    assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Complete);
+}
+
+#[test]
+fn a_private_download_waits_until_its_sender_accepts_the_receivers_new_key() {
+    let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
+    run(&mut world, ANN, &format!("!send bob {}", files.write("photo.jpg", 3_000).display()));
+    run(&mut world, BOB, "!newkey");
+    world.submit(BOB, Command::AcceptFile { number: None, path: Some(saved.to_path_buf()) });
+    world.pass(20 * SECOND);
+    assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Running);
+    run(&mut world, ANN, "!trust bob");
+    world.pass(10 * SECOND);
     assert_eq!(world.nodes[BOB].restored().files[0].state, FileState::Complete);
 }
 
