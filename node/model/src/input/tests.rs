@@ -588,19 +588,6 @@ fn an_open_conversation_takes_the_place_of_the_current_group() {
     }
 }
 
-#[test]
-fn pasted_lines_that_begin_with_a_command_are_not_run_on_any_screen() {
-    for chat in [None, Some(Chat::Group("ops".parse().unwrap()))] {
-        let refusal = |text, is_pasted| {
-            let typed = typed::Typed { text, chat, reply_to: None, is_pasted, is_text: false };
-            typed.command(&Names::default()).unwrap().refusal()
-        };
-        assert_eq!(refusal("/msg bob one\ntwo", true), Some(ErrorCode::LooksLikeCommand));
-        assert_eq!(refusal("/msg bob one\ntwo", false), None);
-        assert_eq!(refusal("/msg bob one\n", true), None);
-    }
-}
-
 proptest! {
     #![proptest_config(seeded(512))]
 

@@ -31,27 +31,15 @@ impl Typed<'_> {
                     code: ErrorCode::NoCurrentGroup,
                     text: "no conversation is open, so this was not sent; choose one first".into(),
                 },
-                command => self.unless_pasted_lines(command),
+                command => command,
             });
         };
         let mut command = input::parse_in(text, chat, reply_to, names)?;
         if is_text || is_unchanged_text(&command, chat, text, is_pasted) {
             command = message_to(chat, reply_to, text);
         }
-        if text_for(&command, chat).is_none() {
-            return Some(self.unless_pasted_lines(command));
-        }
-        Some(input::held_command(text).filter(|_| !is_text).unwrap_or(command))
-    }
-
-    /// Refuses a command that is only the beginning of several pasted lines. An invitation may have been wrapped.
-    fn unless_pasted_lines(self, command: Command) -> Command {
-        let is_harmless = command.refusal().is_some() || matches!(command, Command::Accept { .. });
-        if is_harmless || !self.is_pasted || !self.text.trim_end().contains('\n') {
-            return command;
-        }
-        let text = "the pasted lines begin with a command, so they were neither run nor sent".into();
-        Command::Refuse { code: ErrorCode::LooksLikeCommand, text }
+        let is_doubtful = !is_text && text_for(&command, chat).is_some();
+        Some(input::held_command(text).filter(|_| is_doubtful).unwrap_or(command))
     }
 }
 

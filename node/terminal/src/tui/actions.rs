@@ -253,7 +253,7 @@ impl App {
             _ if is_message && self.state.group().is_some_and(|it| it.membership == Membership::Removed) => {
                 self.complain("not sent, because you have been removed from this group")
             }
-            _ if refusal.is_some() && is_pasted && !is_edit && draft.contains('\n') => {
+            _ if is_pasted && !is_message && !is_edit && draft.contains('\n') => {
                 self.show(menus::doubt(&self.state, false))
             }
             command => {
