@@ -15,7 +15,7 @@ use decury_tests::sim::pinned::{Run, Unplanned};
 use decury_tests::sim::plan::{PinError, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{household, panics, report};
+use decury_tests::sim::{household, lasting, panics, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -56,6 +56,9 @@ struct SwarmArgs {
     /// Simulate a year of a group whose members are rarely together, and sync their stores.
     #[arg(long, conflicts_with_all = ["shrink", "plan", "replicas", "people", "age"])]
     household: bool,
+    /// Keep a fault of the network for good, and check that the healthy members go on. Every eighth seed has replicas.
+    #[arg(long, conflicts_with_all = ["plan", "replicas", "people", "age", "household"])]
+    lasting: bool,
     /// Repeat the run in this file, in place of seeds.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["runs", "seed"])]
     plan: Option<PathBuf>,
@@ -65,13 +68,14 @@ struct SwarmArgs {
 }
 
 impl SwarmArgs {
-    /// Returns the option that selects a simulation without a plan.
+    /// Returns the option that selects the kind of simulation.
     fn kind(&self) -> Option<&'static str> {
         let kinds = [
             ("replicas", self.replicas),
             ("people", self.people),
             ("age", self.age),
             ("household", self.household),
+            ("lasting", self.lasting),
         ];
         kinds.into_iter().find_map(|(kind, is_selected)| is_selected.then_some(kind))
     }
@@ -97,6 +101,10 @@ impl SwarmArgs {
             Run::Unplanned(Unplanned::People(seed))
         } else if self.age {
             Run::Unplanned(Unplanned::Age(seed))
+        } else if self.lasting && seed.is_multiple_of(8) {
+            Run::Unplanned(Unplanned::LastingReplicas(seed))
+        } else if self.lasting {
+            Run::Planned(Box::new(lasting::plan(seed)))
         } else {
             Run::Planned(Box::new(Plan::from_seed(seed)))
         };

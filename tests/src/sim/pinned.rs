@@ -19,6 +19,8 @@ use super::{age, replica};
 pub enum Unplanned {
     /// [`replica`] with this seed.
     Replicas(u64),
+    /// [`replica::lasting`] with this seed.
+    LastingReplicas(u64),
     /// [`people`] with this seed.
     People(u64),
     /// [`age`] with this seed.
@@ -70,6 +72,7 @@ impl Run {
             Run::Planned(plan) => (run::run(plan), Reached::new()),
             Run::Household(year) => household::replay(year, is_printed),
             &Run::Unplanned(Unplanned::Replicas(seed)) => replica::run(seed, is_printed),
+            &Run::Unplanned(Unplanned::LastingReplicas(seed)) => replica::lasting::run(seed, is_printed),
             &Run::Unplanned(Unplanned::People(seed)) => people::run(seed, is_printed),
             &Run::Unplanned(Unplanned::Age(seed)) => (age::run(seed, is_printed), Reached::new()),
         }

@@ -13,6 +13,7 @@ use decury::endpoint::ViewMember;
 use super::checks::Violation;
 use super::endpoint;
 use super::host_id::HostId;
+use super::lasting;
 use super::members::Stay;
 use super::panics;
 use super::plan::{Plan, Step};
@@ -172,6 +173,9 @@ impl SimRun<'_> {
         self.rest();
         self.stayed(views);
         self.list();
+        if let (Some(lasting), None) = (&self.plan.lasting, self.world.violation()) {
+            lasting::endure(self.plan, lasting, self.world);
+        }
         if self.world.violation().is_none() {
             self.world.history.finish(self.world.now());
         }

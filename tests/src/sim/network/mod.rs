@@ -206,6 +206,11 @@ impl Network {
                     fate.lost = is_blocked.then_some("the router has forgotten the flow");
                     is_blocked
                 }
+                Effect::Flapping { period } => {
+                    let is_down = u128::from(now.as_micros()) % period.as_micros() < period.as_micros() / 2;
+                    fate.lost = is_down.then_some("the link is down");
+                    is_down
+                }
                 Effect::NoRelay => {
                     let passed_on = frames::hops(bytes) > 0;
                     fate.lost = fate.lost.or(passed_on.then_some("passed on"));

@@ -105,6 +105,11 @@ pub enum Effect {
         /// The time after which it forgets a datagram that went out.
         forgets_after: Duration,
     },
+    /// All datagrams are lost in the first half of each period.
+    Flapping {
+        /// The time from one outage to the next.
+        period: Duration,
+    },
     /// Relayed datagrams are lost.
     NoRelay,
     /// IP multicast is lost.
@@ -216,7 +221,9 @@ impl Effect {
             Effect::Fault(fault) => matches!(fault, Fault::Duplicate(..) | Fault::Late(..)),
             Effect::Frames { action, .. } => *action == FrameAction::Watch,
             Effect::NoMulticast => true,
-            Effect::Narrow { .. } | Effect::Router { .. } | Effect::NoRelay => false,
+            Effect::Narrow { .. } | Effect::Router { .. } | Effect::Flapping { .. } | Effect::NoRelay => {
+                false
+            }
         }
     }
 }

@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::host::Habits;
 use super::host_clock::HostClock;
 use super::host_id::HostId;
+use super::lasting::Lasting;
 use super::network::NetworkRule;
 use super::world::Trap;
 pub use pinned::{PinError, PinnedPlan};
@@ -51,6 +52,9 @@ pub struct Plan {
     pub steps: Vec<(Instant, Step)>,
     /// Duration of the faults.
     pub length: Duration,
+    /// The fault that follows all that, and stays.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lasting: Option<Lasting>,
 }
 
 /// How sessions find each other.
@@ -221,6 +225,7 @@ impl Plan {
             suspect_after,
             steps,
             length,
+            lasting: None,
         };
         plan.draw_people(rng, features);
         plan.draw_talk(rng, features);
@@ -276,6 +281,7 @@ impl Plan {
             suspect_after: SUSPECT_AFTER,
             steps: Vec::new(),
             length: Duration::from_secs(10),
+            lasting: None,
         }
     }
 
@@ -470,6 +476,9 @@ impl fmt::Display for Plan {
                 Step::Send(_, _, count, _) | Step::Say(_, _, count, _) => sent += count,
                 step => writeln!(f, "  {at} {step:?}")?,
             }
+        }
+        if let Some(lasting) = &self.lasting {
+            writeln!(f, "  at last {lasting:?}")?;
         }
         write!(f, "  and {sent} messages")
     }

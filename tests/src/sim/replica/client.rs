@@ -24,6 +24,7 @@ enum Attempt {
 #[derive(Clone)]
 pub(super) struct Client {
     id: u64,
+    host: HostId,
     rng: Rng,
     pub(super) call_at: Instant,
     /// The open calls by ticket, with their places in the journal.
@@ -34,9 +35,10 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) fn new(now: Instant, id: u64) -> Client {
+    pub(super) fn new(now: Instant, host: HostId, id: u64) -> Client {
         Client {
             id,
+            host,
             rng: Rng::from_seed(id),
             call_at: now,
             open: BTreeMap::new(),
@@ -109,7 +111,11 @@ impl Client {
         attempt: Attempt,
     ) {
         let Called { register, written, .. } = journal.calls[place];
-        let padding = "y".repeat(if self.rng.chance(1, 40) { self.rng.below(64_000) as usize } else { 0 });
+        let is_large = match journal.only_large_from {
+            Some(host) => host == self.host && self.rng.chance(1, 4),
+            None => self.rng.chance(1, 40),
+        };
+        let padding = "y".repeat(if is_large { self.rng.below(64_000) as usize } else { 0 });
         let command = written.and_then(|value| postcard::to_stdvec(&Swap { register, value, padding }).ok());
         let id = (attempt != Attempt::Only).then(|| CommandId::new(&place.to_string(), 1));
         let request = command.map_or(Request::Barrier, |command| Request::Command(command, id));

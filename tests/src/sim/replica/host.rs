@@ -89,7 +89,7 @@ impl ReplicaHost {
             engine,
             links: Links::new(setup.group),
             applier: Applier::new(initial, limits.callers),
-            client: Client::new(boot.now, rng.bits()),
+            client: Client::new(boot.now, boot.host, rng.bits()),
             setup,
             journal,
             name: boot.name,

@@ -56,6 +56,8 @@ pub(super) struct Journal {
     /// A change of the voters that a host's client is to make, and whether the last one was acknowledged.
     pub(super) ordered_change: Option<(HostId, Change)>,
     pub(super) is_change_done: bool,
+    /// The only host whose client makes large commands, if not all do.
+    pub(super) only_large_from: Option<HostId>,
     pub(super) calls: Vec<Called>,
     /// The places of the calls that some client should repeat.
     pub(super) unknown: Vec<usize>,

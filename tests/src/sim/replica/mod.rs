@@ -14,6 +14,7 @@ mod faults;
 mod histories;
 mod host;
 mod journal;
+pub mod lasting;
 mod operator;
 #[cfg(test)]
 mod resting;
@@ -58,6 +59,10 @@ pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
     world.is_sealed = matches!(setup.kind, Kind::Classic | Kind::Upgrading) || rng.chance(1, 8);
     let (outcome, _) =
         conduct_with(world, |world| ReplicaRun::new(setup, rng, world, Rc::clone(&journal)).all());
+    conclude(outcome, &journal)
+}
+
+fn conclude(outcome: RunOutcome, journal: &RefCell<Journal>) -> (RunOutcome, Reached) {
     let delivered = journal.borrow().calls.iter().filter(|call| matches!(call.seen, Seen::Value(..))).count();
     (RunOutcome { delivered: delivered as u64, ..outcome }, journal.take().reached)
 }
@@ -113,6 +118,10 @@ impl ReplicaRun<'_> {
         }
         self.start_all();
         let verdict = if self.setup.is_careless { self.check_meeting() } else { self.converge() };
+        self.report(verdict);
+    }
+
+    fn report(&mut self, verdict: Result<(), Broken>) {
         if let Err((promise, what)) = verdict {
             let what = format!("{what}; {:?}\n{}", self.setup, self.world.statuses());
             self.world.history.violate(Violation { at: self.world.now(), promise, what });

@@ -1,0 +1,101 @@
+//! Keeps a fault of the network for good. Every voter of a well-connected majority must make progress while it lasts.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use decury::base::limits::SUSPECT_AFTER;
+use decury::base::rng::Rng;
+
+use super::setup::{Kind, Setup, choose, names};
+use super::{Broken, ReplicaRun};
+use crate::sim::lasting::ailment::{Ailment, Defect};
+use crate::sim::network::Hosts;
+use crate::sim::people::Reached;
+use crate::sim::run::{RunOutcome, conduct_with};
+use crate::sim::{HostId, World};
+
+/// Time within which each healthy voter gets a result, besides the delays of the links.
+const PROGRESS_WITHIN: Duration = Duration::from_secs(10);
+/// How often it must do so.
+const ROUNDS: usize = 6;
+
+/// Runs the fault and the workload of a seed.
+pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
+    let (mut world, journal) = (World::new(seed), Rc::default());
+    if is_printed {
+        world.trace(0, true);
+    }
+    let mut rng = Rng::from_seed(!seed);
+    let hosts = choose(&mut rng, &[3, 3, 5]);
+    let setup = Setup {
+        kind: choose(&mut rng, &[Kind::Memory, Kind::Durable]),
+        hosts,
+        voters: names(hosts),
+        changing: Vec::new(),
+        suspect_after: SUSPECT_AFTER,
+        patience: Duration::from_secs(60),
+        pause: Duration::from_millis(400),
+        open_max: 2,
+        padding: 0,
+        losses: 0,
+        is_careless: false,
+        resting: choose(&mut rng, &[0, hosts]),
+        ..Setup::draw(&mut rng)
+    };
+    world.is_sealed = true;
+    let (outcome, _) = conduct_with(world, |world| {
+        let mut run = ReplicaRun::new(setup, rng, world, Rc::clone(&journal));
+        let verdict = run.endure();
+        run.report(verdict);
+    });
+    super::conclude(outcome, &journal)
+}
+
+impl ReplicaRun<'_> {
+    fn endure(&mut self) -> Result<(), Broken> {
+        self.start_all();
+        self.wait("all commit", |all| {
+            all.leader().is_some() && all.standings.values().all(|it| it.successes > 0)
+        })?;
+        let mut healthy = Vec::from_iter(self.world.hosts());
+        let leader = self.journal.borrow().leader().unwrap_or(HostId(0));
+        let ailment = match self.rng.chance(1, 2) {
+            true => Ailment::of_member(&mut self.rng, leader),
+            false => Ailment::draw(&mut self.rng, healthy.len(), false),
+        };
+        let rules = ailment.rules(Hosts::of(&healthy));
+        let mut within = PROGRESS_WITHIN;
+        match ailment {
+            Ailment::Member(host, ..) => healthy.retain(|&other| other != host),
+            Ailment::Pause { host, length, .. } => self.world.pause(host, length),
+            Ailment::AllSlow { ref links, .. } => {
+                let slowest = links.iter().map(|link| match link.defect {
+                    Defect::Slow(delay) => delay * 2,
+                    Defect::Lossy(_) | Defect::Flapping(_) | Defect::Narrow => Duration::ZERO,
+                });
+                within += slowest.max().unwrap_or_default() * 15;
+            }
+            Ailment::Links(_) => {}
+        }
+        // If only one member has large commands, only that one can notice a narrow path.
+        self.journal.borrow_mut().only_large_from = healthy.last().copied();
+        self.world.run_for(SUSPECT_AFTER);
+        for rule in rules {
+            self.world.add_rule(rule);
+        }
+        for _ in 0..ROUNDS {
+            let before = self.journal.borrow().standings.clone();
+            self.world.run_for(within);
+            let journal = self.journal.borrow();
+            let is_stuck = |host: &&HostId| journal.standings[host].successes == before[host].successes;
+            if let Some(host) = healthy.iter().find(is_stuck) {
+                return Err((
+                    "progress",
+                    format!("nothing succeeds at {host} for {within:?} with {ailment:?}"),
+                ));
+            }
+        }
+        self.world.heal();
+        self.converge()
+    }
+}
