@@ -52,8 +52,8 @@ pub use base::id::{BadName, GroupName, MemberId, MessageId, UserName, ViewId};
 pub use base::limits::PeerLimits;
 pub use base::time::Instant;
 pub use endpoint::{
-    Batch, Cause, Config, Endpoint, Event, JoinError, Message, SendError, Stats, Traffic, VectorClock,
-    ViewInfo, ViewMember,
+    Batch, Cause, Config, Endpoint, Event, JoinError, Message, PeerLink, SendError, Stats, Traffic,
+    VectorClock, ViewInfo, ViewMember,
 };
 pub use identity::{GroupKey, UserKey, UserSecret};
 #[cfg(feature = "io")]

@@ -30,6 +30,8 @@ const SEEK_EVERY: Duration = Duration::from_millis(20);
 const PATIENCE: Duration = Duration::from_millis(100);
 /// Longest such wait.
 const PATIENCE_MAX: Duration = Duration::from_secs(3);
+/// Longest wait for an answer on a line whose round trips are even longer.
+const SLOW_PATIENCE_MAX: Duration = Duration::from_secs(30);
 
 /// The sessions that this node shares with one peer.
 #[derive(Clone, Debug)]
@@ -61,7 +63,11 @@ pub(super) struct PeerSessions {
 #[derive(Clone, Debug)]
 struct HandshakeAttempt {
     initiation: Initiation,
+    began_at: Instant,
+    /// When to ask for the peer's key again.
     until: Instant,
+    /// The round trip of the last such question.
+    round_trip: Duration,
 }
 
 impl PeerSessions {
@@ -159,18 +165,34 @@ impl PeerSessions {
         true
     }
 
-    /// Whether an attempt of this node waits for its answer.
+    /// Whether an attempt of this node is too young for another question.
     pub(super) fn is_trying(&self, now: Instant) -> bool {
         self.attempt.as_ref().is_some_and(|attempt| now < attempt.until)
+    }
+
+    /// Whether the answer to an attempt of this node may still come.
+    pub(super) fn expects_answer(&self, now: Instant) -> bool {
+        let is_under_way = |attempt: &HandshakeAttempt| {
+            now.since(attempt.began_at) < SLOW_PATIENCE_MAX.min(attempt.round_trip * 2)
+        };
+        self.is_trying(now) || self.attempt.as_ref().is_some_and(is_under_way)
+    }
+
+    /// Notes the round trip of a question.
+    pub(super) fn note_round_trip(&mut self, round_trip: Duration) {
+        if let Some(attempt) = &mut self.attempt {
+            attempt.round_trip = round_trip;
+        }
     }
 
     /// Notes an attempt of this node to open a session.
     ///
     /// The answer takes a round trip at least. With less patience, a slow line would never open a session. But the measured
-    /// time can be far longer than the next one: a node that slept answers what has waited for it.
+    /// time can be far longer than the next one: a node that slept answers what has waited for it. So questions go on after
+    /// a few seconds, and measure it again.
     pub(super) fn begin(&mut self, now: Instant, initiation: Initiation, round_trip: Duration) {
         let until = now + self.patience.max(round_trip * 2).min(PATIENCE_MAX);
-        self.attempt = Some(HandshakeAttempt { initiation, until });
+        self.attempt = Some(HandshakeAttempt { initiation, began_at: now, until, round_trip });
         self.patience = (self.patience * 2).min(PATIENCE_MAX);
         self.used_at = now;
     }

@@ -302,7 +302,9 @@ impl Sessions {
             return None;
         }
         let peer = self.peer(now, header.from)?;
-        if peer.is_trying(now) || !peer.needs_session(now) {
+        let round_trip = now.since(Instant::from_micros(u64::from_le_bytes(*asked_at)));
+        peer.note_round_trip(round_trip);
+        if peer.expects_answer(now) || !peer.needs_session(now) {
             return Some(());
         }
         if peer.certificate.is_none() {
@@ -314,7 +316,6 @@ impl Sessions {
         let offer =
             Offer { number, session, certificate: self.keys.certificate(), capabilities: self.capabilities };
         let (initiation, message) = Initiation::new(&self.keys, key, self.rng.bytes(), offer)?;
-        let round_trip = now.since(Instant::from_micros(u64::from_le_bytes(*asked_at)));
         self.peer(now, header.from)?.begin(now, initiation, round_trip);
         let mut datagram = self.header(DatagramKind::Initiate, Some(header.from));
         datagram.extend(cookie);
@@ -344,7 +345,7 @@ impl Sessions {
         let (me, certificate, capabilities) = (self.me, self.keys.certificate(), self.capabilities);
         let peer = self.peer(now, header.from)?;
         // If both begin at once, the handshake of the smaller number counts.
-        if peer.is_trying(now) && me < header.from {
+        if peer.expects_answer(now) && me < header.from {
             return Some(());
         }
         let offer = response.offer;

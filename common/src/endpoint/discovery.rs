@@ -361,6 +361,9 @@ impl Endpoint {
     pub(super) fn handle_for_other(&mut self, now: Instant, datagram: RelayedDatagram<'_>) {
         if self.relay.handle_datagram(&self.mesh, datagram) {
             self.stats.datagrams_relayed += 1;
+            if self.mesh.needs_relay_trial(now, datagram.to, datagram.bytes.len()) {
+                self.mesh.begin_trial(now, datagram.to);
+            }
             return;
         }
         self.stats.datagrams_refused += 1;

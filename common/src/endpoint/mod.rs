@@ -16,6 +16,7 @@ mod group_history;
 mod group_rules;
 mod handles;
 mod inspection;
+mod links;
 mod opening;
 mod reachability;
 mod receive;
@@ -49,6 +50,7 @@ pub use app_datagrams::ReceivedDatagram;
 #[doc(hidden)]
 pub use handles::Handles;
 pub use inspection::LastAudit;
+pub use links::{BadLink, PeerLink};
 pub use opening::{Listing, Opening, founding_delay};
 pub use versions::ForeignDatagram;
 
@@ -332,6 +334,9 @@ impl Endpoint {
 
     /// Sets the addresses at which others may reach this node. They are sent with later joins.
     pub fn set_addresses(&mut self, addresses: Addresses) {
+        if addresses == self.config.addresses {
+            return;
+        }
         self.conversations.set_addresses(addresses.clone());
         self.gossip.set_addresses(addresses.clone());
         self.config.addresses = addresses;

@@ -44,13 +44,6 @@ impl Endpoint {
         }
     }
 
-    /// Returns a user to whose node small datagrams get through, but large ones don't. That way is no longer used.
-    #[doc(hidden)]
-    pub fn poll_narrow_path(&mut self) -> Option<UserName> {
-        let node = self.mesh.quietly().poll_narrow_path()?;
-        self.name_for_people(node)
-    }
-
     /// Returns the nodes that this one reaches only because of the outside relay.
     pub fn reached_over_outside_relay(&self, now: Instant) -> impl Iterator<Item = Incarnation> + '_ {
         let peers =
@@ -70,7 +63,7 @@ impl Endpoint {
     }
 
     /// Returns how a node in reach is reached: directly, or through which relay.
-    fn way_to(&self, node: Incarnation) -> Reached {
+    pub(super) fn way_to(&self, node: Incarnation) -> Reached {
         if self.mesh.uses_outside_relay(node) {
             return Reached::Relay;
         }
@@ -79,7 +72,7 @@ impl Endpoint {
     }
 
     /// Returns the name of a node's user. Its number stands in for a name that is not known yet.
-    fn name_for_people(&self, node: Incarnation) -> Option<UserName> {
+    pub(super) fn name_for_people(&self, node: Incarnation) -> Option<UserName> {
         let by_gossip = || {
             let (_, peer) = self.gossip.peers().find(|(known, _)| *known == node)?;
             Some(self.translated(node, peer.name()))

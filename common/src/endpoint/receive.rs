@@ -99,6 +99,7 @@ impl Endpoint {
         mut frames: Unpacker<'_>,
     ) -> Vec<GroupId> {
         let mut membership_changed: Vec<GroupId> = Vec::new();
+        let mut report = None;
         loop {
             if frames.may_have_traffic() {
                 self.take_traffic(now, from, &mut frames);
@@ -119,13 +120,14 @@ impl Endpoint {
                 continue;
             }
             match &frame {
+                Frame::LinkReport(it) => report = Some(*it),
                 Frame::Hello(hello) => {
-                    self.mesh.handle_hello(now, from, arrival, hello);
                     self.mesh.set_capabilities(from, self.channel.understood_by(from));
+                    self.mesh.handle_hello(now, from, arrival, hello, report);
                 }
                 // A probe tests one address. Its echo must not prove that of a relay.
                 Frame::Ping(_) if arrival.address().is_none() => break,
-                Frame::Ping(ping) => self.mesh.handle_ping(now, from, *ping),
+                Frame::Ping(ping) => self.mesh.handle_ping(now, from, *ping, report),
                 Frame::Links(links) if arrival.may_have_links() => self.mesh.handle_links(now, from, links),
                 Frame::App(datagram) => self.datagrams.handle(from, datagram.payload),
                 Frame::Buffer(bytes) => self.handle_buffer(from, *bytes),
@@ -144,6 +146,7 @@ impl Endpoint {
                     | Frame::Card(_)
                     | Frame::Brief(_)
                     | Frame::Rests
+                    | Frame::LinkReport(_)
             ) {
                 continue;
             }

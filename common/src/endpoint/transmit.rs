@@ -9,7 +9,7 @@ use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::group::Group;
 use crate::machine::Transmit;
-use crate::wire::{BATCHES, Frame, Packer, QUIET};
+use crate::wire::{BATCHES, Frame, LINK_REPORTS, Packer, QUIET};
 
 /// The room that a heartbeat needs to ride on a datagram, with a card.
 const HEARTBEAT_ROOM: usize = 256;
@@ -56,6 +56,9 @@ impl Endpoint {
         self.note_waits(now, node);
         let reads_brief = self.channel.understands(node, QUIET);
         let Some(heartbeat) = self.mesh.heartbeat(now, node, reads_brief) else { return false };
+        if let Some(report) = heartbeat.report {
+            packer.push(&Frame::LinkReport(report));
+        }
         packer.push(&Frame::Hello(heartbeat.hello));
         if let Some(brief) = heartbeat.brief {
             packer.push(&Frame::Brief(brief));
@@ -205,7 +208,11 @@ impl Endpoint {
             && let Some(probe) = self.mesh.poll_probe(now)
         {
             let mut packer = self.channel.packer(probe.node);
-            probe.frames.iter().for_each(|frame| _ = packer.push(frame));
+            let reads_reports = self.channel.understands(probe.node, LINK_REPORTS);
+            for frame in probe.frames.iter().filter(|it| reads_reports || !matches!(it, Frame::LinkReport(_)))
+            {
+                packer.push(frame);
+            }
             if let Some(transmit) = self.transmit(now, probe.node, probe.to, packer) {
                 return Some(transmit);
             }
@@ -292,6 +299,14 @@ mod tests {
         }
         assert_eq!(nodes[0].view(lobby).map(|view| view.members.len()), Some(2));
         (nodes, now)
+    }
+
+    #[test]
+    fn addresses_that_have_not_changed_wake_no_one() {
+        let ([mut ann, _], _) = pair();
+        ann.forget_changes();
+        ann.set_addresses(ann.config.addresses.clone());
+        assert!(!ann.has_changes());
     }
 
     #[test]

@@ -356,6 +356,7 @@ impl Group {
             | Frame::Card(_)
             | Frame::Brief(_)
             | Frame::Rests
+            | Frame::LinkReport(_)
             | Frame::Batch(_) => return false,
         }
         true

@@ -16,7 +16,7 @@ use crate::base::id::{GroupName, Incarnation, Rank, UserName};
 use crate::base::limits::MEMBERS_MAX;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
-use crate::membership::Installed;
+use crate::membership::{Installed, KeptOut};
 use crate::mesh::Mesh;
 
 /// Shortest wait that is reported, unless a member is suspected sooner.
@@ -199,6 +199,22 @@ impl Group {
         for member in self.notices.check(now, late, what) {
             self.deliveries.report_wait(now, member);
         }
+        self.pass_on_waits(now, mesh);
+    }
+
+    /// Tells the membership whom the group has waited for, so that it can leave out a member with bad links.
+    fn pass_on_waits(&mut self, now: Instant, mesh: &Mesh) {
+        for (name, wait) in self.notices.waits.iter().filter(|(_, wait)| wait.is_reported) {
+            let mut members = self.membership.view().into_iter().flat_map(|view| &view.members);
+            if let Some(member) = members.find(|member| member.name == *name).map(|member| member.id) {
+                self.membership.handle_wait(now, mesh, member, wait.since);
+            }
+        }
+    }
+
+    /// Returns the next report about a node that a bad link keeps out.
+    pub(crate) fn poll_kept_out(&mut self) -> Option<KeptOut> {
+        self.membership.poll_kept_out()
     }
 }
 

@@ -89,20 +89,23 @@ impl Membership {
         }
         self.refuse_some(cx, &view, leads_view);
         self.report_full_view(cx, &view);
-        if let Some(at) = self.roster.next_merge(cx.now) {
+        self.report_exclusions(cx, &view);
+        if let Some(at) = self.roster.next_merge(cx.now, cx.mesh) {
             self.check_by(at, "membership: retry a merge");
         }
         let Some(reason) = self.reason(cx, &view) else {
             self.reason_since = None;
             return;
         };
+        if self.is_urgent {
+            return self.start(cx);
+        }
         let since = *self.reason_since.get_or_insert(cx.now);
         let leads = leads_view && (reason == Reason::Internal || over_all.is_none());
         let start_at = match &self.change {
-            Some(change) if leads && cx.mesh.suspects(change.prepare.attempt.coordinator.incarnation) => {
-                since + SETTLE
-            }
+            Some(change) if leads && self.is_abandoned(cx, change.prepare.attempt) => since + SETTLE,
             Some(change) => change.deadline,
+            None if leads && reason == Reason::TakeIn => since + SETTLE + self.gathering_time(cx, &view),
             None if leads => since + SETTLE,
             None => since + self.patience,
         };
@@ -112,6 +115,25 @@ impl Membership {
         } else if !self.extend_deadline(cx) {
             self.start(cx);
         }
+    }
+
+    /// Whether the coordinator of an attempt is suspected, or has installed a later view.
+    fn is_abandoned(&self, cx: &Context<'_>, attempt: ViewId) -> bool {
+        let coordinator = attempt.coordinator.incarnation;
+        let has_moved_on = self.roster.node(coordinator).is_some_and(|node| node.view > Some(attempt));
+        cx.mesh.suspects(coordinator) || has_moved_on
+    }
+
+    /// Returns how long to wait for the other nodes of the group that are on their way.
+    ///
+    /// A view change takes two round trips. On slow links, one change for all is over much sooner than one for each.
+    fn gathering_time(&self, cx: &Context<'_>, view: &View) -> Duration {
+        let coming = self.compose(cx, view).participants;
+        let is_on_its_way = |&node: &Incarnation| {
+            let is_alive = cx.mesh.heard_at(node).is_some_and(|at| cx.now.since(at) < self.suspect_after);
+            is_alive && coming.iter().all(|member| member.id.incarnation != node)
+        };
+        if self.peers.iter().any(is_on_its_way) { cx.mesh.slowest_trip() * 2 } else { Duration::ZERO }
     }
 
     /// Returns until when to keep the suspected ones of these members.
@@ -261,7 +283,7 @@ impl Membership {
         for applicant in applicants.iter().filter(|a| a.view.is_none()) {
             let joiner = &applicant.member;
             let kept = self.roster.places_kept(cx.now, joiner.name, &composition.members);
-            if self.roster.waits(cx.now, joiner.id.incarnation) {
+            if self.roster.waits(cx.now, cx.mesh, joiner.id.incarnation) {
                 continue;
             }
             if composition.would_collide(&[joiner]) {
@@ -308,6 +330,7 @@ impl Membership {
             members: composition.members.into_iter().map(|member| member.id).collect(),
         };
         self.reason_since = None;
+        self.is_urgent = false;
         self.patience = self.rng.between(self.suspect_after / 2, self.suspect_after);
         if prepare.members.is_empty() {
             self.end_alone(cx, attempt);

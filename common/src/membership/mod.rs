@@ -15,7 +15,7 @@
 //! roles of a node, as methods of [`Membership`]); `leader` (selects the coordinator); `roster` (the known nodes);
 //! `blockers` (the members that a change waits for); `key_holders` (the nodes that take part in a secret group);
 //! `full_view` (the members that are left out if there are too many); `attempt_numbers` (the ones that are believed);
-//! `merge_plan`, `cut` and `known_messages` (computations); `bulk_transfer` (transport of large messages).
+//! `probation` (members with bad links); `merge_plan`, `cut` and `known_messages` (computations); `bulk_transfer` (transport of large messages).
 //!
 //! A hostile member can delay view changes, force others out of a view, and disrupt the messages sent meanwhile. When it
 //! stops, however, the group recovers:
@@ -41,6 +41,7 @@ mod known_messages;
 mod leader;
 mod merge_plan;
 mod participant;
+mod probation;
 mod roster;
 mod standoff;
 mod view;
@@ -51,6 +52,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use known_messages::{Known, KnownSenders, latest};
+pub use probation::{Exclusion, KeptOut};
 pub use view::{View, listed};
 
 use crate::base::address::Addresses;
@@ -73,6 +75,7 @@ use bulk_transfer::BulkTransfer;
 use full_view::Overflow;
 use hesitation::Hesitation;
 use key_holders::KeyHolders;
+use probation::Exclusions;
 use roster::{BeaconNews, Roster};
 use standoff::Standoff;
 
@@ -212,6 +215,9 @@ pub struct Membership {
     overflow: Overflow,
     /// Members that did not respond in this node's last attempt. The next attempt leaves them out.
     silent: BTreeSet<MemberId>,
+    /// Whether only this node may know the reason for a change, so that it must not wait for the coordinator.
+    is_urgent: bool,
+    exclusions: Exclusions,
     /// Nodes that are relevant to this group.
     peers: BTreeSet<Incarnation>,
     /// Relevant nodes that have not been passed to the mesh yet.
@@ -259,6 +265,8 @@ impl Membership {
             refusals: 0,
             overflow: Overflow::default(),
             silent: BTreeSet::new(),
+            is_urgent: false,
+            exclusions: Exclusions::default(),
             peers: BTreeSet::new(),
             wanted: Vec::new(),
             remind_at: now,
@@ -391,7 +399,9 @@ impl Membership {
             return true;
         }
         self.roster.node(node).is_none_or(|known| {
-            let stays_apart = is_standoff && known.view.is_some() && view.rank_of_node(node).is_none();
+            // Only heartbeats show that a link has recovered.
+            let is_elsewhere = known.view.is_some() && view.rank_of_node(node).is_none();
+            let stays_apart = is_standoff && is_elsewhere && !self.roster.is_on_probation(now, mesh, node);
             (known.view != Some(view.id) && !stays_apart) || known.beacon.frozen || known.beacon.leaving
         })
     }
@@ -508,6 +518,7 @@ impl Membership {
         }
         self.follow_suspicion_time(cx.mesh.suspect_after());
         self.roster.tidy(cx.now, cx.mesh);
+        self.update_guard(cx.mesh);
         // A node that comes back asks again.
         for kind in [BulkKind::HistoryRequest, BulkKind::HistoryChunk] {
             self.bulk.give_up_on(kind, |node| cx.mesh.suspects(node));

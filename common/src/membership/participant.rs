@@ -71,7 +71,11 @@ impl Membership {
                 self.post(from, Frame::Nack(Nack { attempt, promised }));
             }
             Some(promised) if attempt == promised && self.change.is_some() => {}
-            promised if self.would_end_my_stay(&prepare) || self.would_split(cx, &prepare) => {
+            promised
+                if self.would_end_my_stay(&prepare)
+                    || self.would_split(cx, &prepare)
+                    || self.distrusts(cx, &prepare) =>
+            {
                 let promised = promised.unwrap_or(attempt);
                 self.post(from, Frame::Nack(Nack { attempt, promised }));
                 self.beacons.insert(from);
@@ -118,6 +122,7 @@ impl Membership {
         );
         let (prior, known) = self.report(cx);
         self.promised = Some(attempt);
+        self.is_urgent &= prepare.participants.iter().any(|member| self.silent.contains(&member.id));
         let ready = self.change.take().and_then(|change| change.ready);
         let deadline = self.next_deadline(cx.now);
         let readies = BTreeSet::new();
@@ -321,6 +326,7 @@ impl Membership {
         (self.reason_since, self.refusals) = (None, 0);
         self.patience = self.rng.between(self.suspect_after / 2, self.suspect_after);
         self.silent.clear();
+        self.is_urgent = false;
         self.failed_fetches = 0;
         self.overflow.begin(former.as_deref());
         self.end_standoff(cx.now, cx.mesh);
@@ -365,9 +371,7 @@ impl Membership {
                 self.roster.forget(node);
             } else {
                 lost.push(NamedNode { incarnation: node, name: member.name });
-                if self.roster.came_by_merge(node) {
-                    self.roster.unmerged(now, node);
-                }
+                self.roster.dropped_out(now, node);
                 self.roster.add_contact(now, node, Some(member.name), &member.addresses);
                 self.roster.keep_place(now, member.name);
             }

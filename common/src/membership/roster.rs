@@ -22,7 +22,7 @@ const APPLICANT_KEPT: Duration = Duration::from_secs(2);
 const PLACE_KEPT: Duration = Duration::from_secs(15);
 /// The first and the longest wait after a failed merge.
 const MERGE_WAIT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
-/// Time in one view after which a peer's failed merges are forgotten.
+/// Time in one view, or in silence, after which a peer's failed merges are forgotten.
 const MERGE_FORGOTTEN: Duration = Duration::from_secs(60);
 
 /// The state of a node in the group, by its newest beacon.
@@ -86,6 +86,12 @@ struct MergeAttempts {
     merged_at: Option<Instant>,
 }
 
+impl MergeAttempts {
+    fn first(now: Instant) -> MergeAttempts {
+        MergeAttempts { wait: Duration::ZERO, not_before: now, merged_at: None }
+    }
+}
+
 /// A view of this group that this node is not in.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Foreign {
@@ -102,6 +108,8 @@ pub(super) struct Roster {
     contacts: BTreeMap<Incarnation, RosterContact>,
     merges: BTreeMap<Incarnation, MergeAttempts>,
     places: Vec<(UserName, Instant)>,
+    /// Whether a node that has dropped out must have good links to return.
+    pub(super) is_guarding: bool,
 }
 
 impl Membership {
@@ -155,6 +163,10 @@ impl Roster {
             view.rank_of_node(node).is_none() && view.members.iter().any(|member| member.name == name)
         };
         self.contacts.retain(|&node, contact| contact.name.is_none_or(|name| !is_other(node, name)));
+    }
+
+    pub(super) fn contact_name(&self, node: Incarnation) -> Option<UserName> {
+        self.contacts.get(&node)?.name
     }
 
     pub(super) fn contacts(&self) -> impl Iterator<Item = (Incarnation, &Addresses)> {
@@ -242,7 +254,7 @@ impl Roster {
             let foreign = views.entry(view).or_default();
             foreign.members = foreign.members.max(usize::from(known.beacon.members));
             foreign.nodes.insert(known.beacon.rank, node);
-            if self.waits(now, node) {
+            if self.waits(now, mesh, node) {
                 waiting.push(view);
             }
         }
@@ -296,19 +308,33 @@ impl Roster {
     }
 
     /// When the next failed merge may be tried again.
-    pub(super) fn next_merge(&self, now: Instant) -> Option<Instant> {
-        self.merges.values().map(|merges| merges.not_before).filter(|&at| at > now).min()
+    pub(super) fn next_merge(&self, now: Instant, mesh: &Mesh) -> Option<Instant> {
+        let ends = self.merges.iter().flat_map(|(&node, merges)| {
+            [Some(merges.not_before), mesh.well_since(node).map(|since| since + merges.wait)]
+        });
+        ends.flatten().filter(|&at| at > now).min()
     }
 
-    /// Whether to wait before the next attempt with this peer, because the last one failed.
-    pub(super) fn waits(&self, now: Instant, node: Incarnation) -> bool {
+    /// Whether to wait before the next attempt with this peer, because the last one failed, or its links may.
+    pub(super) fn waits(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
         self.merges.get(&node).is_some_and(|merges| merges.not_before > now)
+            || self.is_on_probation(now, mesh, node)
+    }
+
+    /// Returns for how long the links to a peer must be good, if it has dropped out.
+    pub(super) fn probation(&self, node: Incarnation) -> Option<Duration> {
+        self.merges.get(&node).filter(|merges| merges.merged_at.is_none()).map(|merges| merges.wait)
+    }
+
+    /// Whether this node keeps a peer out because its links have not been good for that long.
+    pub(super) fn is_on_probation(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
+        let Some(wait) = self.probation(node) else { return false };
+        self.is_guarding && mesh.well_since(node).is_none_or(|since| now < since + wait)
     }
 
     /// Notes a successful merge with this peer.
     pub(super) fn merged(&mut self, now: Instant, node: Incarnation) {
-        let fresh = MergeAttempts { wait: Duration::ZERO, not_before: now, merged_at: None };
-        let merges = self.merges.entry(node).or_insert(fresh);
+        let merges = self.merges.entry(node).or_insert(MergeAttempts::first(now));
         merges.merged_at = Some(now);
     }
 
@@ -323,9 +349,13 @@ impl Roster {
         self.merges.insert(node, MergeAttempts { wait, not_before: now + wait, merged_at: None });
     }
 
-    /// Whether this peer came by a merge.
-    pub(super) fn came_by_merge(&self, node: Incarnation) -> bool {
-        self.merges.get(&node).is_some_and(|merges| merges.merged_at.is_some())
+    /// Notes that a member is gone without having left. The first time costs it no wait.
+    pub(super) fn dropped_out(&mut self, now: Instant, node: Incarnation) {
+        match self.merges.get(&node) {
+            Some(merges) if merges.merged_at.is_some() => self.unmerged(now, node),
+            Some(_) => {}
+            None => _ = self.merges.insert(node, MergeAttempts::first(now)),
+        }
     }
 
     /// Reserves the place of a member that was removed on suspicion.
@@ -351,8 +381,11 @@ impl Roster {
     pub(super) fn tidy(&mut self, now: Instant, mesh: &Mesh) {
         self.applicants.retain(|_, a| a.is_fresh(now, mesh, &self.nodes));
         self.nodes.retain(|&node, _| mesh.has_heard(node) && !mesh.suspects(node));
-        self.merges
-            .retain(|_, merges| now.since(merges.merged_at.unwrap_or(merges.not_before)) < MERGE_FORGOTTEN);
+        self.merges.retain(|&node, merges| {
+            // A bad link is remembered for as long as it keeps the node out.
+            let apart_at = merges.not_before.max(mesh.heard_at(node).unwrap_or(Instant::ZERO));
+            now.since(merges.merged_at.unwrap_or(apart_at)) < MERGE_FORGOTTEN
+        });
         self.places.retain(|&(_, until)| until > now);
     }
 }

@@ -5,12 +5,15 @@
 pub(super) struct Carriers(u128);
 
 impl Carriers {
+    /// Number of heartbeats that it tells apart.
+    pub(super) const REMEMBERED: u64 = u128::BITS as u64;
+
     pub(super) fn set(&mut self, number: u64, has_carried: bool) {
-        let place = number % u64::from(u128::BITS);
+        let place = number % Carriers::REMEMBERED;
         self.0 = self.0 & !(1 << place) | u128::from(has_carried) << place;
     }
 
     pub(super) fn contains(self, number: u64) -> bool {
-        self.0 >> (number % u64::from(u128::BITS)) & 1 == 1
+        self.0 >> (number % Carriers::REMEMBERED) & 1 == 1
     }
 }

@@ -9,11 +9,10 @@ use std::time::Duration;
 use super::Mesh;
 use super::carriers::Carriers;
 use super::peer::Peer;
-use super::timing::Timing;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::QUIET;
-use crate::wire::mesh::{Brief, Hello};
+use crate::wire::mesh::{Brief, Hello, LinkReport};
 
 /// Number of regular heartbeats from one that repeats everything to the next.
 const REFRESH_EVERY: u32 = 32;
@@ -29,6 +28,8 @@ const RESTING_DELAY: Duration = Duration::from_millis(40);
 pub struct Heartbeat {
     /// The heartbeat itself.
     pub hello: Hello,
+    /// The report that goes before it, if there is anything to report.
+    pub report: Option<LinkReport>,
     /// What it asks for, if the peer can read that.
     pub brief: Option<Brief>,
     /// Whether this node's buffer and card go with it.
@@ -39,8 +40,8 @@ pub struct Heartbeat {
 
 impl Peer {
     /// When a heartbeat is due. A peer that does not answer only gets probes, and an unwanted one only gets answers.
-    pub(super) fn hello_due(&self, pace: Duration) -> Option<Instant> {
-        let own = if self.may_rest() { self.question_at(pace) } else { self.hello_at };
+    pub(super) fn hello_due(&self) -> Option<Instant> {
+        let own = if self.may_rest() { self.question_at() } else { self.hello_at };
         self.answer_due().into_iter().chain(self.is_in_touch().then_some(own)).min()
     }
 
@@ -50,10 +51,10 @@ impl Peer {
     }
 
     /// Returns a heartbeat, and notes whether it asks for an answer.
-    fn beat(&mut self, now: Instant, timing: &Timing) -> Hello {
-        let pace = timing.pace();
+    fn beat(&mut self, now: Instant) -> Hello {
+        let pace = self.timing.pace();
         let probe = if self.may_rest() {
-            self.question_at(pace) <= now
+            self.question_at() <= now
         } else {
             // The newest proof is as old as a round trip. On a slow line, that age alone is no reason to request
             // another one.
@@ -64,7 +65,7 @@ impl Peer {
             self.rest.asked_since.get_or_insert(now);
             self.rest.asked_at = now;
         }
-        self.hello(now, timing.usual_pace(), probe)
+        self.hello(now, probe)
     }
 }
 
@@ -83,22 +84,22 @@ impl Mesh {
     fn needs_heartbeat(&self, now: Instant, peer: &Peer, may_ride: bool) -> bool {
         let is_early = may_ride && peer.is_brief && !peer.may_rest();
         let early = if is_early { self.timing.usual_pace() / 2 } else { Duration::ZERO };
-        peer.hello_due(self.timing.pace()).is_some_and(|due| due <= now + early)
+        peer.hello_due().is_some_and(|due| due <= now + early)
     }
 
     /// Returns the next heartbeat for this peer.
     pub fn heartbeat(&mut self, now: Instant, node: Incarnation, reads_brief: bool) -> Option<Heartbeat> {
-        let (peer, timing) = (self.peers.get_mut(&node)?, &self.timing);
-        let hello = peer.beat(now, timing);
+        let peer = self.peers.get_mut(&node)?;
+        let (hello, pace) = (peer.beat(now), peer.timing.pace());
         let is_whole = !peer.is_brief || peer.refresh_at <= now;
         if is_whole {
             let is_resting = peer.may_rest() && peer.rests;
-            peer.refresh_at = now + if is_resting { RESTING_REFRESH } else { timing.pace() * REFRESH_EVERY };
+            peer.refresh_at = now + if is_resting { RESTING_REFRESH } else { pace * REFRESH_EVERY };
             if peer.takes_links() && peer.is_in_touch() {
                 peer.flood.heartbeat(&self.links, node);
             }
         }
-        let may_ask = !peer.may_rest() || hello.probe && peer.groups_at + timing.pace() * ASK_EVERY <= now;
+        let may_ask = !peer.may_rest() || hello.probe && peer.groups_at + pace * ASK_EVERY <= now;
         let groups = peer.needs_groups || peer.rest.awaited_since.is_some() && may_ask;
         if groups {
             peer.groups_at = now;
@@ -109,6 +110,7 @@ impl Mesh {
         let asked = std::mem::take(&mut peer.asked);
         Some(Heartbeat {
             hello,
+            report: peer.report_with_heartbeat(now),
             brief: reads_brief.then_some(Brief { groups, profile: peer.buffer.is_none() }),
             has_profile: is_whole || asked.profile || peer.profile.is_some(),
             has_groups: is_whole || asked.groups || groups,

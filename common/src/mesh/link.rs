@@ -7,9 +7,12 @@
 //! Only numbered heartbeats and pings count, and each must be newer than all before: a datagram that was delayed in a
 //! queue says nothing about the link's present state. A peer that does not know whether its datagrams arrive sends less
 //! and less often, and says so. From such a peer, a longer silence is normal.
+//!
+//! A link that is up is *good* or *poor*, as its [`Record`] says. Routes and suspicion both go by this one judgement.
 
 use std::time::Duration;
 
+use super::record::Record;
 use crate::base::time::Instant;
 use crate::wire::mesh::{Neighbour, Ping};
 
@@ -43,6 +46,8 @@ pub(super) struct Link {
     slow: bool,
     /// Position, in the peer's list, of the address of this node that works.
     way: u8,
+    /// `None` if the peer is of an older release. Its pings would not show when a poor link has recovered.
+    pub(super) record: Option<Record>,
 }
 
 impl Link {
@@ -50,14 +55,28 @@ impl Link {
         self.up
     }
 
+    /// Whether the link is up, but too slow or too lossy.
+    pub(super) fn is_poor(&self) -> bool {
+        self.up && self.record.as_ref().is_some_and(Record::is_poor)
+    }
+
+    pub(super) fn is_good(&self) -> bool {
+        self.up && !self.is_poor()
+    }
+
+    /// Whether more heartbeats could show that the link is good.
+    pub(super) fn needs_test(&self) -> bool {
+        !self.is_good() && !self.record.as_ref().is_some_and(Record::is_late)
+    }
+
     /// Whether the peer has said that it sends rarely.
     pub(super) fn is_slow(&self) -> bool {
         self.slow
     }
 
-    /// Whether the link is down, or has carried a heartbeat or ping since this time.
+    /// Whether the link is avoided anyway, or has carried a heartbeat or ping since this time.
     pub(super) fn is_settled_since(&self, since: Instant) -> bool {
-        !self.up || self.at.is_some_and(|at| at >= since)
+        !self.is_good() || self.at.is_some_and(|at| at >= since)
     }
 
     /// Whether a heartbeat or ping has arrived over the link within `limit`.
@@ -74,6 +93,7 @@ impl Link {
     pub(super) fn way(&self) -> u8 {
         match (self.up, self.slow) {
             (false, _) => Neighbour::UNHEARD,
+            (true, _) if self.is_poor() => self.way + Neighbour::POOR,
             (true, true) => self.way + Neighbour::SLOW,
             (true, false) => self.way,
         }
@@ -81,6 +101,18 @@ impl Link {
 
     fn is_news(&self, now: Instant, pace: Duration, number: u64) -> bool {
         is_news(self.at.map(|at| (self.newest, at)), now, pace, number)
+    }
+
+    /// Counts the round of a heartbeat or ping. Without a report, the rounds have gone on as the numbers have.
+    pub(super) fn count_round(&mut self, now: Instant, pace: Duration, number: u64, reported: Option<u16>) {
+        let is_news = self.is_news(now, pace, number);
+        let Some(record) = &mut self.record else { return };
+        let step = number.wrapping_sub(self.newest) as u16;
+        match reported.or(record.newest().map(|newest| newest.wrapping_add(step))) {
+            Some(round) if is_news => record.handle_round(round),
+            Some(round) => record.handle_overtaken(round),
+            None => {}
+        }
     }
 
     /// Handles the number of a heartbeat or ping.
@@ -92,8 +124,17 @@ impl Link {
         if self.at.is_none_or(|at| now.since(at) > pace * PROVEN) {
             self.since = now;
         }
-        self.up |= self.at.is_none() || now.since(self.since) >= pace * PROVEN;
+        if self.at.is_none() || now.since(self.since) >= pace * PROVEN {
+            self.go_up(now);
+        }
         self.at = Some(now);
+    }
+
+    fn go_up(&mut self, now: Instant) {
+        if let (false, Some(record)) = (self.up, &mut self.record) {
+            record.handle_return(now);
+        }
+        self.up = true;
     }
 
     /// Handles a ping, which names the address of this node that it was sent to.
@@ -103,7 +144,9 @@ impl Link {
         }
         self.handle_number(now, pace, ping.number);
         self.slow = ping.slow;
-        self.up |= ping.slow;
+        if ping.slow {
+            self.go_up(now);
+        }
         if self.way == 0 && ping.way < Neighbour::SLOW {
             self.way = ping.way;
         }
@@ -117,6 +160,8 @@ impl Link {
 
     /// Returns the time at which the link goes down unless something arrives, which is expected from `since` on.
     pub(super) fn expires_at(&self, since: Instant, silence: Duration) -> Option<Instant> {
+        // A poor link is avoided already, and to announce each of its gaps would only flood the others.
+        let silence = if self.is_poor() { silence * 2 } else { silence };
         let silence = if self.slow { SLOW_SILENCE.max(silence) } else { silence };
         self.at.filter(|_| self.up).map(|at| at.max(since) + silence)
     }

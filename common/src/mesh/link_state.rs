@@ -105,9 +105,10 @@ impl LinkState {
         self.hears(node, self.me)
     }
 
-    /// Whether these two nodes say that they receive from each other directly.
+    /// Whether these two nodes say that they receive from each other directly, and not poorly.
     pub(super) fn are_mutual(&self, one: Incarnation, other: Incarnation) -> bool {
-        self.hears(one, other).is_some() && self.hears(other, one).is_some()
+        let is_usable = |one, other| self.hears(one, other).is_some_and(|link| !link.is_heard_poorly());
+        is_usable(one, other) && is_usable(other, one)
     }
 
     /// Whether another node sends its own sets to `node` directly.
@@ -116,17 +117,19 @@ impl LinkState {
         origin != self.me && is_steady(node, origin) && is_steady(origin, node)
     }
 
-    /// Returns the nodes that a set calls unheard and the known one does not, each with whether it was heard there.
-    pub(super) fn newly_unheard(&self, links: &Links) -> Vec<(Incarnation, bool)> {
+    /// Returns the nodes whose links a set gives up and the known one does not, each with whether it has fallen silent.
+    pub(super) fn newly_avoided(&self, links: &Links) -> Vec<(Incarnation, bool)> {
         let known = self.sets.get(&links.origin).map_or(&[][..], |known| &known.peers);
-        let mut unheard = Vec::new();
-        for peer in links.peers.iter().filter(|peer| !peer.is_heard()) {
-            match known.iter().find(|former| former.node == peer.node) {
-                Some(former) if !former.is_heard() => {}
-                former => unheard.push((peer.node, former.is_some_and(Neighbour::is_heard_steadily))),
+        let is_avoided = |link: &Neighbour| !link.is_heard() || link.is_heard_poorly();
+        let mut avoided = Vec::new();
+        for link in links.peers.iter().filter(|link| is_avoided(link)) {
+            let former = known.iter().find(|former| former.node == link.node);
+            if !former.is_some_and(is_avoided) {
+                avoided
+                    .push((link.node, !link.is_heard() && former.is_some_and(Neighbour::is_heard_steadily)));
             }
         }
-        unheard
+        avoided
     }
 
     fn hears(&self, node: Incarnation, other: Incarnation) -> Option<Neighbour> {

@@ -15,14 +15,15 @@
 //! known from sets of [`Links`], which all nodes pass on. These sets, and the pings that test whether a link works
 //! again, only travel directly.
 //!
-//! A link counts as down after five missed heartbeats, and as up again after two in a row, so a lossy link doesn't flap.
-//! Relayed peers keep getting direct pings, and a healed link is used again as quickly as a dead one is avoided.
+//! Each direction of a link is good, poor or dead, as its receiver judges (`link`, `record`, `judgement`). Routes avoid poor
+//! links where good ones lead around. Relayed peers keep getting direct pings, which show when a link has recovered.
 
 mod audit;
 mod carriers;
 mod clock_offset;
 mod departed;
 mod heartbeat;
+mod judgement;
 mod keepalive;
 mod link;
 mod link_state;
@@ -30,13 +31,16 @@ mod narrow_path;
 mod path_validation;
 mod peer;
 mod probe;
+mod record;
 mod rest;
 mod route;
+mod routing;
 mod rtt;
 mod suspicion;
 mod timing;
+mod trips;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::ops::Bound;
 use std::time::Duration;
@@ -46,7 +50,9 @@ use arrayvec::ArrayVec;
 pub use clock_offset::{ClockOffset, Latency};
 pub use departed::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
 pub use heartbeat::Heartbeat;
+pub use judgement::Slowness;
 pub use rtt::Rtt;
+pub use timing::longest_trip;
 
 use crate::base::address::{outside_address, outside_node};
 use crate::base::id::Incarnation;
@@ -56,7 +62,8 @@ use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::base::version::Capabilities;
 use crate::machine::{Earliest, Wakeup};
-use crate::wire::mesh::{Hello, Links, Neighbour, Ping};
+use crate::wire::LINK_REPORTS;
+use crate::wire::mesh::{Hello, LinkReport, Ping};
 use link_state::LinkState;
 use peer::Peer;
 pub use probe::Probe;
@@ -151,7 +158,10 @@ impl Mesh {
             return;
         }
         let number = self.first_number();
-        let peer = self.peers.entry(node).or_insert_with(|| Peer::new(now, number, self.is_outside_down));
+        let peer = self
+            .peers
+            .entry(node)
+            .or_insert_with(|| Peer::new(now, number, self.timing, self.is_outside_down));
         let was_wanted = peer.want(now, true);
         for address in addresses.iter().filter(|address| outside_node(address).is_none()) {
             if !peer.addresses.contains(address) && peer.addresses.try_push(*address).is_ok() {
@@ -160,7 +170,7 @@ impl Mesh {
         }
         if !was_wanted {
             // This is enough time to try the direct way, and leaves enough of the suspicion time to try relays.
-            peer.detour_at = now + self.timing.suspect_after() / 4;
+            peer.detour_at = now + peer.timing.suspect_after() / 4;
             peer.profile = Some(Default::default());
             peer.wake(now);
             self.refresh_links(now);
@@ -193,7 +203,7 @@ impl Mesh {
             peer.want(now, wanted(node));
             let kept = peer.wanted || recent(peer);
             if !kept {
-                *forgotten = peer.number.max(*forgotten);
+                *forgotten = peer.sent.newest().max(*forgotten);
             }
             kept
         });
@@ -209,7 +219,7 @@ impl Mesh {
         if !self.wants(node)
             && let Some(peer) = self.peers.remove(&node)
         {
-            self.forgotten = peer.number.max(self.forgotten);
+            self.forgotten = peer.sent.newest().max(self.forgotten);
         }
     }
 
@@ -220,17 +230,17 @@ impl Mesh {
                 return false;
             }
             let number = self.first_number();
-            self.peers.insert(node, Peer::new(now, number, self.is_outside_down));
+            self.peers.insert(node, Peer::new(now, number, self.timing, self.is_outside_down));
         }
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         peer.heard_at = Some(now);
         if !peer.is_in_touch() {
-            peer.handle_sign_of_life(now, self.timing.pace());
+            peer.handle_sign_of_life(now);
         }
         match arrival {
             Arrival::Relayed(relay) => peer.handle_relay(node, relay),
             Arrival::Direct(from) => {
-                let challenge = peer.handle_direct(now, self.timing.pace(), from);
+                let challenge = peer.handle_direct(now, from);
                 self.probes.extend(challenge.map(|frames| Probe { node, to: from, frames }));
             }
         }
@@ -247,21 +257,32 @@ impl Mesh {
         true
     }
 
-    /// Handles a heartbeat. [`Mesh::handle_heard`] must have seen its datagram.
-    pub fn handle_hello(&mut self, now: Instant, node: Incarnation, arrival: Arrival, hello: &Hello) {
+    /// Handles a heartbeat, and the report before it. [`Mesh::handle_heard`] must have seen its datagram.
+    pub fn handle_hello(
+        &mut self,
+        now: Instant,
+        node: Incarnation,
+        arrival: Arrival,
+        hello: &Hello,
+        report: Option<LinkReport>,
+    ) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        let was_up = peer.link.is_up();
-        if arrival.address().is_some() {
-            peer.link.handle_hello(now, self.timing.pace(), hello.number);
-            if !peer.link.is_up() {
-                peer.test_link(now, self.timing.pace());
-            }
-        }
-        let is_found = !was_up && peer.link.is_up() && peer.wanted;
-        let met = peer.met;
-        if let Some(trip) = peer.handle_hello(now, &self.timing, hello) {
+        let (way, met) = (peer.link.way(), peer.met);
+        peer.handle_report(now, hello.number, report);
+        // The timers come first, because they say how long the link may take.
+        let trip = peer.handle_hello(now, hello);
+        // A peer that is too slow for this node is none of its other timers' concern.
+        if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
             self.timing.note_trip(now, trip);
         }
+        if arrival.address().is_some() {
+            peer.judge_link(now, hello.number, report, hello.echo);
+            peer.link.handle_hello(now, peer.timing.pace(), hello.number);
+            if peer.link.needs_test() {
+                peer.test_link(now);
+            }
+        }
+        let has_link_changed = peer.link.way() != way && peer.wanted;
         if peer.link.is_up()
             && let Some(interval) = peer.rest.keepalive.handle_return(now)
         {
@@ -272,21 +293,16 @@ impl Mesh {
             logging::debug!("met {node}: {arrival:?}");
             self.events.push(MeshEvent::Met(node));
         }
-        let is_sure = peer.doubted && peer.is_mutual(now, self.timing.doubt_after());
+        let is_sure = peer.doubted && peer.is_mutual(now, peer.timing.doubt_after());
         peer.doubted &= !is_sure;
-        let is_back = peer.suspected && peer.is_mutual(now, self.timing.suspect_after());
+        let is_back = peer.suspected && peer.is_mutual(now, peer.timing.suspect_after());
         if is_back || !met && peer.met {
             peer.rest.asked_since = Some(now);
             if peer.outside_way().is_some() {
-                peer.flood.add_all(
-                    now,
-                    self.timing.flood_gap(),
-                    &self.links,
-                    peer.reports_links().then_some(node),
-                );
+                peer.flood_all(now, node, &self.links);
             }
             if !peer.is_direct() {
-                peer.test_link(now, self.timing.pace());
+                peer.test_link(now);
             }
         }
         if is_back {
@@ -297,57 +313,21 @@ impl Mesh {
         if is_sure || is_back {
             self.reroute(now);
         }
-        if is_found {
+        if has_link_changed {
             self.refresh_links(now);
         }
         self.judge_trial(node);
     }
 
     /// Handles a ping from this peer. It came directly, and says which address of this node it was sent to.
-    pub fn handle_ping(&mut self, now: Instant, node: Incarnation, ping: Ping) {
+    pub fn handle_ping(&mut self, now: Instant, node: Incarnation, ping: Ping, report: Option<LinkReport>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        peer.link.handle_ping(now, self.timing.pace(), ping);
-        if !peer.link.is_up() {
-            peer.test_link(now, self.timing.pace());
+        peer.judge_link(now, ping.number, report, report.and_then(|report| report.echo));
+        peer.link.handle_ping(now, peer.timing.pace(), ping);
+        if peer.link.needs_test() {
+            peer.test_link(now);
         }
         self.refresh_links(now);
-    }
-
-    /// Handles a set of links that a peer sent directly. Only sets of wanted nodes are stored and passed on.
-    pub fn handle_links(&mut self, now: Instant, from: Incarnation, links: &Links) {
-        let is_wanted = |node| self.wants(node) || node == self.me;
-        if !self.wants(from) || !is_wanted(links.origin) {
-            return;
-        }
-        let lost = self.links.newly_unheard(links);
-        if !self.links.take(links) {
-            // An empty set is a withdrawal. Its origin does not want this node, and would ignore a correction.
-            if links.origin == from && !links.peers.is_empty() && self.links.overtakes(links) {
-                // The known set is forged or old. Its origin must continue from a higher number.
-                self.correct_origin(now, from);
-            }
-            return;
-        }
-        let knows_it = if links.origin == self.me { self.me } else { from };
-        self.flood_links(now, links.origin, knows_it);
-        for (node, was_heard) in lost {
-            self.handle_unheard(now, links.origin, node, was_heard);
-        }
-        self.reroute(now);
-    }
-
-    /// Handles the news that `origin` does not receive from `node` directly.
-    fn handle_unheard(&mut self, now: Instant, origin: Incarnation, node: Incarnation, was_heard: bool) {
-        if let Some(peer) = self.peers.get_mut(&origin).filter(|peer| peer.is_brief) {
-            peer.flood.add_once(now, self.timing.flood_gap(), node);
-        }
-        if was_heard {
-            // That node has been silent for a while already, and the leader of a view must not learn it last.
-            if let Some(peer) = self.peers.get_mut(&node) {
-                peer.wake_missed(now, self.timing.silence());
-            }
-            self.wake_all(now);
-        }
     }
 
     /// Lets links go down and suspects peers, if it is time.
@@ -355,14 +335,19 @@ impl Mesh {
         self.timing.note_trip(now, Duration::ZERO);
         let mut has_lost_link = false;
         for (&node, peer) in &mut self.peers {
-            if peer.link_expires_at(&self.timing).is_some_and(|at| at <= now) {
+            match peer.rtt {
+                Some(_) => peer.timing.note_trip(now, Duration::ZERO),
+                // Its datagrams will pass this node's queue as those of the others do.
+                None => peer.timing = self.timing,
+            }
+            if peer.link_expires_at().is_some_and(|at| at <= now) {
                 if peer.reports_links() && peer.is_in_touch() {
                     // It may lack sets that were left to their origins.
-                    peer.flood.add_all(now, self.timing.flood_gap(), &self.links, None);
+                    peer.flood.add_all(now, peer.timing.flood_gap(), &self.links, None);
                 }
+                has_lost_link |= peer.is_in_touch() && peer.link.is_good();
                 peer.lose_link(now);
                 peer.note_proof(now, self.me < node);
-                has_lost_link |= peer.is_in_touch();
             }
         }
         if has_lost_link {
@@ -373,6 +358,7 @@ impl Mesh {
         if self.suspect_silent(now) || takes_detour {
             self.reroute(now);
         }
+        self.update_isolation();
     }
 
     /// Probes a peer now, because another node says that it is gone.
@@ -416,7 +402,7 @@ impl Mesh {
     pub fn reaches(&self, now: Instant, node: Incarnation) -> bool {
         self.peers
             .get(&node)
-            .is_some_and(|peer| peer.late_at(self.timing.suspect_after()).is_none_or(|at| now < at))
+            .is_some_and(|peer| peer.late_at(peer.timing.suspect_after()).is_none_or(|at| now < at))
     }
 
     /// Returns the round-trip time to this peer, once it is measured.
@@ -443,6 +429,9 @@ impl Mesh {
     pub fn set_capabilities(&mut self, node: Incarnation, capabilities: Capabilities) {
         if let Some(peer) = self.peers.get_mut(&node) {
             peer.capabilities = Some(capabilities);
+            if capabilities.has(LINK_REPORTS) {
+                peer.link.record.get_or_insert_default();
+            }
         }
     }
 
@@ -532,7 +521,7 @@ impl Mesh {
     /// If only the direction from the peer to this node needs a relay, it is the one that the peer sends to.
     pub fn relay(&self, node: Incarnation) -> Option<Incarnation> {
         let peer = self.peers.get(&node)?;
-        if peer.relay.is_some() || peer.link.is_up() || peer.outside_way().is_some() {
+        if peer.relay.is_some() || peer.link.is_good() || peer.outside_way().is_some() {
             return peer.relay;
         }
         Graph::new(self.links.sets()).first_hop(node, self.me, &|_| true).filter(|&hop| hop != self.me)
@@ -551,22 +540,20 @@ impl Mesh {
 
     /// Returns the next deadline.
     pub fn poll_timeout(&self) -> Option<Wakeup> {
-        let (pace, suspect_after) = (self.timing.pace(), self.timing.suspect_after());
-        let doubt_after = self.timing.doubt_after();
         let mut next = Earliest::default();
         for peer in self.peers.values() {
-            next.offer(peer.hello_due(pace).filter(|_| self.next_hop_to(peer).is_some()), "mesh: heartbeat");
-            next.offer(peer.suspect_at(suspect_after), "mesh: suspicion");
-            next.offer(peer.probe_due(suspect_after), "mesh: probe");
+            next.offer(peer.hello_due().filter(|_| self.next_hop_to(peer).is_some()), "mesh: heartbeat");
+            next.offer(peer.suspect_at(), "mesh: suspicion");
+            next.offer(peer.probe_due(), "mesh: probe");
             next.offer(peer.ping_due(), "mesh: ping");
             let state = match peer.is_in_touch() {
                 true => peer.flood.at().filter(|_| peer.takes_links()),
                 false => peer.links_due(),
             };
             next.offer(state, "mesh: send the state of links");
-            next.offer(peer.link_expires_at(&self.timing), "mesh: link timeout");
+            next.offer(peer.link_expires_at(), "mesh: link timeout");
             next.offer(peer.detour_due(), "mesh: use a relay");
-            next.offer(peer.doubt_at(doubt_after), "mesh: relay timeout");
+            next.offer(peer.doubt_at(), "mesh: relay timeout");
         }
         next.wakeup()
     }
@@ -582,101 +569,8 @@ impl Mesh {
         let candidates = self.peers.iter().filter(|(_, peer)| may_go(peer));
         let oldest = candidates.max_by_key(|(_, peer)| (!peer.wanted, unheard(peer))).map(|(&node, _)| node);
         let removed = oldest.and_then(|node| self.peers.remove(&node));
-        self.forgotten = removed.as_ref().map_or(0, |peer| peer.number).max(self.forgotten);
+        self.forgotten = removed.as_ref().map_or(0, |peer| peer.sent.newest()).max(self.forgotten);
         removed.is_some()
-    }
-
-    /// Updates this node's own set of links. If it has changed, all peers get it.
-    fn refresh_links(&mut self, now: Instant) {
-        let wanted = self.peers.iter().filter(|(_, peer)| peer.wanted);
-        let peers = wanted.map(|(&node, peer)| Neighbour { node, way: peer.link.way() });
-        if self.links.hear(peers) {
-            self.flood_links(now, self.me, self.me);
-            self.reroute(now);
-        }
-    }
-
-    fn correct_origin(&mut self, now: Instant, origin: Incarnation) {
-        if let Some(peer) = self.peers.get_mut(&origin) {
-            peer.flood.add_once(now, self.timing.flood_gap(), origin);
-        }
-    }
-
-    /// Schedules a new set for all peers but its origin, the one that sent it, and those that its origin tells itself.
-    fn flood_links(&mut self, now: Instant, origin: Incarnation, by: Incarnation) {
-        for (&node, peer) in &mut self.peers {
-            let is_told = peer.reports_links() && self.links.is_told_by(node, origin);
-            if peer.wanted && node != origin && node != by && !is_told {
-                peer.flood.add(now, self.timing.flood_gap(), origin);
-            }
-        }
-    }
-
-    /// Chooses the route to each peer again.
-    fn reroute(&mut self, now: Instant) {
-        let graph = Graph::new(self.links.sets());
-        let those = |is: fn(&Peer) -> bool| -> BTreeSet<Incarnation> {
-            self.peers.iter().filter(|(_, peer)| is(peer)).map(|(&node, _)| node).collect()
-        };
-        // The sets of suspected nodes are out of date, and those of doubted nodes may be. So these nodes serve as
-        // relays only if no other route exists.
-        let (gone, doubted) = (those(|peer| peer.suspected), those(|peer| peer.suspected || peer.doubted));
-        for (node, peer) in &mut self.peers {
-            let is_away = peer.is_away();
-            let may_relay = |relay: Incarnation| is_away || !gone.contains(&relay);
-            let is_sure = |relay: Incarnation| !doubted.contains(&relay);
-            let (hears_me, was_direct) = (self.links.hears_me(*node), peer.is_direct());
-            let heard_me = std::mem::replace(&mut peer.hears_me, hears_me.is_some());
-            if let Some(hears_me) = hears_me {
-                peer.handle_way(hears_me.way % Neighbour::SLOW, was_direct);
-                peer.was_heard = true;
-                if !heard_me {
-                    peer.prefers_outside = false;
-                    // Until the peer says that it receives from this node steadily, a round trip may pass.
-                    peer.detour_at = peer.detour_at.max(now + self.timing.suspect_after() / 2);
-                    peer.flood.add_all(
-                        now,
-                        self.timing.flood_gap(),
-                        &self.links,
-                        peer.reports_links().then_some(*node),
-                    );
-                }
-            }
-            let is_direct = hears_me.is_some_and(|me| me.is_heard_steadily());
-            let way = |over: &dyn Fn(Incarnation) -> bool| graph.first_hop(self.me, *node, over);
-            let hop = if is_direct { None } else { way(&is_sure).or_else(|| way(&may_relay)) };
-            peer.detour = hop.filter(|hop| hop != node);
-            let is_lost = peer.was_heard && hears_me.is_none();
-            let relay = peer.detour.filter(|_| is_lost || peer.detour_at <= now);
-            let involves_rest = peer.is_restful || peer.rests;
-            peer.is_heard_elsewhere =
-                involves_rest && peer.doubted && graph.first_relay(*node, self.me, &may_relay).is_some();
-            // A resting peer may take much longer than this node to notice that it no longer hears it.
-            let relay = match is_direct && peer.is_heard_elsewhere && !peer.link.is_up() {
-                true => graph
-                    .first_relay(self.me, *node, &is_sure)
-                    .or_else(|| graph.first_relay(self.me, *node, &may_relay)),
-                false => relay,
-            };
-            if relay != peer.relay && peer.wanted && !peer.is_in_touch() {
-                peer.probe_soon(now);
-            }
-            if relay != peer.relay {
-                peer.wake(now);
-            }
-            match relay {
-                _ if relay == peer.relay => {}
-                Some(relay) if is_lost => {
-                    logging::debug!("route to {node}: via {relay}, as it no longer hears this node")
-                }
-                Some(relay) => {
-                    logging::debug!("route to {node}: via {relay}, as the direct link is not steady")
-                }
-                None if is_direct => logging::debug!("route to {node}: direct again"),
-                None => logging::debug!("route to {node}: no peer can relay any more"),
-            }
-            peer.relay = relay;
-        }
     }
 }
 

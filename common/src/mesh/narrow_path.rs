@@ -7,12 +7,17 @@
 //! A good path passes in one round trip. A narrow one now looks dead, and the mesh treats it like any dead link: it finds a
 //! relay, or suspects the peer. The padded probes also show when the path has been mended. The peer needs no capability for
 //! any of this.
+//!
+//! A relay that passes on a padded datagram tries its own route too. It may have nothing large to send, and would otherwise go
+//! on offering a route that has failed.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Mesh;
+use super::peer::Peer;
 use crate::base::id::Incarnation;
+use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
 use crate::base::time::Instant;
 
@@ -29,6 +34,8 @@ pub(super) struct PathSize {
     link_trial: Option<u64>,
     /// Whether the present trial has failed.
     has_failed: bool,
+    /// When the last trial began.
+    tried_at: Option<Instant>,
 }
 
 /// A large fragment that is being repeated.
@@ -79,16 +86,26 @@ impl Mesh {
     pub(crate) fn note_repetition(&mut self, now: Instant, node: Incarnation, fragment: u64) -> bool {
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         // Repetitions back off to one a second, whatever the suspicion time is.
-        let forget_after = self.timing.suspect_after().max(Duration::from_secs(2));
+        let forget_after = peer.timing.suspect_after().max(Duration::from_secs(2));
         peer.size.route_trial.is_none() && peer.size.count(now, fragment, peer.mutual_at, forget_after)
+    }
+
+    /// Whether passing on a datagram of this size should put the path to this peer on trial.
+    pub(crate) fn needs_relay_trial(&self, now: Instant, node: Incarnation, bytes: usize) -> bool {
+        let is_due = |peer: &Peer| {
+            let is_recent = |at| now.since(at) < peer.timing.suspect_after();
+            peer.size.route_trial.is_none() && !peer.size.tried_at.is_some_and(is_recent)
+        };
+        bytes == DATAGRAM_MAX && self.peers.get(&node).is_some_and(is_due)
     }
 
     /// Pads the datagrams for this peer from now on, until a heartbeat among them is echoed.
     pub(crate) fn begin_trial(&mut self, now: Instant, node: Incarnation) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         logging::debug!("route to {node}: padding all datagrams, as a large one keeps getting lost");
-        let first = peer.number + 1;
+        let first = peer.sent.newest() + 1;
         peer.size.watched = None;
+        peer.size.tried_at = Some(now);
         peer.size.route_trial = Some(first);
         if peer.is_direct() {
             peer.size.link_trial = Some(first);
@@ -110,9 +127,6 @@ impl Mesh {
         let is_bypassed = peer.size.is_only_link_on_trial() && !peer.is_direct();
         let is_cut_off = peer.suspected && peer.size.route_trial.is_some();
         if (is_bypassed || is_cut_off) && !peer.size.has_failed {
-            logging::warn!(
-                "large datagrams do not reach {node}, although small ones do; the path needs an MTU of 1,280 bytes"
-            );
             peer.size.has_failed = true;
             _ = self.narrow_paths.try_push(node);
         }

@@ -5,13 +5,15 @@ use std::time::Duration;
 
 use super::carriers::Carriers;
 use super::clock_offset::{ClockFilter, RoundTrip};
+use super::judgement::Reports;
 use super::keepalive::Keepalive;
 use super::link::{Link, PROBE_LAST, is_news};
-use super::link_state::LinkFlood;
+use super::link_state::{LinkFlood, LinkState};
 use super::narrow_path::PathSize;
 use super::path_validation::PathValidation;
 use super::rtt::Rtt;
 use super::timing::Timing;
+use super::trips::{PauseFilter, Sent, SentLog};
 use crate::base::address::{Addresses, outside_node};
 use crate::base::back_off::longer;
 use crate::base::id::Incarnation;
@@ -20,8 +22,6 @@ use crate::base::version::Capabilities;
 use crate::wire::Frame;
 use crate::wire::mesh::{Brief, Echo, Hello, Ping};
 
-/// Number of heartbeats whose time of sending is remembered, to measure their echoes.
-const SENT_MAX: usize = 128;
 /// Number of heartbeats that are answered at once without a new proof. While a forged number counts at both ends, each
 /// answer would request the next.
 const ANSWERS_MAX: u32 = 4;
@@ -52,6 +52,7 @@ pub(super) struct Rest {
 
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
+    pub(super) timing: Timing,
     /// Addresses at which it may be, as it or others say.
     pub(super) addresses: Addresses,
     /// The address that direct datagrams go to.
@@ -76,10 +77,15 @@ pub(super) struct Peer {
     pub(super) detour_at: Instant,
     /// Whether it is known to receive from this node directly.
     pub(super) hears_me: bool,
-    /// Whether it has ever been known to.
+    /// Whether it finds that link poor.
+    pub(super) hears_me_poorly: bool,
+    /// Whether it has ever been known to receive from this node directly.
     pub(super) was_heard: bool,
     /// Whether this node receives from it directly.
     pub(super) link: Link,
+    pub(super) reports: Reports,
+    /// Since when it has been in reach over good links in both directions.
+    pub(super) well_since: Option<Instant>,
     /// Sets of links that it must still get.
     pub(super) flood: LinkFlood,
     /// When a datagram of it arrived last.
@@ -116,7 +122,9 @@ pub(super) struct Peer {
     /// Whether it is doubted, and a relay claims to hear it. This matters only if either node rests.
     pub(super) is_heard_elsewhere: bool,
     pub(super) rtt: Option<Rtt>,
-    last_trip: Option<Duration>,
+    /// Whether a round trip has been confirmed.
+    is_measured: bool,
+    pauses: PauseFilter,
     /// The size of its receive buffer, if it reports that.
     pub(super) buffer: Option<u32>,
     /// The capabilities that it shares with this node, once a heartbeat has come.
@@ -127,11 +135,8 @@ pub(super) struct Peer {
     pub(super) clock: ClockFilter,
     /// The number of its newest heartbeat, and when that arrived.
     newest: Option<(u64, Instant)>,
-    /// When this node's heartbeats and pings were sent, by their number modulo the length.
-    sent: [Instant; SENT_MAX],
-    pub(super) number: u64,
-    /// The last number used before this peer was added. Echoes of such numbers measure nothing.
-    before: u64,
+    /// This node's recent heartbeats and pings.
+    pub(super) sent: SentLog,
     /// When the next heartbeat is due, while both reach each other.
     pub(super) hello_at: Instant,
     /// Whether it has requested a heartbeat at once.
@@ -151,9 +156,10 @@ pub(super) struct Peer {
 }
 
 impl Peer {
-    /// Creates a peer whose heartbeats continue after `number`.
-    pub(super) fn new(now: Instant, number: u64, is_outside_down: bool) -> Peer {
+    /// Creates a peer whose heartbeats continue after `number`. `timing` holds until a round trip is measured.
+    pub(super) fn new(now: Instant, number: u64, timing: Timing, is_outside_down: bool) -> Peer {
         Peer {
+            timing,
             addresses: Addresses::new(),
             path: None,
             source: None,
@@ -167,8 +173,11 @@ impl Peer {
             detour: None,
             detour_at: now,
             hears_me: false,
+            hears_me_poorly: false,
             was_heard: false,
             link: Link::default(),
+            reports: Reports::default(),
+            well_since: None,
             flood: LinkFlood::default(),
             heard_at: None,
             wanted: false,
@@ -190,15 +199,14 @@ impl Peer {
             doubted: false,
             is_heard_elsewhere: false,
             rtt: None,
-            last_trip: None,
+            is_measured: false,
+            pauses: PauseFilter::default(),
             buffer: None,
             capabilities: None,
             card: None,
             clock: ClockFilter::default(),
             newest: None,
-            sent: [Instant::ZERO; SENT_MAX],
-            number,
-            before: number,
+            sent: SentLog::after(number),
             hello_at: now,
             answer: false,
             answers: 0,
@@ -243,9 +251,14 @@ impl Peer {
     ///
     /// The peer's last set of links does not count alone: it may be from before the link died.
     pub(super) fn outside_way(&self) -> Option<SocketAddr> {
-        let is_proven = self.hears_me && self.link.is_up();
+        let is_proven = self.hears_me && !self.hears_me_poorly && self.link.is_good();
         self.outside
             .filter(|_| self.relay.is_none() && self.prefers_outside && !is_proven && !self.is_outside_down)
+    }
+
+    /// Whether the outside relay is between the two, in at least one direction, unless a peer relays.
+    pub(super) fn uses_outside(&self) -> bool {
+        self.outside_way().is_some() || self.outside.is_some() && !self.link.is_up()
     }
 
     /// Whether sets of links go to it by its route. Relays among the peers pass them on themselves.
@@ -257,7 +270,7 @@ impl Peer {
     ///
     /// Without a direct link, that set may be old: the nodes of a one-way ring would each hold back what the next needs.
     pub(super) fn reports_links(&self) -> bool {
-        self.is_brief && self.link.is_up()
+        self.is_brief && self.link.is_good()
     }
 
     /// Allows the outside relay at this address, and uses it at once if nothing else works.
@@ -284,12 +297,8 @@ impl Peer {
     }
 
     /// Notes the address that a direct datagram came from. Returns a probe for it, if it may be the better path.
-    pub(super) fn handle_direct(
-        &mut self,
-        now: Instant,
-        pace: Duration,
-        from: SocketAddr,
-    ) -> Option<Vec<Frame<'static>>> {
+    pub(super) fn handle_direct(&mut self, now: Instant, from: SocketAddr) -> Option<Vec<Frame<'static>>> {
+        let pace = self.timing.pace();
         self.source = Some(from);
         // No heartbeats test the way to an unwanted peer, so answers go back the way that its datagrams come.
         self.prefers_outside &= self.wanted;
@@ -328,43 +337,64 @@ impl Peer {
         self.met && now.since(self.mutual_at) < limit
     }
 
-    /// Handles a heartbeat. Returns the shorter of the last two round trips, if it measures one.
-    ///
-    /// A queue delays both, and a node that was stopped only one.
-    pub(super) fn handle_hello(&mut self, now: Instant, timing: &Timing, hello: &Hello) -> Option<Duration> {
-        if is_news(self.newest, now, timing.pace(), hello.number) {
+    /// Whether no heartbeat has overtaken the one with this number.
+    pub(super) fn is_newest(&self, now: Instant, number: u64) -> bool {
+        is_news(self.newest, now, self.timing.pace(), number)
+    }
+
+    /// Handles a heartbeat. Returns the round trip of its route, if it proves one.
+    pub(super) fn handle_hello(&mut self, now: Instant, hello: &Hello) -> Option<Duration> {
+        if self.is_newest(now, hello.number) {
             self.newest = Some((hello.number, now));
         }
         self.answer |= hello.probe;
         // A brief heartbeat replaces this with its next frame.
         self.asked = Brief { groups: true, profile: true };
-        let trip =
-            self.handle_echo(now, hello.echo?, hello.at).filter(|&trip| trip < timing.longest_trip())?;
-        self.rtt = Some(Rtt::update(self.rtt, trip));
-        Some(self.last_trip.replace(trip).map_or(trip, |last| last.min(trip)))
+        let sample = self.handle_echo(now, hello.echo?, hello.at)?;
+        let sample = self.timing.plausible(sample);
+        let expected = match self.rtt {
+            Some(rtt) if self.is_measured => rtt.timeout(),
+            Some(_) | None => Duration::ZERO,
+        };
+        let usual = expected + self.timing.usual_pace();
+        let trip = self.pauses.confirm(now, sample, usual);
+        // Any first estimate is better than none, but a pause must not outlast the first confirmed one.
+        let estimate = if self.rtt.is_some() { trip? } else { sample };
+        if !self.is_measured {
+            self.timing.forget_trips();
+            self.is_measured = trip.is_some();
+            self.rtt = None;
+        }
+        self.rtt = Some(Rtt::update(self.rtt, estimate));
+        self.timing.note_trip(now, estimate);
+        trip
     }
 
-    /// Handles an echo, and returns its round trip; `at` is when the peer sent it, by its own clock.
+    /// Handles an echo; `at` is when the peer sent it, by its own clock. Returns its round trip if it is a new proof.
+    ///
+    /// Any other echo has been overtaken, and says nothing about the present route.
     fn handle_echo(&mut self, now: Instant, echo: Echo, at: Instant) -> Option<Duration> {
-        let known = echo.number <= self.number && echo.number + (SENT_MAX as u64) > self.number;
-        if echo.number <= self.before || !known {
-            return None;
+        let sent = self.sent.get(echo.number)?;
+        let sent_at = sent.at;
+        self.sent.handle_echo(echo.number);
+        if self.sent.newest() - echo.number < Carriers::REMEMBERED {
+            self.flood.handle_echo(echo.number);
+            self.profile.take_if(|carriers| carriers.contains(echo.number));
         }
-        self.flood.handle_echo(echo.number);
         self.size.handle_echo(echo.number, self.is_direct() && self.hears_me);
-        self.profile.take_if(|carriers| carriers.contains(echo.number));
         self.path = self.validation.handle_echo(echo.number).or(self.path);
-        let sent_at = self.sent[slot(echo.number)];
         let held = Duration::from_micros(u64::from(echo.held_us));
         self.clock.update(RoundTrip { left: sent_at, back: now, returned: at, held });
         self.needs_groups &= self.rest.asked_since.is_none_or(|since| sent_at < since.max(self.groups_at));
-        if sent_at > self.mutual_at || !self.met {
-            self.mutual_at = sent_at.max(self.mutual_at);
-            self.met = true;
-            self.answers = 0;
-            self.probe_wait = PROBE_FIRST;
+        if self.met && sent_at <= self.mutual_at {
+            return None;
         }
-        Some(now.since(sent_at).saturating_sub(held))
+        self.mutual_at = sent_at.max(self.mutual_at);
+        self.met = true;
+        self.answers = 0;
+        self.probe_wait = PROBE_FIRST;
+        let may_be_drift = held > self.timing.usual_pace() * 2 && sent.least_trip(now, held).is_zero();
+        if may_be_drift && self.rtt.is_some() { None } else { Some(now.since(sent_at).saturating_sub(held)) }
     }
 
     /// When to answer its request for a heartbeat.
@@ -373,15 +403,17 @@ impl Peer {
     }
 
     /// When the link from it goes down, unless something arrives.
-    pub(super) fn link_expires_at(&self, timing: &Timing) -> Option<Instant> {
-        // A peer that does not rest has a fixed suspicion time, and must learn within that of a dead link.
-        let silence = if self.rests { timing.silence() } else { timing.usual_silence() };
+    pub(super) fn link_expires_at(&self) -> Option<Instant> {
+        // A peer that does not rest, and is near enough, keeps its suspicion time. It must learn within that of a dead link.
+        let is_patient = self.rests || !self.timing.is_timely();
+        let silence = if is_patient { self.timing.silence() } else { self.timing.usual_silence() };
         let since = if self.may_rest() { self.rest.asked_since? } else { Instant::ZERO };
         self.link.expires_at(since, silence)
     }
 
     /// Keeps heartbeats and pings going for a while, so that the direct link can come up.
-    pub(super) fn test_link(&mut self, now: Instant, pace: Duration) {
+    pub(super) fn test_link(&mut self, now: Instant) {
+        let pace = self.timing.pace();
         // A link that loses much would otherwise keep both nodes awake.
         if now.since(self.rest.testing_until) > pace * TRIES * 4 || self.rest.testing_until == Instant::ZERO {
             self.rest.testing_until = now + pace * TRIES;
@@ -389,8 +421,11 @@ impl Peer {
     }
 
     /// When to probe all its addresses, because it does not answer.
-    pub(super) fn probe_due(&self, suspect_after: Duration) -> Option<Instant> {
-        let late_at = self.late_at(suspect_after / 2).filter(|_| self.wanted && self.has_ways())?;
+    pub(super) fn probe_due(&self) -> Option<Instant> {
+        if !self.wanted || !self.has_ways() {
+            return None;
+        }
+        let late_at = self.late_at(self.timing.suspect_after() / 2)?;
         Some(self.probe_at.max(late_at))
     }
 
@@ -423,7 +458,9 @@ impl Peer {
     ///
     /// These are the next address in turn, and the path, if direct datagrams arrive. Without the second, an
     /// address among several would get too few pings to prove that it works again.
-    pub(super) fn ping(&mut self, now: Instant, pace: Duration) -> Vec<(SocketAddr, Ping)> {
+    pub(super) fn ping(&mut self, now: Instant) -> Vec<(SocketAddr, Ping)> {
+        let pace = self.timing.pace();
+        self.reports.begin_round();
         self.ping_at = now + pace;
         self.has_beaten = false;
         self.pinged = (self.pinged + 1) % self.ways().count().max(1);
@@ -431,17 +468,20 @@ impl Peer {
         let is_next =
             |(place, (to, _)): &(usize, (SocketAddr, u8))| *place == self.pinged || Some(*to) == heard_at;
         let ways: Vec<_> = self.ways().enumerate().filter(is_next).map(|(_, way)| way).collect();
-        let ping = |(to, way)| (to, Ping { number: self.next_number(now), way, slow: false });
+        let ping = |(to, way)| (to, Ping { number: self.next_number(now, true), way, slow: false });
         ways.into_iter().map(ping).collect()
     }
 
     /// Returns the next regular heartbeat.
-    pub(super) fn hello(&mut self, now: Instant, pace: Duration, probe: bool) -> Hello {
-        self.hello_at = now + pace;
+    pub(super) fn hello(&mut self, now: Instant, probe: bool) -> Hello {
+        self.hello_at = now + self.timing.usual_pace();
         self.answers += u32::from(self.answer);
         self.answer = false;
         self.has_beaten = true;
-        self.next_hello(now, probe)
+        if self.is_direct() {
+            self.reports.begin_round();
+        }
+        self.next_hello(now, probe, self.is_direct())
     }
 
     /// When to send links to a peer that has no heartbeats. It may lack them because it does not know the links.
@@ -453,46 +493,53 @@ impl Peer {
     ///
     /// If the wait for this probe is over, the next one waits longer.
     pub(super) fn probe(&mut self, now: Instant, timing: &Timing) -> (Vec<(SocketAddr, u8)>, Hello) {
+        self.reports.begin_round();
         self.probed_at = now;
         if self.probe_at <= now {
             self.probe_at = now + timing.repeat_after(self.probe_wait);
             self.probe_wait = longer(self.probe_wait, PROBE_LAST, timing.rests);
         }
-        (self.ways().collect(), self.next_hello(now, true))
+        (self.ways().collect(), self.next_hello(now, true, false))
     }
 
-    /// Returns the frames that test one address. The ping comes first, so that a receiver ignores both behind a relay.
+    /// Returns the frames that test one address. The ping comes before the heartbeat, so that a receiver ignores both behind a relay.
     pub(super) fn challenge(&mut self, now: Instant, to: SocketAddr, way: u8) -> Vec<Frame<'static>> {
-        let hello = self.next_hello(now, true);
+        let hello = self.next_hello(now, true, true);
         self.validation.begin(now, hello.number, to);
-        vec![Frame::Ping(Ping { number: hello.number, way, slow: !self.is_in_touch() }), Frame::Hello(hello)]
+        let ping = Ping { number: hello.number, way, slow: !self.is_in_touch() };
+        vec![Frame::LinkReport(self.report(now)), Frame::Ping(ping), Frame::Hello(hello)]
     }
 
-    fn next_hello(&mut self, now: Instant, probe: bool) -> Hello {
-        let number = self.next_number(now);
-        let echo = self.newest.map(|(number, at)| Echo {
-            number,
-            held_us: u32::try_from(now.since(at).as_micros()).unwrap_or(u32::MAX),
-        });
-        Hello { number, at: now, echo, probe }
+    fn next_hello(&mut self, now: Instant, probe: bool, is_direct: bool) -> Hello {
+        Hello { number: self.next_number(now, is_direct), at: now, echo: self.echo(now), probe }
     }
 
-    fn next_number(&mut self, now: Instant) -> u64 {
-        self.number += 1;
-        self.sent[slot(self.number)] = now;
-        self.flood.carriers.set(self.number, false);
+    /// Returns the echo of its newest heartbeat.
+    pub(super) fn echo(&self, now: Instant) -> Option<Echo> {
+        let (number, at) = self.newest?;
+        Some(Echo { number, held_us: u32::try_from(now.since(at).as_micros()).unwrap_or(u32::MAX) })
+    }
+
+    fn next_number(&mut self, now: Instant, is_direct: bool) -> u64 {
+        let number = self.sent.push(Sent { at: now, is_direct });
+        self.flood.carriers.set(number, false);
         if let Some(carriers) = &mut self.profile {
-            carriers.set(self.number, false);
+            carriers.set(number, false);
         }
-        self.number
+        number
     }
 
     /// Probes the peer soon, because a datagram of it has arrived.
-    pub(super) fn handle_sign_of_life(&mut self, now: Instant, pace: Duration) {
+    pub(super) fn handle_sign_of_life(&mut self, now: Instant) {
         self.probe_wait = self.probe_wait.min(PROBE_LAST);
-        if now.since(self.probed_at) >= pace {
+        if now.since(self.probed_at) >= self.timing.pace() {
             self.probe_at = now.min(self.probe_at);
         }
+    }
+
+    /// Makes all sets of links due that it does not get from their origins.
+    pub(super) fn flood_all(&mut self, now: Instant, node: Incarnation, links: &LinkState) {
+        self.flood.add_all(now, self.timing.flood_gap(), links, self.reports_links().then_some(node));
     }
 
     /// Probes the peer at once, and then frequently.
@@ -502,10 +549,6 @@ impl Peer {
         self.probe_at = now;
         self.probe_wait = PROBE_FIRST;
     }
-}
-
-fn slot(number: u64) -> usize {
-    (number % SENT_MAX as u64) as usize
 }
 
 #[cfg(test)]

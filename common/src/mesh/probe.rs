@@ -10,11 +10,11 @@ use super::peer::Peer;
 use crate::base::id::Incarnation;
 use crate::base::limits::{CHANNEL_OVERHEAD, DATAGRAM_MAX};
 use crate::base::time::Instant;
-use crate::wire::mesh::Links;
+use crate::wire::mesh::{LinkReport, Links};
 use crate::wire::{Frame, Header};
 
-/// Room for link state in a datagram, beside a heartbeat and a ping, in bytes.
-const ROOM: usize = DATAGRAM_MAX - CHANNEL_OVERHEAD - Header::LEN - 60;
+/// Room for link state in a datagram, beside a report, a ping and a heartbeat, in bytes.
+const ROOM: usize = DATAGRAM_MAX - CHANNEL_OVERHEAD - Header::LEN - 90;
 
 /// A datagram that goes to this address of a peer.
 #[derive(Clone, Debug)]
@@ -23,7 +23,7 @@ pub struct Probe {
     pub node: Incarnation,
     /// The address.
     pub to: SocketAddr,
-    /// The content.
+    /// The content. A report must be left out if the receiver cannot read it.
     pub frames: Vec<Frame<'static>>,
 }
 
@@ -56,7 +56,7 @@ impl Mesh {
             return self.links.withdrawal().filter(|_| is_due).into_iter().collect();
         }
         if heartbeat && peer.is_brief {
-            return peer.flood.take_until_echo(now, &self.links, room, peer.number);
+            return peer.flood.take_until_echo(now, &self.links, room, peer.sent.newest());
         }
         match heartbeat || peer.flood.at().is_some_and(|at| at <= now) {
             true => peer.flood.take(now, &self.links, room),
@@ -75,9 +75,10 @@ impl Mesh {
             }
             sets = peer.flood.take(now, &self.links, ROOM);
         }
-        for (to, ping) in peer.ping(now, self.timing.pace()) {
-            let sets = sets.iter().cloned().map(Frame::Links);
-            let frames = std::iter::once(Frame::Ping(ping)).chain(sets).collect();
+        for (to, ping) in peer.ping(now) {
+            let report = LinkReport { echo: peer.echo(now), ..peer.report(now) };
+            let mut frames = vec![Frame::LinkReport(report), Frame::Ping(ping)];
+            frames.extend(sets.iter().cloned().map(Frame::Links));
             self.probes.push_back(Probe { node, to, frames });
         }
         true
@@ -85,10 +86,8 @@ impl Mesh {
 
     /// Probes the next peer that does not answer, at all its addresses and along its route.
     fn probe_next(&mut self, now: Instant) {
-        let suspect_after = self.timing.suspect_after();
-        let due = |peer: &Peer| {
-            [peer.probe_due(suspect_after), peer.links_due()].into_iter().flatten().any(|at| at <= now)
-        };
+        let due =
+            |peer: &Peer| [peer.probe_due(), peer.links_due()].into_iter().flatten().any(|at| at <= now);
         let Some((&node, peer)) = self.peers.iter_mut().find(|(_, peer)| due(peer)) else { return };
         let (ways, hello) = peer.probe(now, &self.timing);
         peer.flood.heartbeat(&self.links, node);
@@ -98,8 +97,11 @@ impl Mesh {
             frames.extend(sets.iter().cloned().map(Frame::Links));
             self.probes.push_back(Probe { node, to, frames });
         }
-        let over = (!peer.is_direct()).then(|| self.next_hop(node)).flatten();
-        let routed = over.map(|to| Probe { node, to, frames: vec![Frame::Hello(hello)] });
-        self.probes.extend(routed);
+        let frames = vec![Frame::LinkReport(peer.report(now)), Frame::Hello(hello)];
+        if !peer.is_direct()
+            && let Some(to) = self.next_hop(node)
+        {
+            self.probes.push_back(Probe { node, to, frames });
+        }
     }
 }

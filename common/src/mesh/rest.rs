@@ -6,8 +6,6 @@
 //! A keepalive every 20 seconds keeps NAT mappings open. If a link fails after a silence and soon returns, its mapping
 //! probably expired early, so the node halves that interval, down to four seconds.
 
-use std::time::Duration;
-
 use super::Mesh;
 use super::peer::{Peer, Rest};
 use crate::base::id::Incarnation;
@@ -29,7 +27,8 @@ impl Peer {
     }
 
     /// When the next question is due for a peer that may rest.
-    pub(super) fn question_at(&self, pace: Duration) -> Instant {
+    pub(super) fn question_at(&self) -> Instant {
+        let pace = self.timing.pace();
         let Rest { awaited_since, asked_since, asked_at, testing_until, keepalive_at, .. } = self.rest;
         let again = asked_at + pace;
         if let Some(at) = self.flood.at().filter(|_| self.takes_links()) {
@@ -48,11 +47,12 @@ impl Peer {
         }
     }
 
-    /// Asks it at once, because another node has missed it for this long.
+    /// Asks it at once, because another node has missed it for as long as a link may be silent.
     ///
     /// That counts for the suspicion time. It does not count for the link, which that node may need as its way around.
-    pub(super) fn wake_missed(&mut self, now: Instant, missed_for: Duration) {
+    pub(super) fn wake_missed(&mut self, now: Instant) {
         if self.may_rest() && self.rest.asked_since.is_none() {
+            let missed_for = self.timing.silence();
             let since = now.as_micros().saturating_sub(missed_for.as_micros() as u64);
             self.rest.missed_since = Some(Instant::from_micros(since));
             self.wake(now);
@@ -77,6 +77,7 @@ impl Peer {
         {
             self.rest.keepalive.handle_loss(now, asked_since.since(heard_at));
         }
+        self.note_outage(now);
         self.link.go_down();
     }
 }
@@ -85,6 +86,9 @@ impl Mesh {
     /// Lets peers rest that can. Call this before the first datagram.
     pub fn rest_when_idle(&mut self) {
         self.timing.rests = true;
+        for peer in self.peers.values_mut() {
+            peer.timing.rests = true;
+        }
     }
 
     /// Whether this node lets peers rest.
@@ -139,7 +143,7 @@ impl Mesh {
         }
         let peer =
             self.peers.get(&node).filter(|peer| peer.may_rest() || self.rests_with(node) && !peer.wanted)?;
-        let limit = self.suspect_after() * 3 / 4;
+        let limit = peer.timing.longest_trip();
         Some(peer.wanted && peer.unproven_since().is_some_and(|since| now.since(since) >= limit))
     }
 }

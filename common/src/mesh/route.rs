@@ -3,7 +3,7 @@
 //! A relay only passes on datagrams for nodes that it wants, and only knows the links of these. So a path is valid if
 //! each relay on it wants all nodes after it. The shortest valid path wins. Among several, the first one wins, as
 //! seen from its end and in the order of incarnations. So nodes that know the same links agree, and each hop leads
-//! nearer to the end. Links that may be dead count only if there is no other path. While nodes know different links,
+//! nearer to the end. Links that are poor or may be dead count only if there is no other path. While nodes know different links,
 //! a datagram may go astray, but the number of its hops is limited.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -46,6 +46,16 @@ impl<'a> Graph<'a> {
     ) -> Option<Incarnation> {
         let steadily = self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, true);
         steadily.or_else(|| self.first_hop_by(Neighbour::is_heard, from, to, may_relay, true))
+    }
+
+    /// Whether good links lead from one node to another.
+    pub(super) fn has_good_path(
+        &self,
+        from: Incarnation,
+        to: Incarnation,
+        may_relay: &dyn Fn(Incarnation) -> bool,
+    ) -> bool {
+        self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, true).is_some()
     }
 
     /// Returns the first hop of a path that avoids the direct link.

@@ -10,7 +10,7 @@ use crate::base::logging;
 use crate::base::time::Instant;
 
 impl Mesh {
-    /// The suspicion time. At a node that rests, slow round trips stretch it.
+    /// The suspicion time for the slowest peer that counts. Slow round trips may stretch it.
     pub fn suspect_after(&self) -> Duration {
         self.timing.suspect_after()
     }
@@ -21,23 +21,18 @@ impl Mesh {
         let mut has_changed = false;
         let mut suspected = Vec::new();
         for (&node, peer) in &mut self.peers {
-            if peer.doubt_at(self.timing.doubt_after()).is_some_and(|at| at <= now) {
+            if peer.doubt_at().is_some_and(|at| at <= now) {
                 peer.doubted = true;
                 peer.doubt_way();
                 if peer.outside_way().is_some() {
-                    peer.flood.add_all(
-                        now,
-                        self.timing.flood_gap(),
-                        &self.links,
-                        peer.reports_links().then_some(node),
-                    );
+                    peer.flood_all(now, node, &self.links);
                 }
                 has_changed = true;
             }
-            if let Some(at) = peer.suspect_at(self.timing.suspect_after()).filter(|&at| at <= now) {
+            if let Some(at) = peer.suspect_at().filter(|&at| at <= now) {
                 logging::debug!(
                     "suspecting {node}: no proof of contact for {:?}; {}",
-                    self.timing.suspect_after(),
+                    peer.timing.suspect_after(),
                     match peer.heard_at {
                         Some(at) => format!("its last datagram came {:?} ago", now.since(at)),
                         None => "none of its datagrams has arrived".to_owned(),
@@ -58,6 +53,17 @@ impl Mesh {
         has_changed
     }
 
+    /// Stretches the timers of slow peers if no peer answers in time, and ends that as soon as one does.
+    pub(super) fn update_isolation(&mut self) {
+        let is_isolated = !self.peers.values().any(|peer| peer.is_in_touch() && peer.timing.is_timely());
+        if is_isolated != self.timing.is_isolated() {
+            self.timing.set_isolated(is_isolated);
+            for peer in self.peers.values_mut() {
+                peer.timing.set_isolated(is_isolated);
+            }
+        }
+    }
+
     /// Whether this peer has been out of reach for the suspicion time.
     ///
     /// That is unknown of a peer that is not wanted: it gets no heartbeats, and could not end the suspicion.
@@ -76,9 +82,10 @@ impl Mesh {
     /// route through it is about to be found, or it will be suspected too. Half the suspicion time is enough for both.
     pub fn expected_until(&self, node: Incarnation) -> Option<Instant> {
         let peer = self.peers.get(&node).filter(|peer| peer.suspected)?;
-        let in_touch = self.peers.iter().filter(|(_, peer)| peer.is_in_touch());
-        let is_near = in_touch.map(|(&other, _)| other).any(|other| self.links.are_mutual(other, node));
-        is_near.then(|| peer.suspected_at + self.timing.suspect_after() / 2)
+        let in_touch = self.peers.iter().filter(|(_, other)| other.is_in_touch());
+        let witnesses = in_touch.filter(|(_, other)| other.timing.is_timely() || !peer.timing.is_timely());
+        let is_near = witnesses.map(|(&other, _)| other).any(|other| self.links.are_mutual(other, node));
+        is_near.then(|| peer.suspected_at + peer.timing.suspect_after() / 2)
     }
 }
 
@@ -101,7 +108,8 @@ impl Peer {
     ///
     /// Resting nodes find dead links only by trying them, one after the other. So a peer gets more time while a relay
     /// still claims to hear it. After a crash, all have withdrawn that claim within the suspicion time.
-    pub(super) fn suspect_at(&self, suspect_after: Duration) -> Option<Instant> {
+    pub(super) fn suspect_at(&self) -> Option<Instant> {
+        let suspect_after = self.timing.suspect_after();
         let is_watched = self.wanted && !self.suspected;
         let limit = if self.may_rest() && self.is_heard_elsewhere && self.relay.is_some() {
             suspect_after * 2
@@ -112,8 +120,8 @@ impl Peer {
     }
 
     /// When it becomes a doubtful relay, unless there is proof before.
-    pub(super) fn doubt_at(&self, doubt_after: Duration) -> Option<Instant> {
+    pub(super) fn doubt_at(&self) -> Option<Instant> {
         let is_trusted = self.is_in_touch() && !self.doubted;
-        self.unproven_since().filter(|_| is_trusted).map(|since| since + doubt_after)
+        self.unproven_since().filter(|_| is_trusted).map(|since| since + self.timing.doubt_after())
     }
 }

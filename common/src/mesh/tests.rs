@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::base::limits::HOPS_MAX;
 use crate::wire::Frame;
+use crate::wire::mesh::{Echo, Links};
 
 const A: Incarnation = Incarnation(1);
 const B: Incarnation = Incarnation(2);
@@ -153,11 +154,13 @@ impl MeshNet {
                 peer = Some(to);
                 continue;
             };
-            let hello =
-                mesh.is_heartbeat_due(now, to, false).then(|| mesh.heartbeat(now, to, false).unwrap().hello);
-            let links = mesh.poll_links(now, to, hello.is_some(), 1_000);
-            let frames: Vec<_> =
-                hello.map(Frame::Hello).into_iter().chain(links.into_iter().map(Frame::Links)).collect();
+            let beat = mesh.is_heartbeat_due(now, to, false).then(|| mesh.heartbeat(now, to, false).unwrap());
+            let mut frames = Vec::new();
+            if let Some(beat) = beat {
+                frames.extend(beat.report.map(Frame::LinkReport));
+                frames.push(Frame::Hello(beat.hello));
+            }
+            frames.extend(mesh.poll_links(now, to, beat.is_some(), 1_000).into_iter().map(Frame::Links));
             match frames.is_empty() {
                 true => peer = Some(to),
                 false => self.send(to, (node, hop), frames),
@@ -201,11 +204,14 @@ impl MeshNet {
         let arrival = if is_direct { Arrival::Direct(came_from) } else { Arrival::Relayed(came_from) };
         if at == to {
             mesh.handle_heard(self.now, from, arrival);
+            mesh.set_capabilities(from, LINK_REPORTS);
+            let mut report = None;
             for frame in datagram.frames {
                 match frame {
-                    Frame::Hello(hello) => mesh.handle_hello(self.now, from, arrival, &hello),
+                    Frame::LinkReport(it) => report = Some(it),
+                    Frame::Hello(hello) => mesh.handle_hello(self.now, from, arrival, &hello, report),
                     Frame::Ping(_) if !is_direct => break,
-                    Frame::Ping(ping) => mesh.handle_ping(self.now, from, ping),
+                    Frame::Ping(ping) => mesh.handle_ping(self.now, from, ping, report),
                     Frame::Links(links) => mesh.handle_links(self.now, from, &links),
                     frame => panic!("{frame:?}"),
                 }
@@ -597,4 +603,35 @@ fn a_node_that_has_left_and_still_answers_is_no_relay() {
         net.run(ms(5000));
         assert_eq!((net.suspicions(), net.via(1, 2)), (0, Some(other)));
     }
+}
+
+#[test]
+fn absurd_claims_about_a_link_stretch_no_timer_beyond_the_limit() {
+    let mut net = MeshNet::pair();
+    net.a().rest_when_idle();
+    net.run(ms(1_000));
+    let report = LinkReport { round: u16::MAX / 2, echo: None, loss: u8::MAX, is_too_slow: true };
+    // The peer echoes each heartbeat an hour late, and denies having held it.
+    let first = net.a().peers[&B].sent.newest();
+    let arrival = Arrival::Direct(address(B));
+    for round in 1..=10 {
+        let now = net.now + ms(125 * round);
+        net.a().heartbeat(now, B, false);
+    }
+    for round in 1..=10 {
+        let now = net.now + ms(3_600_000 + 125 * round);
+        let echo = Some(Echo { number: first + round, held_us: 0 });
+        net.a().handle_hello(
+            now,
+            B,
+            arrival,
+            &Hello { number: u64::MAX, at: now, echo, probe: false },
+            Some(report),
+        );
+    }
+    let (now, mesh) = (net.now, net.a());
+    assert_eq!(mesh.suspect_after_of(B), ms(30_000));
+    assert!(mesh.suspect_after() <= ms(30_000) && mesh.repeat_after(Duration::ZERO) <= ms(4_000));
+    assert!(mesh.rtt(B).unwrap().smoothed <= ms(30_000));
+    assert_eq!(mesh.loss(now, B), Some(100));
 }

@@ -1,23 +1,33 @@
-//! The times of the mesh, and how they follow slow links.
+//! The times of the mesh, and how they follow slow round trips.
+//!
+//! Each peer has its own, so a slow one never delays the detection of another's crash. They stretch at a node that rests,
+//! and at one that no peer answers in time. If all peers look slow, the fault is probably this node's own (Dadgar, Phillips
+//! and Currey, *Lifeguard*, 2018), and to suspect them all would protect no one.
 
 use std::time::Duration;
 
 use crate::base::time::Instant;
 
-/// Number of slow round trips that the suspicion time lasts at least, at a node that rests.
+/// Number of slow round trips that a stretched suspicion time lasts.
 const TRIPS: u32 = 10;
-/// The longest suspicion time that slow round trips cause.
+/// The longest suspicion time that slow round trips cause, whatever a peer claims.
 const STRETCHED_MAX: Duration = Duration::from_secs(30);
-/// The time in which a slow round trip is forgotten. A queue that has run empty fills again with the next burst.
-const FORGOTTEN_IN: Duration = Duration::from_secs(60);
+/// The time in which a slow round trip is forgotten.
+const FORGOTTEN_IN: Duration = Duration::from_secs(10);
+/// The same at a node that rests. It measures rarely, and a queue that has run empty fills again with the next burst.
+const RESTING_FORGOTTEN_IN: Duration = Duration::from_secs(60);
 
-/// The times that count for all peers. Their datagrams share this node's link, and so its queue.
+/// The times for one peer, or for what concerns all peers.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timing {
     configured: Duration,
     usual_pace: Duration,
-    /// Whether silent peers may rest, and slow round trips stretch the suspicion time.
+    /// The suspicion time in force.
+    suspect_after: Duration,
+    /// Whether this node lets silent peers rest.
     pub(super) rests: bool,
+    /// Whether no peer answers this node in time.
+    is_isolated: bool,
     /// The slowest recent round trip, as of `at`.
     trip: Duration,
     at: Instant,
@@ -29,7 +39,9 @@ impl Timing {
         Timing {
             configured: suspect_after,
             usual_pace,
+            suspect_after,
             rests: false,
+            is_isolated: false,
             trip: Duration::ZERO,
             at: Instant::ZERO,
         }
@@ -37,24 +49,68 @@ impl Timing {
 
     /// Notes a round trip, and lets the earlier ones fade.
     pub(super) fn note_trip(&mut self, now: Instant, trip: Duration) {
-        let passed = now.since(self.at).min(FORGOTTEN_IN / 2);
-        let faded = self.trip.as_micros() * passed.as_micros() / FORGOTTEN_IN.as_micros();
+        let forgotten_in = if self.rests { RESTING_FORGOTTEN_IN } else { FORGOTTEN_IN };
+        let passed = now.since(self.at).min(forgotten_in / 2);
+        let faded = self.trip.as_micros() * passed.as_micros() / forgotten_in.as_micros();
         if faded > 0 || trip >= self.trip {
             self.trip = trip.max(self.trip - Duration::from_micros(faded as u64));
             self.at = now;
+            self.stretch();
         }
+    }
+
+    /// Forgets all round trips.
+    pub(super) fn forget_trips(&mut self) {
+        self.trip = Duration::ZERO;
+        self.stretch();
+    }
+
+    pub(super) fn set_isolated(&mut self, is_isolated: bool) {
+        self.is_isolated = is_isolated;
+        self.stretch();
+    }
+
+    pub(super) fn is_isolated(&self) -> bool {
+        self.is_isolated
+    }
+
+    fn stretch(&mut self) {
+        let may_stretch = self.rests || self.is_isolated && !self.is_timely();
+        let needed = if may_stretch { STRETCHED_MAX.min(self.trip * TRIPS) } else { Duration::ZERO };
+        self.suspect_after = self.configured.max(needed);
+    }
+
+    /// Whether slow round trips have lengthened the suspicion time.
+    pub(super) fn is_stretched(&self) -> bool {
+        self.suspect_after > self.configured
+    }
+
+    /// The slowest recent round trip.
+    pub(super) fn trip(&self) -> Duration {
+        self.trip
+    }
+
+    /// Whether the configured suspicion time is enough for the recent round trips.
+    pub(super) fn is_timely(&self) -> bool {
+        self.trip <= longest_trip(self.configured)
+    }
+
+    /// Limits a sample, which sets timers for repetitions. A peer can make a round trip look as long as it likes.
+    pub(super) fn plausible(&self, trip: Duration) -> Duration {
+        trip.min(self.configured.max(STRETCHED_MAX))
+    }
+
+    pub(super) fn configured(&self) -> Duration {
+        self.configured
     }
 
     pub(super) fn suspect_after(&self) -> Duration {
-        match self.rests {
-            true => self.configured.max(STRETCHED_MAX.min(self.trip * TRIPS)),
-            false => self.configured,
-        }
+        self.suspect_after
     }
 
-    /// The longest round trip that measures the network. During a longer one, a node was stopped.
+    /// The longest round trip that the suspicion time in force allows.
     pub(super) fn longest_trip(&self) -> Duration {
-        if self.rests { self.suspect_after() * 2 } else { self.configured }
+        longest_trip(self.suspect_after)
     }
 
     /// The time between two heartbeats to a peer that expects them unasked.
@@ -65,16 +121,17 @@ impl Timing {
     /// The time between two heartbeats that this node needs for itself.
     #[inline]
     pub(super) fn pace(&self) -> Duration {
-        if self.rests {
-            self.usual_pace + (self.suspect_after() - self.configured) / 16
-        } else {
-            self.usual_pace
-        }
+        if self.is_stretched() { self.usual_pace + self.extra() } else { self.usual_pace }
+    }
+
+    /// How much slow round trips add to the time between two heartbeats.
+    fn extra(&self) -> Duration {
+        (self.suspect_after - self.configured) / 16
     }
 
     /// The shortest time between two datagrams with news about links.
     pub(super) fn flood_gap(&self) -> Duration {
-        self.pace() / 4 + (self.suspect_after() - self.configured) / 16
+        self.pace() / 4 + self.extra()
     }
 
     /// Silence after which a link is down.
@@ -82,7 +139,7 @@ impl Timing {
     /// It is five heartbeats, so that the link is noticed and avoided before its peer is suspected. With a longer
     /// suspicion time, a silent link gets more time as well.
     pub(super) fn silence(&self) -> Duration {
-        self.suspect_after() * 5 / 16
+        self.suspect_after * 5 / 16
     }
 
     /// The same without the effect of slow round trips.
@@ -95,13 +152,20 @@ impl Timing {
     /// The news of a dead link usually spreads faster. But between some of the nodes that need it, there may be none
     /// to pass it on.
     pub(super) fn doubt_after(&self) -> Duration {
-        self.suspect_after() * 7 / 16
+        self.suspect_after * 7 / 16
     }
 
     /// Returns the wait before a repetition: at least `usual`, and long enough for an answer.
     pub(super) fn repeat_after(&self, usual: Duration) -> Duration {
-        usual.max((self.trip * 5 / 4).min(self.suspect_after() / 8))
+        usual.max((self.trip * 5 / 4).min(self.suspect_after / 8))
     }
+}
+
+/// Returns the longest round trip that proves life reliably within a suspicion time.
+///
+/// A proof is as old as its round trip. The remaining quarter is for the heartbeats at both ends, and for two lost ones.
+pub fn longest_trip(suspect_after: Duration) -> Duration {
+    suspect_after * 3 / 4
 }
 
 #[cfg(test)]
@@ -109,11 +173,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_round_trips_stretch_only_a_resting_node_and_fade() {
+    fn slow_round_trips_stretch_a_resting_node_and_fade() {
         let (ms, mut timing) = (Duration::from_millis, Timing::new(Duration::from_secs(2)));
         timing.note_trip(Instant::ZERO, ms(800));
         assert_eq!((timing.suspect_after(), timing.repeat_after(ms(100))), (ms(2_000), ms(250)));
         timing.rests = true;
+        timing.note_trip(Instant::ZERO, ms(800));
         assert_eq!((timing.suspect_after(), timing.repeat_after(ms(100))), (ms(8_000), ms(1_000)));
         assert_eq!((timing.pace(), timing.usual_pace()), (ms(500), ms(125)));
         for second in 1..=120 {
@@ -122,5 +187,17 @@ mod tests {
         assert_eq!(timing.suspect_after(), ms(2_000));
         timing.note_trip(Instant::ZERO + ms(121_000), ms(60_000));
         assert_eq!(timing.suspect_after(), STRETCHED_MAX);
+    }
+
+    #[test]
+    fn an_isolated_node_stretches_only_for_a_round_trip_that_needs_it() {
+        let (ms, mut timing) = (Duration::from_millis, Timing::new(Duration::from_secs(2)));
+        timing.set_isolated(true);
+        timing.note_trip(Instant::ZERO, ms(1_400));
+        assert_eq!(timing.suspect_after(), ms(2_000));
+        timing.note_trip(Instant::ZERO, ms(2_000));
+        assert_eq!(timing.suspect_after(), ms(20_000));
+        timing.set_isolated(false);
+        assert_eq!(timing.suspect_after(), ms(2_000));
     }
 }

@@ -34,6 +34,7 @@ const WARN_EVERY: Duration = Duration::from_secs(60);
 pub(super) struct Background {
     driver: Driver,
     bound: SocketAddr,
+    advertised: Vec<SocketAddr>,
     local: Option<LocalNetwork>,
     check_at: Instant,
     warn_at: Instant,
@@ -42,12 +43,18 @@ pub(super) struct Background {
 }
 
 impl Background {
-    pub(super) fn new(driver: Driver, bound: SocketAddr, is_ephemeral: bool) -> Background {
+    pub(super) fn new(
+        driver: Driver,
+        bound: SocketAddr,
+        advertised: Vec<SocketAddr>,
+        is_ephemeral: bool,
+    ) -> Background {
         Background {
             check_at: driver.now() + CHECK_EVERY,
             warn_at: Instant::ZERO,
             driver,
             bound,
+            advertised,
             local: None,
             is_ephemeral,
         }
@@ -112,7 +119,10 @@ impl Background {
         }
         if self.check_at <= now {
             self.check_at = now + CHECK_EVERY;
-            node.endpoint.set_addresses(dialable(self.bound, &[]));
+            node.endpoint.set_addresses(dialable(self.bound, &self.advertised));
+            while let Some(link) = node.endpoint.poll_bad_link() {
+                logging::warn!("{link}");
+            }
             node.tidy();
         }
         if let Some(ForeignDatagram { from, version: Some(version) }) = node.endpoint.take_foreign()

@@ -6,14 +6,15 @@ use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
 use super::background::Background;
-use super::limits::{INBOX_FRAGMENTS, patience};
+use super::limits::INBOX_FRAGMENTS;
 use super::log_thread;
 use super::peers::NamedPeers;
 use super::queues::Queues;
 use super::shared::SharedNode;
 use super::{Error, Node, Running};
+use crate::base::address::canonical;
 use crate::base::id::UserName;
-use crate::base::limits::PeerLimits;
+use crate::base::limits::{ADDRESSES_MAX, PeerLimits};
 use crate::base::logging;
 use crate::endpoint::{Config, Endpoint};
 use crate::identity::UserSecret;
@@ -24,6 +25,7 @@ use crate::io::{Driver, LookUp, Resolver, ask_system, dialable, random_bytes};
 pub struct NodeBuilder {
     name: String,
     bind: Option<String>,
+    advertised: Vec<String>,
     peers: Vec<String>,
     discover: bool,
     multicast: bool,
@@ -39,6 +41,7 @@ impl NodeBuilder {
         NodeBuilder {
             name: name.to_owned(),
             bind: None,
+            advertised: Vec::new(),
             peers: Vec::new(),
             discover: false,
             multicast: false,
@@ -54,6 +57,16 @@ impl NodeBuilder {
     #[must_use]
     pub fn bind(mut self, address: &str) -> NodeBuilder {
         self.bind = Some(address.to_owned());
+        self
+    }
+
+    /// Tells other nodes to reach this one at `IP` or `IP:PORT`, in place of the machine's own addresses.
+    ///
+    /// Use it behind a forwarded port, or in a container. Without a port, the socket's counts. Repeat it for up to eight
+    /// addresses.
+    #[must_use]
+    pub fn advertise(mut self, address: &str) -> NodeBuilder {
+        self.advertised.push(address.to_owned());
         self
     }
 
@@ -92,7 +105,8 @@ impl NodeBuilder {
 
     /// Removes silent members from the groups after this time. By default, after two seconds.
     ///
-    /// The time counts as at least 10 ms, and at most a day.
+    /// The time counts as at least 10 ms, and at most a day. It allows round trips of three quarters of it. If no peer is that
+    /// quick, the node waits for ten round trips instead, up to 30 s.
     #[must_use]
     pub fn suspect_after(mut self, time: Duration) -> NodeBuilder {
         self.suspect_after = Some(time);
@@ -101,7 +115,7 @@ impl NodeBuilder {
 
     /// Makes silence free: heartbeats go only to members that owe an answer, besides a keepalive every 20 s.
     ///
-    /// A crash in a silent group then shows within a minute, and after the usual time once a member sends. On slow links,
+    /// A crash in a silent group then shows within a minute, and after the usual time once a member sends. For a slow member,
     /// that time grows to ten round trips, up to 30 s. A [`Replica`](crate::Replica) rests too, while no one uses it or asks for
     /// its status.
     #[must_use]
@@ -121,17 +135,18 @@ impl NodeBuilder {
     pub fn start(self) -> Result<Node, Error> {
         let name = UserName::unmarked_from(&self.name)
             .map_err(|reason| Error::Name { name: self.name.clone(), reason })?;
+        let advertised = self.advertised_addresses()?;
         let mut driver = Driver::new()?;
         let (asked, bound) = self.open_socket(&mut driver)?;
         let mut config = match &self.user {
             Some(user) => Config::for_user(user, name, random_bytes()?),
             None => Config::new(name, random_bytes()?),
         };
-        config.addresses = dialable(bound, &[]);
+        config.addresses = dialable(bound, &advertised);
         config.suspect_after = self.suspect_after.unwrap_or(config.suspect_after);
         config.limits = self.limits;
         config.deliveries -= INBOX_FRAGMENTS;
-        let (now, patience) = (driver.now(), patience(config.suspect_after));
+        let now = driver.now();
         let mut endpoint = Endpoint::new(config, now);
         endpoint.set_receive_buffer(driver.usable_receive_buffer());
         if self.multicast {
@@ -151,15 +166,45 @@ impl NodeBuilder {
             endpoint.start_announcing(now);
         }
         log_thread::install();
-        let queues = Queues::new(endpoint, patience);
+        let queues = Queues::new(endpoint);
         let inbox = queues.inbox.clone();
         let shared = Arc::new(SharedNode::new(queues, peers, &driver));
-        let mut background = Background::new(driver, bound, asked.port() == 0);
+        let mut background = Background::new(driver, bound, advertised.clone(), asked.port() == 0);
         if self.discover {
             background.discover();
         }
         let thread = Mutex::new(Some(background.spawn(shared.clone())?));
-        Ok(Node(Arc::new(Running { shared, inbox, joined: RwLock::default(), name, bound, thread })))
+        Ok(Node(Arc::new(Running {
+            shared,
+            inbox,
+            joined: RwLock::default(),
+            name,
+            bound,
+            advertised,
+            thread,
+        })))
+    }
+
+    /// Parses the advertised addresses. Port 0 stands for the socket's.
+    fn advertised_addresses(&self) -> Result<Vec<SocketAddr>, Error> {
+        let mut addresses = Vec::new();
+        for text in &self.advertised {
+            let refuse = |why| {
+                let reason = io::Error::new(io::ErrorKind::InvalidInput, why);
+                Error::Address { address: text.clone(), reason }
+            };
+            let without_port = || Some(SocketAddr::new(text.trim_matches(['[', ']']).parse().ok()?, 0));
+            let address = text.parse().ok().or_else(without_port);
+            let address = address.ok_or_else(|| refuse("not an IP address, with or without a port"))?;
+            if address.ip().is_unspecified() || address.ip().is_multicast() {
+                return Err(refuse("no node can be reached there"));
+            }
+            if addresses.len() == ADDRESSES_MAX {
+                return Err(refuse("a node advertises eight addresses at most"));
+            }
+            addresses.push(canonical(address));
+        }
+        Ok(addresses)
     }
 
     /// Binds the socket to the first of the host's addresses that this machine has. Returns it, and the bound address.

@@ -47,7 +47,7 @@ pub use replica::{DirectoryError, DirectoryProblem, Replica, ReplicaError, Repli
 use crate::base::id::{GroupName, UserName};
 use crate::base::limits::MESSAGE_MAX;
 use crate::base::time::Instant;
-use crate::endpoint::{Endpoint, Event, Opening, Stats, Traffic};
+use crate::endpoint::{Endpoint, Event, Opening, PeerLink, Stats, Traffic};
 use crate::io::dialable;
 use crate::order::Order;
 use call::{block_on, call};
@@ -111,7 +111,7 @@ use shared::SharedNode;
 /// | messages that wait to be sent | about 512 for each group, or 160 KiB if that is more; then sending waits |
 /// | unread events before the senders wait | 1,024 for each group, and 1,536 for each sender, counted in fragments of 1,100 bytes; short messages that are sent together share fragments |
 /// | further unread events, while no one reads and messages wait | 64 MiB; an event or a batch counts 512 bytes and its payload |
-/// | *patience*: time without progress before the node gives up | twice [`suspect_after`](NodeBuilder::suspect_after) and three seconds, within 7 to 60 seconds |
+/// | *patience*: time without progress before the node gives up | twice the [suspicion time](NodeBuilder::suspect_after) in force and three seconds, within 7 to 60 seconds |
 ///
 /// If the node's thread fails, all calls that wait and all later ones return [`Error::Stopped`].
 #[derive(Clone, Debug)]
@@ -126,6 +126,7 @@ struct Running {
     joined: RwLock<Vec<(GroupName, Shared<Outbox>)>>,
     name: UserName,
     bound: SocketAddr,
+    advertised: Vec<SocketAddr>,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -153,9 +154,10 @@ impl Node {
         on_this_machine(self.0.bound)
     }
 
-    /// Returns the addresses at which other machines can reach the node, the most useful first.
+    /// Returns the addresses at which other machines can reach the node, the most useful first, or the
+    /// [advertised](NodeBuilder::advertise) ones.
     pub fn addresses(&self) -> Vec<SocketAddr> {
-        dialable(self.0.bound, &[]).to_vec()
+        dialable(self.0.bound, &self.0.advertised).to_vec()
     }
 
     /// Looks for another node at `HOST:PORT`, like [`NodeBuilder::peer`]. Groups that meet in this way merge.
@@ -171,6 +173,14 @@ impl Node {
     /// Returns the bytes sent and received since the start.
     pub fn traffic(&self) -> Traffic {
         self.0.shared.lock().queues.endpoint.traffic()
+    }
+
+    /// Returns the route, the round trip and the loss to each peer that shares a group with this node, sorted by name.
+    ///
+    /// That includes former members who may come back. A node that [rests](NodeBuilder::rest_when_idle) measures only now and
+    /// then, and this call does not wake it.
+    pub fn links(&self) -> Vec<PeerLink> {
+        self.0.shared.lock().queues.endpoint.links(self.0.shared.clock.now())
     }
 
     /// Returns the members of a group that get this node's messages by [IP multicast](NodeBuilder::multicast).

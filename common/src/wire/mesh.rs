@@ -54,6 +54,21 @@ pub struct Ping {
     pub slow: bool,
 }
 
+/// What the sender knows about the direct link to the receiver. It belongs to the heartbeat or ping that follows it.
+///
+/// Each ping has one. A heartbeat has none if its round follows from its number, and there is nothing to complain of.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkReport {
+    /// Number of the rounds in which the sender has used the link. Unlike a heartbeat's number, it has no gaps of its own.
+    pub round: u16,
+    /// The newest heartbeat received from the peer. It lets a ping measure a round trip.
+    pub echo: Option<Echo>,
+    /// The percentage of the receiver's recent rounds that the sender has missed.
+    pub loss: u8,
+    /// Whether the round trip is too long for the sender's suspicion time.
+    pub is_too_slow: bool,
+}
+
 /// Link state of one node: the peers that it wants, and from which of these it receives directly.
 ///
 /// Each node passes on the sets that it receives.
@@ -86,7 +101,7 @@ pub struct Neighbour {
     /// Whether the node receives from the peer directly, and at which address.
     ///
     /// It is the `way` of the peer's [`Ping`], which shows the peer which address of the node works.
-    /// [`Neighbour::SLOW`] may be added to it. If the node does not receive from the peer directly, it is
+    /// [`Neighbour::SLOW`] or [`Neighbour::POOR`] may be added to it. If the node does not receive from the peer directly, it is
     /// [`Neighbour::UNHEARD`].
     pub way: u8,
 }
@@ -94,6 +109,9 @@ pub struct Neighbour {
 impl Neighbour {
     /// Added to `way` if the peer sends rarely. Then the link may be dead by now.
     pub const SLOW: u8 = 0x40;
+    /// Added to `way` if the link is too slow or loses too much. Older releases read it as [`Neighbour::SLOW`], and so avoid
+    /// the link as well.
+    pub const POOR: u8 = 0x80;
     /// Replaces `way` if the node does not receive from the peer directly.
     pub const UNHEARD: u8 = u8::MAX;
 
@@ -102,9 +120,14 @@ impl Neighbour {
         self.way != Neighbour::UNHEARD
     }
 
-    /// Whether the node receives from the peer directly, and has done so recently.
+    /// Whether the node receives from the peer directly, has done so recently, and finds the link good.
     pub fn is_heard_steadily(&self) -> bool {
         self.way < Neighbour::SLOW
+    }
+
+    /// Whether the node receives from the peer directly, but finds the link poor.
+    pub fn is_heard_poorly(&self) -> bool {
+        self.is_heard() && self.way >= Neighbour::POOR
     }
 }
 

@@ -57,7 +57,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(REPLICA_CHECKS)
     .with(REPLICA_REST)
     .with(CAST_GMAC)
-    .with(WITHDRAWN_LISTS);
+    .with(WITHDRAWN_LISTS)
+    .with(LINK_REPORTS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -90,6 +91,8 @@ pub(crate) const REPLICA_REST: Capabilities = Capabilities::numbered(12);
 pub(crate) const CAST_GMAC: Capabilities = Capabilities::numbered(13);
 /// The capability of a program to list which of its stored messages are withdrawn.
 pub const WITHDRAWN_LISTS: Capabilities = Capabilities::numbered(14);
+/// The capability to read [`Frame::LinkReport`], and to send it.
+pub(crate) const LINK_REPORTS: Capabilities = Capabilities::numbered(15);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -180,6 +183,8 @@ pub enum Frame<'a> {
     CastHeard(u32),
     /// IP multicast: like [`Frame::CastKey`], for a receiver whose tag is a GMAC.
     GmacCastKey(Box<cast::CastKey>),
+    /// Mesh: the state of the direct link, with the heartbeat or ping after it.
+    LinkReport(mesh::LinkReport),
 }
 
 /// Encodes bytes in one piece. Serde itself encodes a slice item by item, with the same result.

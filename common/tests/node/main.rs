@@ -134,6 +134,26 @@ fn mistakes_are_explained() {
     assert!(matches!(other.leave(group), Err(Error::Stopped(_))));
 }
 
+#[test]
+fn a_node_reports_the_link_to_each_peer() {
+    let (ann, bob, _) = pair(Order::Causal);
+    let [link] = ann.links()[..] else { panic!("{:?}", ann.links()) };
+    assert_eq!((link.name, link.route), (bob.name(), decury::details::Reached::Direct));
+    assert!(link.round_trip.is_some() && link.loss.is_some_and(|loss| loss < 1.0), "{link:?}");
+}
+
+#[test]
+fn advertised_addresses_replace_those_of_the_machine() {
+    let builder = || Node::builder("ann").bind("127.0.0.1:0");
+    let node = builder().advertise("192.0.2.1").advertise("[2001:db8::1]:7").start().unwrap();
+    let expected = [format!("192.0.2.1:{}", node.address().port()), "[2001:db8::1]:7".to_owned()];
+    assert_eq!(node.addresses(), expected.map(|address| address.parse().unwrap()));
+    for wrong in ["", "ann.example", "0.0.0.0", "224.0.0.1:7", "192.0.2.1:70000"] {
+        let refused = builder().advertise(wrong).start().unwrap_err();
+        assert!(matches!(refused, Error::Address { address, .. } if address == wrong), "{wrong}");
+    }
+}
+
 fn meet(ann: &Node, bob: &Node) {
     for node in [ann, bob] {
         node.join("lobby", Order::Causal).unwrap();

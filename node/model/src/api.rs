@@ -421,6 +421,8 @@ pub struct MemberSummary {
     pub has_multicast: bool,
     /// The smoothed round-trip time, once measured.
     pub rtt: Option<Duration>,
+    /// The percentage of recent heartbeats that the direct link has lost, if it has lost any.
+    pub loss: Option<u8>,
     /// The obstacle between this node and the member, if known.
     pub obstacle: Option<Obstacle>,
     /// Whether the user has compared codes with this one.
@@ -437,6 +439,7 @@ impl MemberSummary {
             reached,
             has_multicast: false,
             rtt: None,
+            loss: None,
             obstacle: None,
             is_verified: false,
             host: None,

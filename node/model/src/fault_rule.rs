@@ -78,6 +78,11 @@ impl FaultRule {
         self.from
     }
 
+    /// Returns the longest time by which the rule delays a datagram.
+    pub fn longest_delay(&self) -> Duration {
+        self.delay + self.jitter
+    }
+
     /// Returns the faults except duplication, which must apply after the delays of all rules.
     pub fn faults(&self) -> impl Iterator<Item = Fault> + use<> {
         let FaultRule { cut, loss, delay, jitter, .. } = *self;

@@ -289,6 +289,7 @@ fn member(object: &mut Object<impl Write>, member: &MemberSummary) {
     };
     object.field("name", member.name).field("reached", reached);
     object.field("rtt_us", member.rtt.map(|rtt| rtt.as_micros()));
+    object.optional("loss_percent", member.loss);
     object.optional("why", member.obstacle.map(|obstacle| obstacle.to_string()));
     object
         .flag("multicast", member.has_multicast)

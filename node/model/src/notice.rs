@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::version::OtherVersion;
+use decury::endpoint::BadLink;
+use decury::membership::Exclusion;
 use decury::order::Order;
 use derive_more::From;
 use strum::IntoStaticStr;
@@ -176,6 +178,26 @@ pub enum Notice {
     NarrowPath {
         /// The user.
         user: UserName,
+    },
+    /// This node and a user hear each other, but a bad link keeps one of them out of a group.
+    KeptOut {
+        /// The group.
+        group: GroupName,
+        /// The other user.
+        user: UserName,
+        /// Whether it is this node that is kept out.
+        is_own: bool,
+        /// The reason.
+        exclusion: Exclusion,
+    },
+    /// The delays of the user's own fault rules are longer than the suspicion time allows.
+    FaultTooSlow {
+        /// The longest delay.
+        delay: Duration,
+        /// The suspicion time.
+        suspect_after: Duration,
+        /// Whether the node rests, and so adapts to the delay.
+        rests: bool,
     },
     /// The tracker is back, and another user has registered this node's name there.
     NameTaken {
@@ -369,6 +391,7 @@ impl Notice {
             | Notice::PeerBack { group, .. }
             | Notice::Alone { group }
             | Notice::Unreachable { group, .. }
+            | Notice::KeptOut { group, .. }
             | Notice::WaitingFor { group, .. }
             | Notice::OrderDiffers { group, .. }
             | Notice::OrderConflict { group, .. }
@@ -397,6 +420,7 @@ impl Notice {
             Notice::PeerSuspected { user, .. }
             | Notice::PeerBack { user, .. }
             | Notice::Unreachable { user, .. }
+            | Notice::KeptOut { user, .. }
             | Notice::WaitingFor { user, .. }
             | Notice::PeerMet { user, .. }
             | Notice::NameConflict { user, .. }
@@ -415,6 +439,17 @@ impl Notice {
             Notice::Key(key) => key.about().1,
             Notice::Membership(membership) => membership.about().1,
             _ => None,
+        }
+    }
+}
+
+impl From<BadLink> for Notice {
+    fn from(link: BadLink) -> Notice {
+        match link {
+            BadLink::Narrow(user) => Notice::NarrowPath { user },
+            BadLink::KeptOut { group, user, is_own, exclusion } => {
+                Notice::KeptOut { group, user, is_own, exclusion }
+            }
         }
     }
 }

@@ -45,10 +45,10 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
         };
         let how = if member.has_multicast { format!("{how}, multicast") } else { how };
         let how = if member.is_verified { format!("verified, {how}") } else { how };
-        match member.rtt {
-            Some(rtt) => format!("{name} ({how}, {:.1} ms)", rtt.as_secs_f64() * 1000.0),
-            None => format!("{name} ({how})"),
-        }
+        let rtt = member.rtt.map(|rtt| format!(", {:.1} ms", rtt.as_secs_f64() * 1000.0));
+        let link = if member.reached == Reached::Direct { "" } else { " on the direct link" };
+        let loss = member.loss.map(|percent| format!(", {percent}% lost{link}"));
+        format!("{name} ({how}{}{})", rtt.unwrap_or_default(), loss.unwrap_or_default())
     };
     if members.is_empty() {
         return format!("#{group} has no members");

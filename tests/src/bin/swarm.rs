@@ -15,7 +15,7 @@ use decury_tests::sim::pinned::{Run, Unplanned};
 use decury_tests::sim::plan::{PinError, Plan};
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{household, lasting, panics, report};
+use decury_tests::sim::{household, lasting, logs, panics, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;
@@ -144,6 +144,9 @@ fn main() -> ExitCode {
         args.runs = 1;
     }
     panics::catch_panics();
+    if args.trace {
+        logs::collect();
+    }
     let swarm = Swarm {
         started: Instant::now(),
         next: AtomicU64::new(0),

@@ -350,7 +350,13 @@ impl ExploredNode {
                 _ => None,
             });
             let echo = number.map(|number| Echo { number, held_us: 0 });
-            mesh.handle_hello(heard, node, arrival, &Hello { number: 1, at: heard, echo, probe: false });
+            mesh.handle_hello(
+                heard,
+                node,
+                arrival,
+                &Hello { number: 1, at: heard, echo, probe: false },
+                None,
+            );
         }
         mesh.handle_timeout(now);
         mesh

@@ -14,7 +14,8 @@ use decury::base::limits;
 use decury::base::payloads::PayloadQueue;
 use decury::base::time::Instant;
 use decury::endpoint::{
-    Config, Endpoint, Event, JoinError, JoinGroup, MemberStatus, Message, SendError, Stats, ViewMember,
+    BadLink, Config, Endpoint, Event, JoinError, JoinGroup, MemberStatus, Message, SendError, Stats,
+    ViewMember,
 };
 use decury::group::HistoryBounds;
 use decury::machine::{Machine, Wakeup};
@@ -362,6 +363,14 @@ impl HostProgram for EndpointHost {
         while let Some(event) = self.endpoint.poll_event() {
             some = true;
             self.on_event(event, context);
+        }
+        while let Some(link) = self.endpoint.poll_bad_link() {
+            if let BadLink::KeptOut { group, user, is_own, .. } = link
+                && let Some(member) = self.member(group)
+            {
+                let notice = Noticed::KeptOut((!is_own).then_some(user));
+                context.record(HostEvent::Noticed { group, member, notice });
+            }
         }
         let due = |(group, seat): (&GroupName, &SeatState)| {
             (seat.state != HostState::Leaving && seat.ask_at <= context.now).then_some(*group)

@@ -60,6 +60,8 @@ pub enum FrameKind {
     BulkAck,
     /// [`Frame::Rests`], which travels with heartbeats and with gossip.
     Rests,
+    /// [`Frame::LinkReport`], which travels with heartbeats and pings.
+    LinkReport,
     /// [`Frame::PeerInfo`], [`Frame::GroupInfo`], [`Frame::PeerHint`].
     Gossip,
     /// Any other frame.
@@ -72,6 +74,7 @@ impl FrameKind {
         match frame {
             Frame::Hello(_) | Frame::Buffer(_) | Frame::Card(_) | Frame::Brief(_) => FrameKind::Hello,
             Frame::Rests => FrameKind::Rests,
+            Frame::LinkReport(_) => FrameKind::LinkReport,
             Frame::Ping(_) => FrameKind::Ping,
             Frame::Links(_) => FrameKind::Links,
             Frame::Beacon(_) => FrameKind::Beacon,
@@ -176,6 +179,7 @@ pub fn is_heartbeat(bytes: &[u8]) -> bool {
                 | Frame::Card(_)
                 | Frame::Brief(_)
                 | Frame::Rests
+                | Frame::LinkReport(_)
                 | Frame::Ping(_)
                 | Frame::Links(_)
                 | Frame::Beacon(_)
@@ -200,6 +204,7 @@ pub fn is_too_new(bytes: &[u8], first_release: &BTreeMap<Incarnation, bool>) -> 
         | Frame::Card(_)
         | Frame::Brief(_)
         | Frame::Rests
+        | Frame::LinkReport(_)
         | Frame::CastKey(_)
         | Frame::GmacCastKey(_) => is_sealed,
         _ => false,

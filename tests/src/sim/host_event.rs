@@ -250,6 +250,8 @@ pub enum Noticed {
     WaitingFor(UserName),
     /// This user is in the group, but the network keeps the two apart.
     Unreachable(UserName),
+    /// A bad link keeps this user out, or the member itself if there is none.
+    KeptOut(Option<UserName>),
     /// The member's view does not merge with another one, which is full.
     MergeRefused,
 }

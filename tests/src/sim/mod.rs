@@ -42,6 +42,7 @@ pub mod household;
 mod inspection;
 pub mod lasting;
 pub mod limits;
+pub mod logs;
 pub mod members;
 pub mod network;
 pub mod panics;

@@ -139,7 +139,7 @@ impl SimRun<'_> {
         for habits in &plan.hosts {
             world.add_host(*habits, starter.clone());
         }
-        if let Some(patience) = plan.patience() {
+        if let Some(patience) = plan.patience().filter(|_| !lasting::is_excused(plan)) {
             world.history.expect_reach(patience);
         }
         let tracker = plan.tracker().map(|_| world.add_host(plan.tracker_habits, tracker::starter()));
@@ -169,12 +169,13 @@ impl SimRun<'_> {
         // No new message is sent meanwhile, because it would reveal a gap.
         self.settle();
         self.speak();
-        self.idle();
-        self.rest();
-        self.stayed(views);
-        self.list();
         if let (Some(lasting), None) = (&self.plan.lasting, self.world.violation()) {
             lasting::endure(self.plan, lasting, self.world);
+        } else {
+            self.idle();
+            self.rest();
+            self.stayed(views);
+            self.list();
         }
         if self.world.violation().is_none() {
             self.world.history.finish(self.world.now());

@@ -20,6 +20,7 @@ use super::host::{Habits, Host, fire, read};
 use super::host_event::HostEvent;
 use super::host_id::HostId;
 use super::inspection;
+use super::logs;
 use super::network::{Network, NetworkRule, RuleId};
 use super::payload::payload;
 use super::program::{Boot, Disk, HostContext, Starter, UserCommand};
@@ -592,6 +593,9 @@ impl World {
         host.plan_turn(now);
         inspection::audit(now, host, history);
         wire.apply(now, hosts, effects, history);
+        for line in logs::take() {
+            self.note(format_args!("{id} logs: {line}"));
+        }
         if ended {
             self.kill(id);
         }

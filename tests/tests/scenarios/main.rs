@@ -3,6 +3,7 @@
 //! In a model, each of them broke the protocol or a plausible simplification of it. The tests have the names under
 //! which the schedules are known. The other tests in virtual time share this binary: `swarm`, `explore` and `corpora`.
 
+mod bad_links;
 mod change;
 mod corpora;
 mod explore;

@@ -123,6 +123,8 @@ fn a_dying_link_is_avoided_and_used_again_within_a_second() {
             stage.pass(seconds(1));
             assert_eq!(stage.reached(N[0], N[1]), Some(Reached::Direct));
             assert_eq!(stage.reached(N[1], N[0]), Some(Reached::Direct));
+            // A link that fails again sooner is on probation.
+            stage.pass(seconds(8));
         }
     }
     assert_eq!(stage.suspicions(), 0);

@@ -18,7 +18,6 @@ mod waiters;
 
 use std::io;
 use std::task::Waker;
-use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -47,7 +46,6 @@ pub(super) struct Queues {
     pub(super) woken: Vec<Waker>,
     stays: Vec<Stay>,
     arrivals: Arrivals,
-    patience: Duration,
     /// When to check the groups that the application waits for.
     check_at: Option<Instant>,
     /// Once the node is closing, what it has given up.
@@ -55,15 +53,13 @@ pub(super) struct Queues {
 }
 
 impl Queues {
-    /// `patience` is the time without progress after which the node gives up.
-    pub(super) fn new(endpoint: Endpoint, patience: Duration) -> Queues {
+    pub(super) fn new(endpoint: Endpoint) -> Queues {
         Queues {
             endpoint,
             inbox: Shared::default(),
             woken: Vec::new(),
             stays: Vec::new(),
             arrivals: Arrivals::default(),
-            patience,
             check_at: None,
             closing: None,
         }
@@ -143,7 +139,7 @@ impl Queues {
     /// Passes on what is queued, as far as the groups accept it.
     pub(super) fn pass_on(&mut self, now: Instant) {
         let (endpoint, woken) = (&mut self.endpoint, &mut self.woken);
-        let mut turn = Turn { now, endpoint, patience: self.patience, woken };
+        let mut turn = Turn { now, endpoint, woken };
         self.stays.iter_mut().for_each(|stay| stay.pass_on(&mut turn));
     }
 
@@ -154,7 +150,7 @@ impl Queues {
             self.stays.iter_mut().for_each(|stay| stay.note_conflict(self.endpoint.other_order(stay.group)));
         }
         let (endpoint, woken) = (&mut self.endpoint, &mut self.woken);
-        let mut turn = Turn { now, endpoint, patience: self.patience, woken };
+        let mut turn = Turn { now, endpoint, woken };
         self.stays.retain_mut(|stay| {
             has_work |= stay.collect(&mut turn);
             if let Some((closing, given_up)) = self.closing.as_mut().zip(stay.outcome()) {

@@ -26,7 +26,7 @@ use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
 use crate::endpoint::{Delivery, Endpoint, Event, Opening, ViewMember};
 use crate::identity::GroupKey;
-use crate::node::limits::INBOX_FRAGMENTS;
+use crate::node::limits::{INBOX_FRAGMENTS, patience};
 use crate::node::{Direct, GivenUp, GroupError, GroupEvent};
 use crate::order::Order;
 
@@ -34,9 +34,14 @@ use crate::order::Order;
 pub(super) struct Turn<'a> {
     pub(super) now: Instant,
     pub(super) endpoint: &'a mut Endpoint,
-    /// Time without progress after which this node gives up.
-    pub(super) patience: Duration,
     pub(super) woken: &'a mut Vec<Waker>,
+}
+
+impl Turn<'_> {
+    /// Time without progress after which this node gives up. It grows on slow links, as the suspicion time does.
+    fn patience(&self) -> Duration {
+        patience(self.endpoint.suspect_after())
+    }
 }
 
 #[derive(Debug)]
@@ -303,15 +308,15 @@ impl Stay {
         let since = *self.blocked_since.get_or_insert(now);
         let is_absent = inbox.readers.is_absent(now, sender, since);
         inbox.is_yielding |= is_absent && self.progress.is_stalled(now);
-        let is_stuck = self.progress.standstill(now).min(now.since(since)) >= turn.patience;
+        let is_stuck = self.progress.standstill(now).min(now.since(since)) >= turn.patience();
         let jam = if is_absent && inbox.is_full() {
             // It is this node's own reader that holds the group up.
-            let is_hopeless = inbox.readers.is_own(sender) || inbox.readers.silence(now) >= turn.patience;
+            let is_hopeless = inbox.readers.is_own(sender) || inbox.readers.silence(now) >= turn.patience();
             is_hopeless.then_some(GroupError::Unread(self.group))
         } else {
             // `Node::send` waits as long as its reader is there, which sees the cause.
             let fails = is_stuck && (is_absent || self.audience.is_some());
-            fails.then_some(GroupError::Stuck { group: self.group, time: turn.patience })
+            fails.then_some(GroupError::Stuck { group: self.group, time: turn.patience() })
         };
         if let Some(error) = jam {
             outbox.jam(error, turn.woken);
@@ -336,7 +341,7 @@ impl Stay {
             Stage::Draining if is_sent && queued + unconfirmed + self.direct.len() == 0 => {
                 GroupError::Left(group)
             }
-            Stage::Draining if self.progress.standstill(now) >= turn.patience => GroupError::Left(group),
+            Stage::Draining if self.progress.standstill(now) >= turn.patience() => GroupError::Left(group),
             Stage::Open | Stage::Draining => match self.stuck_for(turn) {
                 Some(time) => GroupError::Removed { group, time },
                 None => return false,

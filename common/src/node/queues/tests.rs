@@ -1,5 +1,7 @@
 //! Tests the queues in virtual time. Each node has one thread, which is its reader.
 
+use std::time::Duration;
+
 use std::net::SocketAddr;
 use std::task::{Context, Poll};
 
@@ -46,7 +48,7 @@ impl Net {
             let now = Instant::ZERO;
             let mut config = Config::new(format!("user{n}").parse().unwrap(), [n as u8; 32]);
             config.addresses.push(address(n));
-            let mut node = Queues::new(Endpoint::new(config, now), patience(SUSPECT_AFTER));
+            let mut node = Queues::new(Endpoint::new(config, now));
             node.endpoint.add_peer(now, address(0));
             let (outbox, _) = node.open(now, lobby(), Opening::new(order), None).unwrap();
             (node, &*Box::leak(Box::new(outbox)))

@@ -27,6 +27,8 @@ pub(super) struct Protocol {
     pub(super) engine: Engine,
     links: Links,
     wake_at: Instant,
+    /// The leader when the watchers were last woken for that.
+    leader: Option<UserName>,
     pub(super) has_ended: bool,
 }
 
@@ -52,7 +54,13 @@ impl<T> Hub<T> {
         let links = Links::new(group);
         Hub {
             group,
-            protocol: Shared::new(Protocol { engine, links, wake_at: Instant::ZERO, has_ended: false }),
+            protocol: Shared::new(Protocol {
+                engine,
+                links,
+                wake_at: Instant::ZERO,
+                leader: None,
+                has_ended: false,
+            }),
             desk: Shared::new(Desk::new()),
             has_job: Condvar::new(),
             has_write: Condvar::new(),
@@ -139,7 +147,7 @@ impl<T: Send> Tenant for Hub<T> {
 
     fn turn(&self, now: Instant, endpoint: &mut Endpoint, tag: &[u8], woken: &mut Vec<Waker>) {
         let Some(mut protocol) = self.running() else { return };
-        let Protocol { engine, links, wake_at, .. } = &mut *protocol;
+        let Protocol { engine, links, wake_at, leader, .. } = &mut *protocol;
         engine.set_time_of_day(now, self.clock.unix_micros(now));
         let requests = std::mem::take(&mut self.desk.lock().new);
         for request in requests {
@@ -150,6 +158,10 @@ impl<T: Send> Tenant for Hub<T> {
         let mut desk = self.desk.lock();
         while let Some((ticket, outcome)) = engine.poll_outcome() {
             desk.answer(ticket, outcome, woken);
+        }
+        if *leader != engine.leader() {
+            *leader = engine.leader();
+            desk.wake_watchers(woken);
         }
         if *wake_at <= now {
             *wake_at = now + WAKE_EVERY;

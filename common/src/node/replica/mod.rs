@@ -290,6 +290,33 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         })
     }
 
+    /// Waits until the [leader](ReplicaInfo::leader) is another than `known`, and returns it. `None` means that there is none.
+    ///
+    /// Begin with `None`, and pass each result to the next call. It has no time limit. A replica that
+    /// [rests](crate::NodeBuilder::rest_when_idle) stays at rest, and so notices a dead leader within a minute.
+    ///
+    /// The result is this member's knowledge. For a moment, two members may each take themselves for the leader, so let
+    /// commands decide what must happen only once.
+    ///
+    /// # Errors
+    ///
+    /// The reason why the replica has stopped.
+    pub fn leader_changed(
+        &self,
+        known: Option<UserName>,
+    ) -> Call<impl Future<Output = Result<Option<UserName>, ReplicaError>> + Unpin> {
+        let Handle { hub, node, .. } = &*self.0;
+        let watch = Watch::new(&hub.desk);
+        call(move |cx| {
+            check_outside()?;
+            node.poll_fairly(hub.desk.id(), cx, || {
+                watch.renew(cx.waker())?;
+                let leader = hub.protocol.lock().engine.leader();
+                if leader == known { Poll::Pending } else { Poll::Ready(Ok(leader)) }
+            })
+        })
+    }
+
     /// Returns whether a request at this member could succeed now. It notices a partition or hung disks within seconds.
     ///
     /// It never waits. An idle replica tries its disks once a second for as long as some member keeps calling this.

@@ -1,4 +1,4 @@
-//! Calls that wait for a change of the state. They cost nothing until one comes, and leave nothing when they are dropped.
+//! Calls that wait for a change of the state or the leader. They cost nothing until one comes, and leave nothing when they are dropped.
 
 use std::task::Waker;
 

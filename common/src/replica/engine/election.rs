@@ -180,6 +180,8 @@ impl Engine {
             self.local.term += 1;
             self.ballot.cast(self.local.term, self.local.run);
             let time = self.rng.between(2 * HEARTBEAT, 4 * HEARTBEAT) * (1 << self.ballot.failures.min(5));
+            // On slow links, a candidate who gave up before the votes could come would depose each winner.
+            let time = time + self.rng.between(self.quorum_delay() * 2, self.quorum_delay() * 4);
             self.ballot.failures = self.ballot.failures.saturating_add(1);
             let electors = self.peers.0.values().filter_map(|peer| peer.run()).collect();
             self.role = Role::Candidate(Candidacy { mandate, electors, until: self.now + time });
@@ -240,7 +242,7 @@ impl Engine {
         self.ballot.defers_since = Some(defers_since);
         let defers = match mandate {
             // The better one may not reach a quorum.
-            Mandate::Memory => has_better && self.now.since(defers_since) < LATE,
+            Mandate::Memory => has_better && self.now.since(defers_since) < LATE + self.quorum_delay() * 3,
             Mandate::FirstStart | Mandate::Forced(_) => has_better || self.newer_outside().is_some(),
         };
         (!defers).then_some(mandate)

@@ -74,7 +74,8 @@ impl Engine {
         self.local.changes
     }
 
-    pub(super) fn leader(&self) -> Option<UserName> {
+    /// Returns the member that orders the commands.
+    pub fn leader(&self) -> Option<UserName> {
         match &self.role {
             Role::Leader(_) => Some(self.local.me),
             Role::Follower(follower) => Some(follower.leader),

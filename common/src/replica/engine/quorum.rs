@@ -155,6 +155,16 @@ impl Engine {
         self.electorates().all(|voters| voters.count(is_better) >= voters.majority())
     }
 
+    /// Returns the time that the quickest majority of the voters takes to answer this member.
+    pub(super) fn quorum_delay(&self) -> Duration {
+        let voters = self.voters();
+        let in_reach =
+            voters.iter().filter(|&name| name == self.local.me || self.peers.status(name).is_some());
+        let mut delays = Vec::from_iter(in_reach.map(|name| self.peers.delay(name)));
+        delays.sort_unstable();
+        delays.get(voters.majority().saturating_sub(1)).copied().unwrap_or_default()
+    }
+
     /// Returns the voters after a change, if they could go on at once.
     pub(super) fn check_change(&self, change: Change) -> Result<Voters, BadChange> {
         let voters = self.voters().changed(change)?;

@@ -128,6 +128,20 @@ fn a_caller_waits_for_a_change_and_a_read_is_none() {
 }
 
 #[test]
+fn a_caller_waits_for_another_leader() {
+    let [at_ann, at_bob] = nodes().map(|node| start(&node, &["ann"]));
+    let ann = at_bob.leader_changed(None).within(PATIENCE).unwrap();
+    assert_eq!(ann, "ann".parse().ok());
+    text(&at_bob);
+    assert!(matches!(at_bob.leader_changed(ann).within(Duration::ZERO), Err(ReplicaError::TimedOut(_))));
+    thread::scope(|scope| {
+        scope.spawn(|| at_ann.shutdown().wait());
+        assert_eq!(at_bob.leader_changed(ann).within(PATIENCE).unwrap(), None);
+    });
+    assert!(matches!(at_ann.leader_changed(None).within(PATIENCE), Err(ReplicaError::Stopped(_))));
+}
+
+#[test]
 fn a_watcher_is_woken_only_by_a_change_and_a_dropped_one_leaves_nothing() {
     struct Wakes(AtomicUsize);
 

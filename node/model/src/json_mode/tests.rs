@@ -164,6 +164,7 @@ fn every_other_event_has_exactly_its_fields() {
         name,
         reached,
         rtt,
+        loss: None,
         obstacle: None,
         is_verified: false,
         host: None,

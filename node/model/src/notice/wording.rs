@@ -4,7 +4,8 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use decury::base::id::UserName;
+use decury::base::id::{GroupName, UserName};
+use decury::membership::Exclusion;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
@@ -106,6 +107,12 @@ impl Notice {
                  A VPN or tunnel is the usual cause: set its MTU to 1280 or more",
                 names.of(*user)
             ),
+            Notice::KeptOut { group, user, is_own, exclusion } => {
+                kept_out(*group, &names.of(*user).to_string(), *is_own, *exclusion)
+            }
+            Notice::FaultTooSlow { delay, suspect_after, rests } => {
+                fault_too_slow(*delay, *suspect_after, *rests)
+            }
             Notice::NotFound { name, why } => format!(
                 "cannot find the host {name} ({why}); still trying. Check the name and your network \
                  connection"
@@ -258,6 +265,40 @@ fn origin(address: Option<SocketAddr>) -> String {
 
 fn source_of(source: Option<UserName>, names: &Names) -> String {
     source.map_or("your other computer".to_owned(), |user| names.of(user))
+}
+
+fn kept_out(group: GroupName, user: &str, is_own: bool, exclusion: Exclusion) -> String {
+    let who = if is_own { "you are".to_owned() } else { format!("{user} is") };
+    let why = match exclusion {
+        Exclusion::Slow(trip) => format!(
+            "an answer from {user} takes {:.1} s, and everyone would have to wait that long. To allow it, all \
+             members start with --suspect-after {}s",
+            trip.as_secs_f64(),
+            Exclusion::suspect_after_for(trip).as_secs()
+        ),
+        Exclusion::Lossy(percent) => format!(
+            "the connection to {user} loses {percent}% of its packets, which would hold everyone up. That ends by \
+             itself when the connection is good again; a cable or a place nearer to the Wi-Fi may help"
+        ),
+        Exclusion::Unsteady(wait) => format!(
+            "the connection to {user} keeps failing, which would hold everyone up. That ends by itself when it has \
+             been good for {} s",
+            wait.as_secs()
+        ),
+    };
+    format!("{who} kept out of #{group}: {why}")
+}
+
+fn fault_too_slow(delay: Duration, suspect_after: Duration, rests: bool) -> String {
+    let outcome = match rests {
+        true => "or the group splits until it has adapted",
+        false => "or members who reach each other quickly go on without the slow one",
+    };
+    format!(
+        "a delay of {delay:?} is more than the suspicion time of {suspect_after:?} allows: messages take a relay \
+         if there is one, {outcome}. To see the delay, all members start with --suspect-after {}s",
+        Exclusion::suspect_after_for(delay * 2).as_secs()
+    )
 }
 
 #[cfg(test)]

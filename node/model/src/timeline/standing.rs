@@ -137,6 +137,7 @@ pub fn lasts(notice: &Notice) -> bool {
             | Notice::Alone { .. }
             | Notice::InvitationPending { .. }
             | Notice::Unreachable { .. }
+            | Notice::KeptOut { .. }
             | Notice::MergeRefused { .. }
             | Notice::NameConflict { .. }
             | Notice::OrderConflict { .. }
@@ -158,7 +159,7 @@ impl StandingNotice {
                     Notice::PeerSilent { .. } | Notice::NoLocalPeers { .. } => has_others && has_grown,
                     _ if self.notice.group() != Some(*group) => false,
                     Notice::PeerSuspected { user, .. } => !has(user),
-                    Notice::Unreachable { user, .. } => has(user),
+                    Notice::Unreachable { user, .. } | Notice::KeptOut { user, .. } => has(user),
                     Notice::Alone { .. }
                     | Notice::InvitationPending { .. }
                     | Notice::Membership(MembershipNotice::PlaceTaken(_))

@@ -410,6 +410,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
         name: name(of),
         reached,
         rtt,
+        loss: None,
         obstacle: None,
         is_verified: false,
         host: None,

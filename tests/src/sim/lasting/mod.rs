@@ -9,7 +9,7 @@ mod waits;
 
 use std::time::Duration;
 
-use decury::base::id::GroupName;
+use decury::base::id::{GroupName, UserName};
 use decury::base::limits::{MEMBERS_MAX, SUSPECT_AFTER};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
@@ -17,10 +17,10 @@ use decury::order::Order;
 use serde::{Deserialize, Serialize};
 
 use super::checks::Violation;
-use super::host_event::{HistoryRecord, HostEvent};
+use super::host_event::{HistoryRecord, HostEvent, Noticed};
 use super::members::Stay;
 use super::network::Hosts;
-use super::plan::Plan;
+use super::plan::{Plan, Step};
 use super::run::{CONVERGE_WITHIN, DELIVER_WITHIN};
 use super::{HostId, World};
 use ailment::{Ailment, BadLink, Defect, longest_path};
@@ -30,12 +30,16 @@ use waits::Waits;
 const TALK_EVERY: Duration = Duration::from_millis(250);
 /// Time without faults before the ailment, so that nothing of the ordinary run is remembered.
 const CALM: Duration = Duration::from_secs(65);
+/// The same if no one has to be taken back in time, so that only the links' probation matters.
+const LINKS_CALM: Duration = Duration::from_secs(15);
 /// The same if nodes rest. They measure their links rarely.
-const RESTING_CALM: Duration = Duration::from_secs(300);
+const RESTING_CALM: Duration = Duration::from_secs(150);
 /// The trips from one member to another that a message needs at most, which it does in `safe`.
 const TRIPS: u32 = 5;
 /// Time that a message or a view change may take besides its trips.
 const SLACK: Duration = Duration::from_millis(300);
+/// Time within which a message gets around a narrow link. Only its own repetitions can show that the link is narrow.
+const NARROW_WITHIN: Duration = Duration::from_secs(10);
 /// Time within which all are in one view again, with all messages, once the fault has ended.
 const BACK_WITHIN: Duration = Duration::from_secs(60);
 
@@ -54,9 +58,14 @@ pub struct Lasting {
 /// Draws the plan of a seed, with a fault that stays.
 pub fn plan(seed: u64) -> Plan {
     let mut rng = Rng::from_seed(seed ^ 0x6c61_7374_696e_6700);
+    // The cost of a run grows with the square of its hosts, and sessions cost ten times as much as endpoints.
+    let hosts_max = if rng.chance(1, 5) { MEMBERS_MAX } else { 5 };
+    let has_sessions = rng.chance(1, 16);
     let mut plan = loop {
         let plan = Plan::from_seed(rng.bits());
-        if (3..=MEMBERS_MAX).contains(&plan.hosts.len()) {
+        // After a forger, the checks know nothing of the earlier messages that a restarted host gets.
+        let has_forger = plan.steps.iter().any(|(_, step)| matches!(step, Step::Forge(..)));
+        if (3..=hosts_max).contains(&plan.hosts.len()) && plan.sessions == has_sessions && !has_forger {
             break plan;
         }
     };
@@ -68,9 +77,16 @@ pub fn plan(seed: u64) -> Plan {
         }
     }
     let ailment = Ailment::draw(&mut rng, plan.hosts.len(), !plan.sessions);
-    let length = Duration::from_secs(if rng.chance(1, 8) { 600 } else { 90 });
+    let length = Duration::from_secs(if rng.chance(1, 20) { 600 } else { 40 });
     plan.lasting = Some(Lasting { ailment, length });
     plan
+}
+
+/// Whether only the promises about messages, and that of the return, hold while the plan's fault lasts.
+///
+/// Promised: "Older releases lack some of them."
+pub(super) fn is_excused(plan: &Plan) -> bool {
+    plan.lasting.is_some() && plan.hosts.iter().any(|habits| habits.is_of_first_release)
 }
 
 /// Runs the phase in a world that has converged.
@@ -102,7 +118,11 @@ impl Phase<'_> {
     fn all(&mut self) -> Result<(), Broken> {
         self.gather();
         self.world.converge(self.group, CONVERGE_WITHIN);
-        self.world.run_for(if self.plan.has_rest() { RESTING_CALM } else { CALM });
+        self.world.run_for(match self.lasting.ailment {
+            _ if self.plan.has_rest() => RESTING_CALM,
+            Ailment::AllSlow { .. } | Ailment::Pause { .. } => CALM,
+            Ailment::Links(_) | Ailment::Member(..) => LINKS_CALM,
+        });
         self.world.history.keep();
         self.began = self.world.now();
         for rule in self.lasting.ailment.rules(Hosts::of(&self.healthy)) {
@@ -114,8 +134,7 @@ impl Phase<'_> {
             Ailment::Member(host, _, defect) => self.bad_member(host, defect),
             Ailment::Pause { host, length, calm, victim } => self.pause_and_crash(host, length, calm, victim),
         };
-        // Promised: "[Older releases](reference/versions.md#older-releases) lack some of them."
-        if self.plan.hosts.iter().all(|habits| !habits.is_of_first_release) {
+        if !is_excused(self.plan) {
             verdict?;
         }
         self.recover()
@@ -146,13 +165,16 @@ impl Phase<'_> {
     fn bad_links(&mut self, links: &[BadLink]) -> Result<(), Broken> {
         self.talk(self.lasting.length);
         self.keeps_view(self.began)?;
+        self.keeps_no_one_out()?;
         let hops = longest_path(self.healthy.len(), links).unwrap_or_default();
         // A delay that the suspicion time allows need not be avoided.
         let allowed = delays(links).filter(|&delay| delay < SUSPECT_AFTER).sum::<Duration>();
         let usual = self.latency(self.hop() * hops + allowed);
-        // The other defects show only in the course of time.
+        // The other defects show only in the course of time, and a resting member finds even a dead link only by using it.
         let is_obvious = |link: &BadLink| matches!(link.defect, Defect::Slow(_) | Defect::Lossy(90..));
-        if links.iter().all(is_obvious) {
+        if links.iter().any(|link| link.defect == Defect::Narrow) {
+            self.delivers_within(NARROW_WITHIN + usual, self.began)
+        } else if links.iter().all(is_obvious) && !self.plan.has_rest() {
             self.delivers_within(usual, self.began + SUSPECT_AFTER)
         } else {
             self.waits_rarely(usual)
@@ -176,6 +198,7 @@ impl Phase<'_> {
         let caught_up_at = self.world.now();
         self.talk(self.lasting.length);
         self.keeps_view(formed_at)?;
+        self.keeps_no_one_out()?;
         self.delivers_within(self.latency(trip), caught_up_at)
     }
 
@@ -187,7 +210,17 @@ impl Phase<'_> {
             // Promised: "In idle mode, a slow member stays, and the group goes at his pace."
             return self.delivers_within(self.latency(delay) * 2, self.began + self.lasting.length / 2);
         }
-        if matches!(self.order, Order::Fifo | Order::Causal) {
+        let is_ordered = matches!(self.order, Order::Total | Order::Safe);
+        match defect {
+            Defect::Slow(_) => self.tells_why(host)?,
+            Defect::Lossy(_) | Defect::Flapping(_) if is_ordered => self.tells_why(host)?,
+            // The notice of a narrow path names no group.
+            Defect::Lossy(_) | Defect::Flapping(_) | Defect::Narrow => {}
+        }
+        if defect == Defect::Narrow {
+            return self.delivers_within(NARROW_WITHIN, self.began);
+        }
+        if !is_ordered {
             // He may come and go.
             return self.delivers_within(SUSPECT_AFTER * 5, self.began);
         }
@@ -221,15 +254,32 @@ impl Phase<'_> {
         }
         self.world.heal();
         self.gather();
-        let healed_at = self.world.now();
+        let (healed_at, missed) = (self.world.now(), self.waits().messages());
         if self.world.converge(self.group, CONVERGE_WITHIN) {
+            // Each member delivers this only after all that he has missed.
+            self.talk(TALK_EVERY);
             self.world.settle(DELIVER_WITHIN);
         }
         let took = self.world.now().since(healed_at);
         if took > BACK_WITHIN {
             return Err(("back within a minute", format!("all were back only after {took:?}")));
         }
-        Ok(())
+        let Ailment::Member(host, ..) = self.lasting.ailment else { return Ok(()) };
+        match waits::count_arrivals(self.records(), host, &missed) {
+            count if count == missed.len() || self.has_gap(host) => Ok(()),
+            count => {
+                Err(("back within a minute", format!("{host} has {count} of {} messages", missed.len())))
+            }
+        }
+    }
+
+    /// Whether a host has reported a gap in a view that did not last.
+    ///
+    /// Promised: "They arise if no reachable member has the messages, or if the group splits during the transfer."
+    fn has_gap(&self, host: HostId) -> bool {
+        let mut records = self.records().iter().filter(|record| record.host == host);
+        records.any(|record| matches!(record.event, HostEvent::Gap { .. }))
+            && records.any(|record| matches!(record.event, HostEvent::View { .. }))
     }
 
     /// Returns the longest time of a datagram over one good link.
@@ -240,7 +290,9 @@ impl Phase<'_> {
 
     /// Returns the longest time until all have a message, given that from one member to another.
     fn latency(&self, trip: Duration) -> Duration {
-        trip * TRIPS + SLACK
+        // A resting member learns what third ones hold only by asking them.
+        let trips = if self.plan.has_rest() { TRIPS + 2 } else { TRIPS };
+        trip * trips + SLACK
     }
 
     fn records(&self) -> &[HistoryRecord] {
@@ -274,6 +326,35 @@ impl Phase<'_> {
         let views = Vec::from_iter(self.records().iter().filter(is_view));
         let Some(first) = views.first() else { return Ok(()) };
         Err(("views settle", format!("{} views were reported, the first at {}", views.len(), first.at)))
+    }
+
+    /// Returns the hosts' notices that someone is kept out, each with the other user, unless it is the host's own.
+    fn exclusions(&self) -> impl Iterator<Item = (HostId, Option<UserName>)> {
+        self.records().iter().filter_map(|record| match record.event {
+            HostEvent::Noticed { group, notice: Noticed::KeptOut(user), .. } if group == self.group => {
+                Some((record.host, user))
+            }
+            _ => None,
+        })
+    }
+
+    fn keeps_no_one_out(&self) -> Result<(), Broken> {
+        let Some((host, user)) = self.exclusions().next() else { return Ok(()) };
+        Err(("told why", format!("{host} says that {user:?} is kept out")))
+    }
+
+    /// Checks that a member and all others are told that he is kept out, and no more often than he has been in their view.
+    fn tells_why(&self, outsider: HostId) -> Result<(), Broken> {
+        for host in self.healthy.iter().copied().chain([outsider]) {
+            let expected = if host == outsider { None } else { outsider.to_string().parse().ok() };
+            let told = self.exclusions().filter(|&told| told == (host, expected)).count();
+            let is_view = |record: &&HistoryRecord| matches!(record.event, HostEvent::View { .. });
+            let views = self.records().iter().filter(|record| record.host == host).filter(is_view).count();
+            if !(1..=views.div_ceil(2)).contains(&told) {
+                return Err(("told why", format!("{host} is told {told} times in {views} views")));
+            }
+        }
+        Ok(())
     }
 
     fn delivers_within(&self, limit: Duration, since: Instant) -> Result<(), Broken> {

@@ -1,6 +1,6 @@
 //! How long the healthy members have waited for each other's messages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::id::MessageId;
@@ -12,6 +12,7 @@ use crate::sim::host_event::{HistoryRecord, HostEvent};
 /// The time from the sending of a message until the last healthy member had it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Wait {
+    pub(super) message: MessageId,
     pub(super) from: Instant,
     pub(super) until: Instant,
 }
@@ -42,9 +43,13 @@ impl Waits {
         }
         let wait = |(id, from)| {
             let complete = arrivals.get(&id).filter(|times| times.len() == healthy.len());
-            Wait { from, until: complete.and_then(|times| times.last().copied()).unwrap_or(now) }
+            Wait { message: id, from, until: complete.and_then(|times| times.last().copied()).unwrap_or(now) }
         };
         Waits(sent.into_iter().map(wait).collect())
+    }
+
+    pub(super) fn messages(&self) -> BTreeSet<MessageId> {
+        self.0.iter().map(|wait| wait.message).collect()
     }
 
     /// Returns the longest wait for a message that was sent at `since` or later.
@@ -64,15 +69,34 @@ impl Waits {
     }
 }
 
+/// Returns how many of these messages a host has got, live or by catching up.
+pub(super) fn count_arrivals(
+    records: &[HistoryRecord],
+    host: HostId,
+    messages: &BTreeSet<MessageId>,
+) -> usize {
+    let is_one = |record: &&HistoryRecord| match &record.event {
+        HostEvent::Delivered { delivery, .. } | HostEvent::CaughtUp { delivery, .. } => {
+            record.host == host && messages.contains(&delivery.id)
+        }
+        _ => false,
+    };
+    records.iter().filter(is_one).count()
+}
+
 #[cfg(test)]
 mod tests {
+    use decury::base::id::{Incarnation, MemberId};
+
     use super::*;
 
     #[test]
     fn waits_that_overlap_count_once_and_usual_ones_not_at_all() {
         let at = |seconds| Instant::ZERO + Duration::from_secs(seconds);
+        let message = MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count: 1 };
         let waits = [(0, 4), (1, 3), (2, 6), (7, 8), (10, 12)];
-        let waits = Waits(waits.map(|(from, until)| Wait { from: at(from), until: at(until) }).to_vec());
+        let waits =
+            Waits(waits.map(|(from, until)| Wait { message, from: at(from), until: at(until) }).to_vec());
         assert_eq!(waits.total(Duration::from_secs(1)), Duration::from_secs(8));
         assert_eq!(waits.longest(at(3)).map(Wait::length), Some(Duration::from_secs(2)));
     }

@@ -17,10 +17,20 @@ use crate::sim::{HostId, World};
 /// Time within which each healthy voter gets a result, besides the delays of the links.
 const PROGRESS_WITHIN: Duration = Duration::from_secs(10);
 /// How often it must do so.
-const ROUNDS: usize = 6;
+const ROUNDS: usize = 4;
 
 /// Runs the fault and the workload of a seed.
 pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
+    run_with(seed, is_printed, |rng, leader, hosts| match rng.chance(1, 2) {
+        true => Ailment::of_member(rng, leader),
+        false => Ailment::draw(rng, hosts, false),
+    })
+}
+
+/// Chooses the fault, given the leader and the number of hosts.
+type Choice = fn(&mut Rng, HostId, usize) -> Ailment;
+
+fn run_with(seed: u64, is_printed: bool, choice: Choice) -> (RunOutcome, Reached) {
     let (mut world, journal) = (World::new(seed), Rc::default());
     if is_printed {
         world.trace(0, true);
@@ -45,24 +55,21 @@ pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
     world.is_sealed = true;
     let (outcome, _) = conduct_with(world, |world| {
         let mut run = ReplicaRun::new(setup, rng, world, Rc::clone(&journal));
-        let verdict = run.endure();
+        let verdict = run.endure(choice);
         run.report(verdict);
     });
     super::conclude(outcome, &journal)
 }
 
 impl ReplicaRun<'_> {
-    fn endure(&mut self) -> Result<(), Broken> {
+    fn endure(&mut self, choice: Choice) -> Result<(), Broken> {
         self.start_all();
         self.wait("all commit", |all| {
             all.leader().is_some() && all.standings.values().all(|it| it.successes > 0)
         })?;
         let mut healthy = Vec::from_iter(self.world.hosts());
         let leader = self.journal.borrow().leader().unwrap_or(HostId(0));
-        let ailment = match self.rng.chance(1, 2) {
-            true => Ailment::of_member(&mut self.rng, leader),
-            false => Ailment::draw(&mut self.rng, healthy.len(), false),
-        };
+        let ailment = choice(&mut self.rng, leader, healthy.len());
         let rules = ailment.rules(Hosts::of(&healthy));
         let mut within = PROGRESS_WITHIN;
         match ailment {
@@ -97,5 +104,19 @@ impl ReplicaRun<'_> {
         }
         self.world.heal();
         self.converge()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::lasting::ailment::Direction;
+
+    #[test]
+    #[ignore = "slow: .ci/run"]
+    fn a_leader_behind_a_narrow_path_is_replaced() {
+        let (outcome, _) =
+            run_with(88, false, |_, leader, _| Ailment::Member(leader, Direction::Both, Defect::Narrow));
+        assert_eq!(outcome.violation, None);
     }
 }

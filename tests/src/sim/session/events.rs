@@ -165,6 +165,9 @@ impl SessionHost {
             Notice::Unreachable { group, user, .. } => {
                 self.noticed(group, Noticed::Unreachable(user), context);
             }
+            Notice::KeptOut { group, user, is_own, .. } => {
+                self.noticed(group, Noticed::KeptOut((!is_own).then_some(user)), context);
+            }
             Notice::WaitingFor { group, user } => self.noticed(group, Noticed::WaitingFor(user), context),
             _ => {}
         }

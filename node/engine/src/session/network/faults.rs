@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use decury::base::address::outside_node;
 use decury::base::id::{Incarnation, UserName};
@@ -18,7 +19,8 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::fault::Fate;
 use decury::machine::Wakeup;
-use decury_model::{ErrorCode, FaultChange, FaultRule, FaultSource, SessionEvent};
+use decury::mesh::longest_trip;
+use decury_model::{ErrorCode, FaultChange, FaultRule, FaultSource, Notice, SessionEvent};
 
 use crate::session::context::{Core, Part};
 
@@ -57,6 +59,7 @@ impl FaultInjector {
 
     /// Changes the rules as the user asks, and lists those in force.
     pub(crate) fn change(&mut self, core: &mut Core, re: Option<u64>, change: Option<FaultChange>) {
+        let delay = self.longest_delay();
         match change {
             Some(FaultChange::Add(rule)) if !self.add(rule) => {
                 let text = format!("too many faults (limit: {RULES_MAX}); remove them with !fault clear");
@@ -66,6 +69,26 @@ impl FaultInjector {
             Some(FaultChange::Add(_)) | None => {}
         }
         core.emit(SessionEvent::Faults { re, rules: self.rules.clone() });
+        if self.longest_delay() > delay {
+            self.warn_of_delay(core);
+        }
+    }
+
+    /// Returns the longest delay of any sender's datagrams. Rules for all senders add to those for one.
+    fn longest_delay(&self) -> Duration {
+        let delay_of = |source: Option<FaultSource>| -> Duration {
+            let rules = self.rules.iter().filter(|rule| rule.from().is_none() || rule.from() == source);
+            rules.map(FaultRule::longest_delay).sum()
+        };
+        self.rules.iter().map(|rule| delay_of(rule.from())).max().unwrap_or_default()
+    }
+
+    /// Tells the user if the mesh will not put up with the delay, because the experiment would then show something else.
+    fn warn_of_delay(&self, core: &mut Core) {
+        let (delay, suspect_after) = (self.longest_delay(), core.config.suspect_after);
+        if delay > longest_trip(suspect_after) {
+            core.notice(None, Notice::FaultTooSlow { delay, suspect_after, rests: core.config.rests });
+        }
     }
 
     /// Adds a rule. Returns false if there are too many.
@@ -174,6 +197,7 @@ impl Part for FaultInjector {
     fn announce(&mut self, core: &mut Core) {
         if !self.rules.is_empty() {
             core.emit(SessionEvent::Faults { re: None, rules: self.rules.clone() });
+            self.warn_of_delay(core);
         }
     }
 
@@ -184,8 +208,6 @@ impl Part for FaultInjector {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     const NOW: Instant = Instant::from_micros(1_000_000);

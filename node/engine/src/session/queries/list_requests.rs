@@ -128,11 +128,12 @@ pub(crate) fn own_members(
         core.host_name(member.id.incarnation)
     };
     let by_multicast = core.endpoint.reached_by_multicast(group);
-    let summary = |MemberStatus { name, reached, rtt, .. }: MemberStatus| MemberSummary {
+    let summary = |MemberStatus { id, name, reached, rtt }: MemberStatus| MemberSummary {
         name,
         reached,
         has_multicast: by_multicast.contains(&name),
         rtt,
+        loss: core.endpoint.loss(id.incarnation).filter(|&percent| percent > 0),
         obstacle: None,
         is_verified: users.is_verified(name),
         host: host_of(name),

@@ -1,9 +1,9 @@
 //! The one loop that does all follow-up work.
 
 use decury::base::address::outside_address;
+use decury_model::Chat;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::{Chat, Notice};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
@@ -25,8 +25,9 @@ impl Session {
                 self.core.push(Effect::ShareFacts);
             } else if self.core.endpoint.take_peers_changed() {
                 self.handle_peer_changes();
-            } else if let Some(user) = self.core.endpoint.poll_narrow_path() {
-                self.core.notice(None, Notice::NarrowPath { user });
+            } else if let Some(link) = self.core.endpoint.poll_bad_link() {
+                log::info!("{link}");
+                self.core.notice(None, link);
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
                 self.handle_arrival(outside_address(from), &mut datagram.to_vec());
             } else if !self.advance() {

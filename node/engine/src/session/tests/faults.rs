@@ -38,6 +38,35 @@ fn faults_are_shown_added_and_cleared() {
 }
 
 #[test]
+fn delays_that_add_up_to_more_than_the_suspicion_time_allows_get_a_warning() {
+    let mut world = SessionWorld::with(&["ann"]);
+    let mut warnings_after = |line| {
+        world.answer(0, line);
+        world.pass(SECOND);
+        world.nodes[0].events.iter().filter(|event| is_notice(event, "fault_too_slow")).count()
+    };
+    let lines =
+        ["!fault from=bob,delay=1s", "!fault from=cid,delay=1s", "!fault delay=600ms", "!fault loss=0.1"];
+    assert_eq!(lines.map(&mut warnings_after), [0, 0, 1, 1]);
+}
+
+#[test]
+fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    for node in 0..2 {
+        world.join(node, "!j lobby");
+    }
+    world.answer(1, "!fault loss=0.3");
+    // Resting nodes have only their keepalives to count.
+    world.pass(600 * SECOND);
+    for node in 0..2 {
+        let SessionEvent::Members { members, .. } = world.answer(node, "!lm") else { panic!() };
+        let losses = Vec::from_iter(members.iter().filter_map(|member| member.loss));
+        assert!(matches!(losses[..], [5..=60]), "{members:?}");
+    }
+}
+
+#[test]
 fn configured_faults_are_reported_when_the_session_is_ready() {
     let mut world = SessionWorld::with(&[]);
     let ann = world.add_in_lab("ann", true, &["from=bob,delay=5s"]);

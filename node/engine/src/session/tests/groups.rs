@@ -170,6 +170,7 @@ fn a_group_that_one_is_not_in_is_known_or_not() {
         name: "ann".parse().unwrap(),
         reached: Reached::No,
         rtt: None,
+        loss: None,
         obstacle: None,
         is_verified: false,
         host: None,

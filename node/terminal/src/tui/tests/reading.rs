@@ -265,6 +265,7 @@ fn a_visitor_is_shown_with_the_host() {
         name: user("cleo"),
         reached: decury::endpoint::Reached::Direct,
         rtt: None,
+        loss: None,
         obstacle: None,
         is_verified: false,
         host: Some(user("bob")),

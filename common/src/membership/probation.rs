@@ -1,0 +1,164 @@
+//! Protects the well-connected members of a `total` or `safe` group from one whose links are bad.
+//!
+//! In these orders every message waits for every member. One who loses nine datagrams in ten is seldom silent for the whole
+//! suspicion time, and would hold the others up without end. So he is left out once they have waited for him that long. He
+//! returns when good links have led to him for a while, which doubles each time that he drops out (Suresh et al., *Stable and
+//! consistent membership at scale with Rapid*, 2018).
+//!
+//! Only a member that is well connected with another one does any of this. If all links are bad, there is no one to protect.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::{Context, Membership, View};
+use crate::base::id::{Incarnation, MemberId, UserName};
+use crate::base::limits::MEMBERS_MAX;
+use crate::base::logging;
+use crate::base::time::Instant;
+use crate::mesh::{Mesh, Slowness};
+use crate::order::Order;
+use crate::wire::membership::Prepare;
+
+/// Number of suspicion times for which a reason must hold before it is reported. A merge takes less.
+const REPORTED_AFTER: u32 = 2;
+/// The least percentage of loss that is reported as a reason.
+const REPORTED_LOSS: u8 = 20;
+
+/// The reason why two nodes of a group that hear each other are not in one view.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exclusion {
+    /// The round trip takes this long, which the suspicion time does not allow.
+    Slow(Duration),
+    /// The link keeps failing, and has lost this percentage of the recent heartbeats.
+    Lossy(u8),
+    /// The link is good at present, but has failed so often that it must stay good for this long.
+    Unsteady(Duration),
+}
+
+impl Exclusion {
+    /// Returns a suspicion time, in whole seconds, that allows a round trip with time to spare.
+    pub fn suspect_after_for(round_trip: Duration) -> Duration {
+        Duration::from_secs((round_trip.as_secs_f64() * 2.0).round().max(1.0) as u64)
+    }
+}
+
+/// A node that is kept out of this node's view, or that keeps this node out of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KeptOut {
+    /// The other node.
+    pub node: Incarnation,
+    /// Its user, if it has been a member.
+    pub name: Option<UserName>,
+    /// Whether it is this node that is kept out.
+    pub is_own: bool,
+    /// The reason.
+    pub exclusion: Exclusion,
+}
+
+/// The reports about nodes that are kept out.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Exclusions {
+    /// The nodes outside of the view that have had a reason, and since when.
+    since: BTreeMap<Incarnation, Instant>,
+    /// The reports that hold, so that none is made twice.
+    made: Vec<KeptOut>,
+    unread: Vec<KeptOut>,
+}
+
+impl Membership {
+    /// Decides whether this node keeps badly connected ones out.
+    pub(super) fn update_guard(&mut self, mesh: &Mesh) {
+        self.roster.is_guarding =
+            self.is_ordered() && self.peers.iter().any(|&node| mesh.well_since(node).is_some());
+    }
+
+    fn is_ordered(&self) -> bool {
+        matches!(self.order, Order::Total | Order::Safe)
+    }
+
+    /// Handles that the group has waited for this member since this time.
+    pub fn handle_wait(&mut self, now: Instant, mesh: &Mesh, member: MemberId, since: Instant) {
+        let node = member.incarnation;
+        let is_overdue = now.since(since) >= mesh.suspect_after_of(node);
+        // The leader sees for itself who is suspected.
+        let is_to_blame = mesh.is_failing(node) && !mesh.suspects(node);
+        if self.roster.is_guarding && is_overdue && is_to_blame && !self.silent.contains(&member) {
+            logging::debug!("giving up on {node}, whose bad links hold the group up");
+            self.silent.insert(member);
+            self.is_urgent = true;
+            self.check_by(now, "membership: leave out a member with bad links");
+        }
+    }
+
+    /// Whether to refuse a change because its coordinator is badly connected.
+    ///
+    /// He suspects others only because of his own links, and must neither part them nor let himself in.
+    pub(super) fn distrusts(&self, cx: &Context<'_>, prepare: &Prepare) -> bool {
+        let coordinator = prepare.attempt.coordinator;
+        let Some(view) = &self.view else { return false };
+        if !view.contains(coordinator) {
+            return self.roster.is_on_probation(cx.now, cx.mesh, coordinator.incarnation);
+        }
+        let is_well = |member: MemberId| cx.mesh.well_since(member.incarnation).is_some();
+        let is_left_out = |member: MemberId| prepare.participants.iter().all(|other| other.id != member);
+        let is_wronged = |it: MemberId| is_well(it) && is_left_out(it) && self.is_present(cx, view, it);
+        coordinator != self.me.id
+            && !is_well(coordinator)
+            && view.members.iter().any(|member| is_wronged(member.id))
+    }
+
+    /// Reports the nodes that are kept out, each once until it is in the view again.
+    pub(super) fn report_exclusions(&mut self, cx: &Context<'_>, view: &View) {
+        let is_outside = |node| self.peers.contains(&node) && view.rank_of_node(node).is_none();
+        self.exclusions.made.retain(|report| is_outside(report.node));
+        self.exclusions.since.retain(|&node, _| is_outside(node));
+        if self.peers.len() < view.members.len() {
+            return;
+        }
+        let outside = self.peers.iter().copied().filter(|&node| is_outside(node));
+        for node in Vec::from_iter(outside) {
+            let Some(report) = self.exclusion_of(cx, node) else {
+                self.exclusions.since.remove(&node);
+                continue;
+            };
+            let Exclusions { since, made, unread } = &mut self.exclusions;
+            let suspect_after = cx.mesh.suspect_after_of(node);
+            // A node that is silent may just have crashed.
+            if cx.mesh.heard_at(node).is_none_or(|at| cx.now.since(at) >= suspect_after / 2) {
+                continue;
+            }
+            let has_lasted =
+                cx.now.since(*since.entry(node).or_insert(cx.now)) >= cx.mesh.configured() * REPORTED_AFTER;
+            // One who is kept out by all is told so once.
+            let is_known = made.iter().any(|known| known.node == node || known.is_own && report.is_own);
+            if has_lasted && !is_known && unread.len() < MEMBERS_MAX {
+                made.push(report);
+                unread.push(report);
+            }
+        }
+    }
+
+    fn exclusion_of(&self, cx: &Context<'_>, node: Incarnation) -> Option<KeptOut> {
+        let name = self.roster.contact_name(node);
+        if let Some(Slowness { round_trip, is_own }) = cx.mesh.slowness(node) {
+            return Some(KeptOut { node, name, is_own, exclusion: Exclusion::Slow(round_trip) });
+        }
+        // Both ends count the same dropouts, so the one who is kept out knows how long the others make him wait.
+        let wait = self.roster.probation(node).filter(|_| self.is_ordered())?;
+        let is_own = !self.roster.is_guarding;
+        if is_own && !cx.mesh.has_good_neighbour(node) {
+            return None;
+        }
+        let exclusion = match cx.mesh.well_since(node) {
+            None => Exclusion::Lossy(cx.mesh.loss(cx.now, node).filter(|&loss| loss >= REPORTED_LOSS)?),
+            Some(since) if cx.now < since + wait => Exclusion::Unsteady(wait),
+            Some(_) => return None,
+        };
+        Some(KeptOut { node, name, is_own, exclusion })
+    }
+
+    /// Returns the next report about a node that is kept out.
+    pub fn poll_kept_out(&mut self) -> Option<KeptOut> {
+        self.exclusions.unread.pop()
+    }
+}

@@ -1,0 +1,191 @@
+//! What the two ends of a link tell each other about it, and what follows for the layers above.
+//!
+//! The receiver judges each direction, because only it sees what arrives and when. Reports are about the link between the two
+//! nodes alone, and set no timer. So a false one can only make its own sender look badly connected.
+
+use std::time::Duration;
+
+use super::Mesh;
+use super::peer::Peer;
+use super::record::Record;
+use crate::base::id::Incarnation;
+use crate::base::time::Instant;
+use crate::wire::mesh::{Echo, LinkReport};
+
+/// Number of suspicion times within which two lapses of a link make it poor.
+const LAPSES_ADD_UP: u32 = 4;
+/// The percentage of loss from which a peer's report shows that the link to it is bad.
+const REPORTED_LOSSY: u8 = 25;
+
+/// The reports of this node and of a peer.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Reports {
+    /// The number of this node's rounds on the direct link.
+    round: u16,
+    /// How far the numbers of heartbeats were ahead of that, when a heartbeat last had a report.
+    reported_lead: Option<u16>,
+    /// The peer's newest report.
+    theirs: LinkReport,
+}
+
+impl Reports {
+    pub(super) fn begin_round(&mut self) {
+        self.round = self.round.wrapping_add(1);
+    }
+}
+
+/// A round trip that is too long for a suspicion time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Slowness {
+    /// The slowest recent round trip.
+    pub round_trip: Duration,
+    /// Whether only the peer's suspicion time is too short for it.
+    pub is_own: bool,
+}
+
+impl Peer {
+    /// Returns this node's report, without an echo.
+    pub(super) fn report(&self, now: Instant) -> LinkReport {
+        let loss = self.inward_loss(now).unwrap_or(0);
+        LinkReport { round: self.reports.round, echo: None, loss, is_too_slow: self.is_too_slow() }
+    }
+
+    /// Returns the percentage of its recent rounds that were lost. On a link that is down, each heartbeat's time counts as one.
+    fn inward_loss(&self, now: Instant) -> Option<u8> {
+        let record = self.link.record.as_ref()?;
+        if self.link.is_up() {
+            return Some(record.loss(0));
+        }
+        let silence = now.since(self.link.heard_at().unwrap_or(self.wanted_at));
+        Some(record.loss(silence.div_duration_f32(self.timing.pace()) as u32))
+    }
+
+    /// Returns the report for the heartbeat that was made last, unless the peer can do without.
+    pub(super) fn report_with_heartbeat(&mut self, now: Instant) -> Option<LinkReport> {
+        self.link.record.as_ref()?;
+        let report = self.report(now);
+        let mut is_due = report.loss > 0 || report.is_too_slow;
+        if self.is_direct() {
+            let lead = Some((self.sent.newest() as u16).wrapping_sub(report.round));
+            is_due |= lead != self.reports.reported_lead;
+            self.reports.reported_lead = lead;
+        }
+        is_due.then_some(report)
+    }
+
+    /// Handles the report of a heartbeat with this number, or that it has none.
+    pub(super) fn handle_report(&mut self, now: Instant, number: u64, report: Option<LinkReport>) {
+        if self.is_newest(now, number) {
+            self.reports.theirs = report.unwrap_or_default();
+        }
+    }
+
+    /// Adds a heartbeat or ping that has come directly to the link's record. Call this before the link handles it.
+    pub(super) fn judge_link(
+        &mut self,
+        now: Instant,
+        number: u64,
+        report: Option<LinkReport>,
+        echo: Option<Echo>,
+    ) {
+        let is_late = echo.and_then(|echo| self.is_late(now, echo));
+        let memory = self.lapse_memory();
+        if let (Some(is_late), Some(record)) = (is_late, &mut self.link.record) {
+            record.handle_trip(now, is_late, memory);
+        }
+        self.link.count_round(now, self.timing.pace(), number, report.map(|report| report.round));
+        // Long round trips and losses together are the signs of a full queue. A detour would only add to it.
+        if let (true, Some(record)) = (self.timing.is_stretched(), &mut self.link.record) {
+            record.pardon();
+        }
+    }
+
+    /// Whether the round trip of an echo that has come directly is too long. `None` if it measures nothing.
+    fn is_late(&self, now: Instant, echo: Echo) -> Option<bool> {
+        let Some(sent) = self.sent.get(echo.number) else {
+            // Its heartbeat is forgotten if many later ones have an echo.
+            return self.sent.is_forgotten(echo.number).then_some(true);
+        };
+        let trip = sent.least_trip(now, Duration::from_micros(u64::from(echo.held_us)));
+        let limit = self.timing.longest_trip();
+        // If a relay carries the other direction, both links may be used again at the same moment. So each gets half.
+        let route = self.rtt.map_or(trip, |rtt| rtt.smoothed);
+        Some(trip > limit || !sent.is_direct && trip > route + limit / 2)
+    }
+
+    pub(super) fn note_outage(&mut self, now: Instant) {
+        let memory = self.lapse_memory();
+        if let Some(record) = &mut self.link.record {
+            record.handle_outage(now, memory);
+        }
+    }
+
+    fn lapse_memory(&self) -> Duration {
+        self.timing.suspect_after() * LAPSES_ADD_UP
+    }
+
+    /// Whether its answers take too long for this node's suspicion time.
+    fn is_too_slow(&self) -> bool {
+        let limit = self.timing.longest_trip();
+        self.timing.trip() > limit && self.rtt.is_some_and(|rtt| rtt.smoothed > limit)
+    }
+}
+
+impl Mesh {
+    /// Returns since when good links have connected this node and a peer in both directions, if they do.
+    pub fn well_since(&self, node: Incarnation) -> Option<Instant> {
+        self.peers.get(&node).filter(|peer| peer.is_in_touch())?.well_since
+    }
+
+    /// Whether no good links lead to a peer, and the direct one is bad at present. It is not just on probation.
+    pub fn is_failing(&self, node: Incarnation) -> bool {
+        let Some(peer) = self.peers.get(&node) else { return false };
+        let is_bad = |record: &Record| record.is_lossy() || record.is_late();
+        let is_bad_inward = !peer.link.is_up() || peer.link.record.as_ref().is_some_and(is_bad);
+        let is_bad_outward = !peer.hears_me || peer.reports.theirs.loss >= REPORTED_LOSSY;
+        peer.well_since.is_none() && (is_bad_inward || is_bad_outward)
+    }
+
+    /// Returns the percentage of recent heartbeats that the direct link to a peer has lost, in its worse direction.
+    ///
+    /// Older releases don't tell which heartbeats they have sent there.
+    pub fn loss(&self, now: Instant, node: Incarnation) -> Option<u8> {
+        let peer = self.peers.get(&node)?;
+        Some(peer.inward_loss(now)?.max(peer.reports.theirs.loss.min(100)))
+    }
+
+    /// Returns the round trip to a peer if it is too long for the suspicion time at either end.
+    pub fn slowness(&self, node: Incarnation) -> Option<Slowness> {
+        let peer = self.peers.get(&node)?;
+        let is_own = !peer.is_too_slow();
+        // The peer's word counts only if this node measures a long round trip too.
+        let is_confirmed = peer.reports.theirs.is_too_slow && peer.timing.trip() > peer.timing.usual_pace();
+        (!is_own || is_confirmed).then_some(Slowness { round_trip: peer.timing.trip(), is_own })
+    }
+
+    /// Whether a peer says that it has a good link from a node other than this one.
+    pub fn has_good_neighbour(&self, node: Incarnation) -> bool {
+        let mut links = self.links.sets().get(&node).into_iter().flat_map(|set| &set.peers);
+        links.any(|link| link.node != self.me && link.is_heard_steadily())
+    }
+
+    /// Returns when the last datagram of a peer came.
+    pub fn heard_at(&self, node: Incarnation) -> Option<Instant> {
+        self.peers.get(&node)?.heard_at
+    }
+
+    /// Returns the slowest recent round trip to any peer that is quick enough for this node.
+    pub fn slowest_trip(&self) -> Duration {
+        self.timing.trip()
+    }
+
+    /// Returns the suspicion time without the effect of slow round trips.
+    pub fn configured(&self) -> Duration {
+        self.timing.configured()
+    }
+
+    /// Returns the suspicion time that is in force for a peer.
+    pub fn suspect_after_of(&self, node: Incarnation) -> Duration {
+        self.peers.get(&node).map_or(&self.timing, |peer| &peer.timing).suspect_after()
+    }
+}

@@ -1,0 +1,125 @@
+//! Links that are bad but alive, and stay so. `sim::lasting` has the checks.
+
+use std::time::Duration;
+
+use decury::endpoint::Reached;
+use decury::order::Order;
+use decury_tests::sim::host::Habits;
+use decury_tests::sim::host_event::Noticed;
+use decury_tests::sim::lasting::Lasting;
+use decury_tests::sim::lasting::ailment::{Ailment, BadLink, Defect, Direction};
+use decury_tests::sim::network::{Fault, Hosts, NetworkRule};
+use decury_tests::sim::plan::Plan;
+use decury_tests::sim::scripted_world::GroupStage;
+use decury_tests::sim::{report, run};
+
+use crate::{N, millis, seconds};
+
+const WATCHFUL: bool = false;
+const RESTING: bool = true;
+
+/// Runs a `total` group with a fault that lasts so many seconds.
+fn endures(hosts: usize, rests: bool, length: u64, ailment: Ailment) {
+    let mut plan = Plan::quiet(1, hosts, Order::Total);
+    plan.is_sealed = true;
+    plan.hosts.fill(Habits { rests, ..Habits::default() });
+    plan.lasting = Some(Lasting { ailment, length: seconds(length) });
+    let outcome = run::run(&plan);
+    assert!(outcome.violation.is_none(), "{}", report::report(&plan, &outcome));
+}
+
+fn link(from: usize, to: usize, defect: Defect) -> BadLink {
+    BadLink { from: N[from], to: N[to], defect }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_slow_link_is_no_worse_than_a_dead_one() {
+    for (rests, delay) in [(WATCHFUL, 3), (RESTING, 5), (WATCHFUL, 30)] {
+        endures(3, rests, 60, Ailment::Links(vec![link(0, 2, Defect::Slow(seconds(delay)))]));
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_lossy_link_is_avoided() {
+    for percent in [60, 90] {
+        let links = [(0, 2), (2, 0)].map(|(from, to)| link(from, to, Defect::Lossy(percent)));
+        endures(3, WATCHFUL, 60, Ailment::Links(links.to_vec()));
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn members_whose_links_are_all_slow_form_one_view() {
+    for (delay, is_from_the_start) in [(1, false), (5, true)] {
+        let pairs = [(0, 1), (1, 0), (0, 2), (2, 0), (1, 2), (2, 1)];
+        let links = pairs.map(|(from, to)| link(from, to, Defect::Slow(seconds(delay)))).to_vec();
+        endures(3, WATCHFUL, 20, Ailment::AllSlow { links, is_from_the_start });
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_slow_member_is_kept_out_and_told_why() {
+    endures(4, WATCHFUL, 30, Ailment::Member(N[3], Direction::In, Defect::Slow(seconds(3))));
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_lossy_member_holds_the_others_up_rarely() {
+    endures(4, WATCHFUL, 120, Ailment::Member(N[3], Direction::In, Defect::Lossy(90)));
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_member_that_keeps_dropping_out_must_wait() {
+    endures(4, WATCHFUL, 120, Ailment::Member(N[0], Direction::Both, Defect::Flapping(seconds(6))));
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_pause_does_not_delay_the_detection_of_a_crash() {
+    for (length, victim) in [(1_500, 2), (4_500, 2), (1_500, 0), (4_500, 0)] {
+        let pause =
+            Ailment::Pause { host: N[0], length: millis(length), calm: seconds(1), victim: N[victim] };
+        endures(3, RESTING, 0, pause);
+    }
+}
+
+fn delay(stage: &mut GroupStage, from: impl Into<Hosts>, to: impl Into<Hosts>, time: Duration) {
+    let effect = Fault::Delay(time, time).into();
+    stage.world.add_rule(NetworkRule { from: from.into(), to: to.into(), effect });
+}
+
+#[test]
+fn a_link_is_used_for_as_long_as_the_suspicion_time_allows_its_round_trip() {
+    let via = "n1".parse().ok().map(Reached::Via);
+    let cases = [
+        (500, 0, Some(Reached::Direct)),
+        (600, 600, Some(Reached::Direct)),
+        (1_200, 0, Some(Reached::Direct)),
+    ];
+    for (there, back, expected) in cases.into_iter().chain([(1_000, 1_000, via), (700, 1_400, via)]) {
+        let mut stage = GroupStage::with(3, Order::Fifo);
+        delay(&mut stage, N[0], N[2], millis(there));
+        delay(&mut stage, N[2], N[0], millis(back));
+        stage.pass(seconds(12));
+        assert_eq!((stage.reached(N[0], N[2]), stage.suspicions()), (expected, 0), "{there} and {back} ms");
+    }
+}
+
+#[test]
+fn a_slow_member_does_not_delay_the_detection_of_a_crash() {
+    let mut stage = GroupStage::of_habits(&[Habits { rests: true, ..Habits::default() }; 3], Order::Causal);
+    delay(&mut stage, Hosts::ALL, N[2], seconds(3));
+    stage.world.history.expect_reach(seconds(60));
+    stage.gather();
+    stage.pass(seconds(30));
+    stage.kill(N[1]);
+    let (killed_at, known) = (stage.world.now(), stage.noticed(N[0]).len());
+    stage.says(N[0]);
+    let crashed = Noticed::Suspected("n1".parse().unwrap());
+    stage.until("the crash is noticed", |stage| stage.noticed(N[0])[known..].contains(&crashed));
+    assert!(stage.world.now().since(killed_at) <= millis(2_300), "{}", stage.world.now());
+}
