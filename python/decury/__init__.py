@@ -46,6 +46,7 @@ from .events import (
     View,
     WaitingFor,
 )
+from .figures import PeerLink, Stats, Traffic
 
 __version__ = _native.VERSION
 __all__ = [
@@ -70,15 +71,18 @@ __all__ = [
     "Node",
     "Order",
     "OrderConflict",
+    "PeerLink",
     "Refused",
     "Replica",
     "ReplicaInfo",
     "StateComparison",
     "StateMachine",
+    "Stats",
     "Stopped",
     "Stuck",
     "Suspected",
     "Timeout",
+    "Traffic",
     "Transitional",
     "Undelivered",
     "Unknown",

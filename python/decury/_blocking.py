@@ -115,6 +115,10 @@ class Replica(BaseReplica[S]):
         """Waits for a change of the state or the voters after this index. Returns the index for the next call."""
         return self._replica.changed(unsigned("since", since)).wait(timeout)
 
+    def leader_changed(self, known: str | None = None, timeout: float | None = None) -> str | None:
+        """Waits until the leader is another than `known`, and returns it. None means that there is none."""
+        return self._replica.leader_changed(known).wait(timeout)
+
     def add_voter(self, member: str, timeout: float | None = None) -> None:
         """Makes a member a voter, once it holds the state. Start its replica first."""
         self._replica.add_voter(member).wait(timeout)

@@ -5,6 +5,7 @@ from typing import Generic, TypeAlias, TypeVar
 
 from . import _lifetime, _native, _news
 from .events import GivenUp, Order
+from .figures import PeerLink, Stats, Traffic
 
 Payload: TypeAlias = bytes | bytearray | memoryview | str
 
@@ -80,6 +81,7 @@ class BaseNode(Generic[G]):
         rest_when_idle: bool = False,
         multicast: bool = False,
         tracker_token: str | None = None,
+        advertise: Sequence[str] = (),
     ) -> None:
         """Opens the node's socket, and starts its thread.
 
@@ -94,6 +96,7 @@ class BaseNode(Generic[G]):
             rest_when_idle: Whether silence is free. A crash in a silent group then shows only within a minute.
             multicast: Whether to send by IP multicast to the members that have this option too, and receive it.
             tracker_token: The token of a closed tracker.
+            advertise: Where others reach the node, each as "IP" or "IP:PORT", in place of the machine's own addresses.
         """
         _news.start()
         _check("bind", bind, str, '"0.0.0.0:7401"')
@@ -102,7 +105,17 @@ class BaseNode(Generic[G]):
         _check("user_key", user_key, bytes, "secrets.token_bytes(32)")
         peers = _texts("peers", peers, "192.0.2.2:7401")
         node = _native.Node(
-            name, bind, peers, discover, tracker, user_key, suspect_after, rest_when_idle, multicast, tracker_token
+            name,
+            bind,
+            peers,
+            discover,
+            tracker,
+            user_key,
+            suspect_after,
+            rest_when_idle,
+            multicast,
+            tracker_token,
+            _texts("advertise", advertise, "192.0.2.1"),
         )
         self._owned = _lifetime.Owned(node)
         _lifetime.watch(self, node)
@@ -128,6 +141,18 @@ class BaseNode(Generic[G]):
     def addresses(self) -> list[str]:
         """The addresses at which other machines can reach the node, the most useful first."""
         return self._node.addresses()
+
+    def links(self) -> list[PeerLink]:
+        """Returns the route, the round trip and the loss to each peer that shares a group, sorted by name."""
+        return self._node.links()
+
+    def stats(self) -> Stats:
+        """Returns the counters since the start."""
+        return self._node.stats()
+
+    def traffic(self) -> Traffic:
+        """Returns the bytes sent and received since the start."""
+        return self._node.traffic()
 
     def add_peer(self, address: str) -> None:
         """Looks for another node at "HOST:PORT". Groups that meet in this way merge."""

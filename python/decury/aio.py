@@ -196,6 +196,10 @@ class Replica(BaseReplica[S]):
         """Waits for a change of the state or the voters after this index. Returns the index for the next call."""
         return await _finish(self._replica.changed(unsigned("since", since)))
 
+    async def leader_changed(self, known: str | None = None) -> str | None:
+        """Waits until the leader is another than `known`, and returns it. None means that there is none."""
+        return await _finish(self._replica.leader_changed(known))
+
     async def add_voter(self, member: str) -> None:
         """Makes a member a voter, once it holds the state. Start its replica first."""
         await _finish(self._replica.add_voter(member))

@@ -11,7 +11,7 @@ use pyo3::types::PyTuple;
 
 use crate::call::{Call, duration, on_thread};
 use crate::errors::{invalid, of_group, of_node};
-use crate::events;
+use crate::{events, figures};
 
 pub(crate) fn secret(bytes: &[u8]) -> PyResult<[u8; 32]> {
     let explain = |_| {
@@ -52,6 +52,7 @@ impl Node {
         rest_when_idle: bool,
         multicast: bool,
         tracker_token: Option<&str>,
+        advertise: Vec<String>,
     ) -> PyResult<Node> {
         let mut tracker = tracker.map(MeetingOptions::from);
         if let Some(token) = tracker_token {
@@ -60,6 +61,9 @@ impl Node {
         }
         let mut builder = peers.iter().fold(decury::Node::builder(name), |builder, peer| builder.peer(peer));
         builder = bind.into_iter().fold(builder, decury::NodeBuilder::bind);
+        for address in &advertise {
+            builder = builder.advertise(address);
+        }
         if discover {
             builder = builder.discover();
         }
@@ -90,6 +94,18 @@ impl Node {
 
     fn addresses(&self) -> Vec<String> {
         self.node.addresses().iter().map(ToString::to_string).collect()
+    }
+
+    fn links<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
+        self.node.links().into_iter().map(|link| figures::link(py, link)).collect()
+    }
+
+    fn stats<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        figures::stats(py, self.node.stats())
+    }
+
+    fn traffic<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
+        figures::traffic(py, self.node.traffic())
     }
 
     fn add_peer(&self, address: &str) -> PyResult<()> {

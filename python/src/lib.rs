@@ -5,6 +5,7 @@
 mod call;
 mod errors;
 mod events;
+mod figures;
 mod handles;
 mod news;
 mod replica;

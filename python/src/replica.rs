@@ -12,7 +12,7 @@ use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::{PyBytes, PyTuple};
 
 use crate::call::{Call, duration, on_thread};
-use crate::errors::of_replica;
+use crate::errors::{invalid, of_replica};
 use crate::events::names;
 use crate::handles::{Node, secret};
 
@@ -204,6 +204,14 @@ impl Replica {
     fn changed(&self, since: u64) -> Call {
         let replica = self.0.clone();
         Call::new(async move { replica.changed(since).await.map_err(of_replica) })
+    }
+
+    fn leader_changed(&self, known: Option<&str>) -> PyResult<Call> {
+        let (replica, known) = (self.0.clone(), known.map(str::parse).transpose().map_err(invalid)?);
+        Ok(Call::new(async move {
+            let leader = replica.leader_changed(known).await.map_err(of_replica)?;
+            Ok(leader.map(|name| name.to_string()))
+        }))
     }
 
     fn status(&self) -> PyResult<()> {

@@ -104,3 +104,23 @@ def test_warnings_reach_the_logger(start):
     while "another IP family" not in records.get().getMessage():
         pass
     logger.removeHandler(handler)
+
+
+def test_a_node_reports_its_links_and_counters(start):
+    ann = start("ann")
+    assert ann.links() == []
+    groups = [node.open("lobby") for node in (ann, start("bob", ann))]
+    sees(groups[0], 2)
+    groups[0].send(b"x" * 5000)
+    groups[0].flush()
+    [link] = ann.links()
+    assert (link.name, link.route, link.via) == ("bob", "direct", None)
+    assert link.round_trip > 0 and 0 <= link.loss < 1
+    assert ann.stats().data_sent >= 5 and ann.traffic().bytes_sent > 5000
+
+
+def test_advertised_addresses_replace_those_of_the_machine(start):
+    node = start("ann", advertise=["192.0.2.1", "192.0.2.2:7"])
+    assert node.addresses == [node.address.replace("127.0.0.1", "192.0.2.1"), "192.0.2.2:7"]
+    with pytest.raises(decury.InvalidArgument, match="not an IP address"):
+        start("bob", advertise=["nowhere"])

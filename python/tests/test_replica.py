@@ -210,3 +210,17 @@ def test_nodes_meet_at_a_closed_tracker(start, tmp_path):
         options = {"tracker": tracker.stdout.readline().split()[-1], "tracker_token": token.read_text()}
         groups = [start(name, **options).open("lobby") for name in ("ann", "bob")]
         assert sorted(sees(groups[0], 2).members) == ["ann", "bob"]
+
+
+def test_a_change_of_leader_can_be_awaited(start):
+    ann = start("ann")
+    nodes = {"ann": ann, "bob": start("bob", ann), "cid": start("cid", ann)}
+    replicas = {name: replica(node, voters=list(nodes)) for name, node in nodes.items()}
+    first = replicas["ann"].leader_changed()
+    survivor = replicas["bob" if first == "ann" else "ann"]
+    survivor.submit("x")
+    nodes[first].close()
+    leader = first
+    while leader in (first, None):
+        leader = survivor.leader_changed(leader)
+    assert leader in nodes
