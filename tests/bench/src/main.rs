@@ -19,6 +19,7 @@ mod membership;
 mod options;
 mod process;
 mod programs;
+mod resting;
 mod state_transfer;
 mod sync;
 mod talk;
@@ -63,6 +64,7 @@ fn main() -> ExitCode {
         }
         Some(Measure::Count { check }) => count::measure(check.as_deref()).map_err(|it| it.to_string()),
         &Some(Measure::Counted { load }) => count::run_load(load).map(|()| 0).map_err(|it| it.to_string()),
+        Some(Measure::Rest) => resting::measure().map(|()| 0).map_err(|it| it.to_string()),
         Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
         &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),
         &Some(Measure::Durable(what)) => durable::measure(what).map(|()| 0),

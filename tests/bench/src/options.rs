@@ -104,6 +104,8 @@ pub(crate) enum Measure {
         #[arg(long, default_value_t = 100_000_000, value_parser = clap::value_parser!(u64).range(1..))]
         bytes: u64,
     },
+    /// The traffic of ten library nodes that rest, each with a replica
+    Rest,
     /// Three replicas with directories
     #[command(subcommand)]
     Durable(DurableMeasure),
