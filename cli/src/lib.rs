@@ -47,6 +47,17 @@ pub fn parse<P: Parser>(arguments: Vec<OsString>, name: &str) -> P {
     parse_with_given(arguments, name).0
 }
 
+/// Prints this summary and ends the process, if `-h` stands before any command that has a help of its own.
+pub fn answer_short_help<P: Parser>(arguments: &[OsString], summary: &str) {
+    let defined = P::command();
+    let mut options = arguments.iter().skip(1).take_while(|word| defined.find_subcommand(word).is_none());
+    if options.any(|option| option == "-h") {
+        // Nothing is lost if the reader has closed the pipe.
+        _ = std::io::Write::write_all(&mut std::io::stdout(), summary.as_bytes());
+        std::process::exit(0);
+    }
+}
+
 /// Like [`parse`], and also returns the options with which to start the program again.
 pub fn parse_with_given<P: Parser>(arguments: Vec<OsString>, name: &str) -> (P, Vec<GivenOption>) {
     resolve(arguments, default_file(name)).unwrap_or_else(|error| end(&error))

@@ -187,6 +187,30 @@ pub enum OperatorTask {
     Unban(UserName),
 }
 
+/// The answer to `-h`, which fits one screen.
+const SHORT_HELP: &str = "\
+Helps nodes find each other: they join, leave and list groups here, over TCP.
+
+  tracker                    run a tracker for the nodes on this computer
+  tracker --listen 0.0.0.0   run one for other computers too
+
+  tracker status             count its users, groups and waiting messages
+  tracker reports            show the figures that nodes reported as they ended
+  tracker users              list who has an account or is signed in
+  tracker ban | unban NAME   shut a user out, or let them in again
+  tracker forget NAME        remove an account, so that the name is free
+  tracker backup FILE        save the accounts and mailboxes
+
+Options:
+  --listen ADDR              where to listen (127.0.0.1:7400)
+  --heartbeat DUR            how often each node sends a heartbeat (5s)
+  --lease DUR                the silence after which a node is gone (15s)
+  --data DIR                 where to keep accounts; :memory: keeps nothing
+  --token-file FILE          admit only those who have the token in this file
+
+tracker --help has all options, and tracker COMMAND -h those of a command.
+";
+
 const AFTER_HELP: &str = "A duration is a number and a unit: us, ms or s, as in 500ms.\n\
     The tracker keeps its key and the accounts. After a restart, the nodes sign in again and report their groups.\n\n\
     Each option can also be set in the environment or in the configuration file. The command line overrides the \
@@ -209,6 +233,7 @@ impl Cli {
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a
     /// line on stderr.
     pub fn read(arguments: Vec<std::ffi::OsString>) -> TrackerTask {
+        decury_cli::answer_short_help::<Cli>(&arguments, SHORT_HELP);
         Cli::task(decury_cli::parse(arguments, CONFIG_FILE)).unwrap_or_else(|error| decury_cli::end(&error))
     }
 

@@ -10,7 +10,6 @@ mod values;
 mod version;
 
 use std::ffi::OsString;
-use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -56,6 +55,30 @@ pub const HOSTED_AT: &str = "127.0.0.1:7400";
 
 /// The page's address if `--web` names none: any free port of this computer.
 const PAGE_AT: &str = "127.0.0.1:0";
+
+/// The answer to `-h`, which fits one screen.
+const SHORT_HELP: &str = "\
+Chat in groups of up to ten people, who meet at a tracker and talk over UDP.
+
+Usage: node [OPTIONS]
+  --name USER            your name
+  --tracker ADDR         the tracker's address (127.0.0.1:7400)
+  --host                 run the tracker in this program
+  --join GROUP[:ORDER]   join a group at the start
+  --fault SPEC           simulate a bad network, as in loss=0.1,delay=200ms
+  --ui json              print events for a program
+  --data DIR             where to keep messages; :memory: keeps nothing
+
+While it runs, each line goes to your group, unless it is a command:
+  !j GROUP [ORDER]       join a group; ORDER is fifo, causal, total or safe
+  !w GROUP               write to another of your groups
+  !g, !lm                list the groups, or the members
+  !p USER TEXT           send a private message
+  !s                     show throughput, latency and the protocol's messages
+  !e, !q                 leave the group, or quit
+
+node --help has all options, and !help has all commands.
+";
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -349,10 +372,8 @@ impl NodeArgs {
     /// Ends the process after `--help` and `--version` with exit code 0, and after an error with 2 and a line on stderr.
     pub fn read(program: Program, arguments: Vec<OsString>) -> NodeArgs {
         let Parts { options, subcommand, start } = Parts::of(arguments);
-        if program == Program::Decury && options.iter().any(|option| option == "-h") {
-            _ = io::stdout().write_all(decury_args::SHORT_HELP.as_bytes());
-            std::process::exit(0);
-        }
+        let summary = if program == Program::Decury { decury_args::SHORT_HELP } else { SHORT_HELP };
+        decury_cli::answer_short_help::<NodeArgs>(&options, summary);
         if let Some(meant) = options.get(1).and_then(|word| task_args::meant_subcommand(word)) {
             decury_cli::end(&decury_cli::refused(format!("there is no such command; did you mean {meant}?")));
         }

@@ -440,12 +440,24 @@ fn a_suspended_node_gets_one_line_and_does_not_send_later() {
     assert_eq!(ann.texts("lobby", 9), ["first"]);
 }
 
+fn help(name: &str, option: &str) -> String {
+    String::from_utf8(program(name).arg(option).output().unwrap().stdout).unwrap()
+}
+
 #[test]
-fn the_short_help_fits_one_screen_and_names_every_command() {
-    let help =
-        |option: &str| String::from_utf8(program("decury").arg(option).output().unwrap().stdout).unwrap();
-    let (short, long) = (help("-h"), help("--help"));
-    assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() < 80), "{short}");
+fn each_short_help_fits_one_screen_and_has_only_options_that_exist() {
+    for name in ["decury", "node", "tracker"] {
+        let (short, long) = (help(name, "-h"), help(name, "--help"));
+        assert!(short.lines().count() < 24 && short.lines().all(|line| line.len() < 80), "{short}");
+        for option in short.split_whitespace().filter(|word| word.starts_with("--") && *word != "--file") {
+            assert!(long.contains(option), "{name} {option}");
+        }
+    }
+}
+
+#[test]
+fn the_short_help_names_every_command() {
+    let (short, long) = (help("decury", "-h"), help("decury", "--help"));
     let commands =
         long.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
     let names: Vec<_> = commands.filter_map(|line| line[2..].split(' ').next()).collect();
