@@ -171,6 +171,7 @@ impl Query {
         match frame {
             TrackerFrame::Answer { result: Ok(TrackerAnswer::Admitted { .. }), .. } => {}
             TrackerFrame::Answer { result: Ok(answer), .. } => {
+                let answer = answer.unpacked();
                 let Ok(next) = self.next_request(&answer) else {
                     return self.give_up(now, QueryError::NoTracker);
                 };

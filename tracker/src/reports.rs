@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::net::SocketAddr;
 
 use decury::base::id::{Incarnation, UserName};
+use decury::base::protocol_counts::ProtocolCounts;
 use decury::base::time::Instant;
 use decury::identity::KeyPair;
 use decury::io::{SystemClock, random_bytes};
@@ -61,18 +62,33 @@ fn lines(runs: &[ReportedRun], out: &mut impl Write) -> io::Result<()> {
     Ok(())
 }
 
-const COLUMNS: [&str; 10] =
-    ["user", "ended", "ran", "sent", "received", "per s", "p50 ms", "p99 ms", "+- ms", "sent again"];
+const COLUMNS: [&str; 14] = [
+    "user",
+    "ended",
+    "ran",
+    "sent",
+    "received",
+    "per s",
+    "p50 ms",
+    "p99 ms",
+    "+- ms",
+    "data",
+    "acks",
+    "proposals",
+    "decisions",
+    "sent again",
+];
+
+type Row = [String; COLUMNS.len()];
 
 fn table(runs: &[ReportedRun], now_us: u64, out: &mut impl Write) -> io::Result<()> {
     if runs.is_empty() {
         return writeln!(out, "no reports yet");
     }
     let head = COLUMNS.map(str::to_owned);
-    let rows: Vec<[String; 10]> =
-        std::iter::once(head).chain(runs.iter().map(|run| row(run, now_us))).collect();
+    let rows: Vec<Row> = std::iter::once(head).chain(runs.iter().map(|run| row(run, now_us))).collect();
     let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
-    let widths: [usize; 10] = std::array::from_fn(width);
+    let widths: [usize; COLUMNS.len()] = std::array::from_fn(width);
     for row in &rows {
         let cells = row.iter().zip(widths).enumerate().map(|(column, (cell, width))| match column {
             0 => format!("{cell:<width$}"),
@@ -83,10 +99,14 @@ fn table(runs: &[ReportedRun], now_us: u64, out: &mut impl Write) -> io::Result<
     Ok(())
 }
 
-fn row(run: &ReportedRun, now_us: u64) -> [String; 10] {
+fn row(run: &ReportedRun, now_us: u64) -> Row {
     let all = &run.figures.all;
     let latency = |of: fn(&crate::protocol::figures::Percentiles) -> u64| match &all.latency {
         Some(latency) => format!("{:.2}", of(latency) as f64 / 1_000.0),
+        None => "-".to_owned(),
+    };
+    let protocol = |of: fn(ProtocolCounts) -> u64| match all.protocol {
+        Some(protocol) => of(protocol).to_string(),
         None => "-".to_owned(),
     };
     [
@@ -99,7 +119,11 @@ fn row(run: &ReportedRun, now_us: u64) -> [String; 10] {
         latency(|latency| latency.p50_us),
         latency(|latency| latency.p99_us),
         latency(|latency| latency.clock_error_us),
-        all.retransmitted.to_string(),
+        protocol(|protocol| protocol.data),
+        protocol(|protocol| protocol.acknowledgements),
+        protocol(|protocol| protocol.proposals),
+        protocol(|protocol| protocol.decisions),
+        all.sent_again().to_string(),
     ]
 }
 
@@ -122,7 +146,14 @@ mod tests {
 
     fn run() -> ReportedRun {
         let latency = Some(Percentiles { p50_us: 310, p99_us: 1_250, clock_error_us: 40 });
-        let all = Tally { sent: 2, received: 3, spanned_us: 1_000_000, retransmitted: 1, latency };
+        let protocol = Some(ProtocolCounts {
+            data: 4,
+            acknowledgements: 5,
+            proposals: 1,
+            decisions: 4,
+            retransmissions: 2,
+        });
+        let all = Tally { sent: 2, received: 3, spanned_us: 1_000_000, retransmitted: 1, latency, protocol };
         let groups = std::iter::once(("lobby".parse().unwrap(), all)).collect();
         let figures = Figures { ran_us: 130_000_000, datagrams: 9, all, groups, private: Tally::default() };
         let (user, incarnation) = ("ann".parse().unwrap(), Incarnation(0xa));
@@ -137,15 +168,20 @@ mod tests {
 
     #[test]
     fn a_line_of_json_has_exactly_these_fields() {
+        let protocol =
+            r#""protocol":{"data":4,"acknowledgements":5,"proposals":1,"decisions":4,"retransmissions":2}"#;
         assert_eq!(
             text(|out| lines(&[run()], out)),
             r#"{"number":7,"at":5000000,"user":"ann","incarnation":"000000000000000a","#.to_owned()
                 + r#""sent":2,"received":3,"total":5,"messages_per_s":2.0,"#
                 + r#""latency_us":{"p50":310,"p99":1250,"clock_error_us":40},"retransmitted":1,"#
-                + r#""datagrams":9,"ran_us":130000000,"per_group":{"lobby":{"sent":2,"received":3,"total":5,"#
+                + protocol
+                + r#","datagrams":9,"ran_us":130000000,"per_group":{"lobby":{"sent":2,"received":3,"total":5,"#
                 + r#""messages_per_s":2.0,"latency_us":{"p50":310,"p99":1250,"clock_error_us":40},"#
-                + r#""retransmitted":1}},"private":{"sent":0,"received":0,"total":0,"messages_per_s":0.0,"#
-                + r#""latency_us":{"p50":null,"p99":null,"clock_error_us":null},"retransmitted":0}}"#
+                + r#""retransmitted":1,"#
+                + protocol
+                + r#"}},"private":{"sent":0,"received":0,"total":0,"messages_per_s":0.0,"#
+                + r#""latency_us":{"p50":null,"p99":null,"clock_error_us":null},"retransmitted":0,"protocol":null}}"#
                 + "\n"
         );
     }
@@ -157,9 +193,9 @@ mod tests {
         quiet.user = "bartholomew".parse().unwrap();
         assert_eq!(
             text(|out| table(&[run(), quiet], 65_000_000, out)),
-            "user            ended    ran  sent  received  per s  p50 ms  p99 ms  +- ms  sent again\n\
-             ann          60 s ago  2 min     2         3    2.0    0.31    1.25   0.04           1\n\
-             bartholomew  60 s ago  2 min     0         0    0.0       -       -      -           0\n"
+            "user            ended    ran  sent  received  per s  p50 ms  p99 ms  +- ms  data  acks  proposals  decisions  sent again\n\
+             ann          60 s ago  2 min     2         3    2.0    0.31    1.25   0.04     4     5          1          4           2\n\
+             bartholomew  60 s ago  2 min     0         0    0.0       -       -      -     -     -          -          -           0\n"
         );
         assert_eq!(text(|out| table(&[], 0, out)), "no reports yet\n");
     }

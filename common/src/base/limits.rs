@@ -1,4 +1,4 @@
-//! Every limit of the protocol, in one place and checked for consistency at compile time.
+//! The group size limit of ten, and every other limit of the protocol. Their consistency is checked at compile time.
 //!
 //! Data from the network is checked against these limits before anything is allocated for it.
 

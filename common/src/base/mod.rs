@@ -12,6 +12,7 @@ pub mod member;
 pub mod name;
 pub mod order;
 pub mod payloads;
+pub mod protocol_counts;
 pub(crate) mod rank_set;
 pub mod recent;
 pub mod rng;

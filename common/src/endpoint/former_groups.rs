@@ -6,19 +6,24 @@ use crate::base::id::{GroupId, GroupName, MessageId};
 use crate::base::limits::GROUPS_MAX;
 use crate::base::logging;
 use crate::base::recent::Recent;
-use crate::group::{Group, Remembered};
-use crate::multicast::Counters;
+use crate::group::{Counts, Group, Remembered};
 
 /// The state and the counters of the groups that this node has left last.
 #[derive(Clone, Debug)]
 pub(super) struct FormerGroups {
     states: Recent<GroupName, Remembered>,
-    counters: Recent<GroupName, Counters>,
+    counts: Recent<GroupName, Counts>,
+    /// The sum for all groups that the node has left, which forgets none.
+    total: Counts,
 }
 
 impl Default for FormerGroups {
     fn default() -> FormerGroups {
-        FormerGroups { states: Recent::new(GROUPS_MAX), counters: Recent::new(GROUPS_MAX) }
+        FormerGroups {
+            states: Recent::new(GROUPS_MAX),
+            counts: Recent::new(GROUPS_MAX),
+            total: Counts::default(),
+        }
     }
 }
 
@@ -37,8 +42,8 @@ impl FormerGroups {
     /// Stores what is left of a group. If there are too many, it replaces the oldest.
     pub(super) fn insert(&mut self, group: Group) {
         let name = group.name();
-        let counters = self.counters(name).plus(group.counters());
-        self.counters.insert(name, counters);
+        self.total = self.total + group.counts();
+        self.counts.insert(name, self.counts(name) + group.counts());
         self.states.insert(name, group.into_former());
     }
 
@@ -63,7 +68,11 @@ impl FormerGroups {
         }
     }
 
-    pub(super) fn counters(&self, group: GroupName) -> Counters {
-        self.counters.get(&group).copied().unwrap_or_default()
+    pub(super) fn counts(&self, group: GroupName) -> Counts {
+        self.counts.get(&group).copied().unwrap_or_default()
+    }
+
+    pub(super) fn total(&self) -> Counts {
+        self.total
     }
 }

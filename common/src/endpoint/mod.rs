@@ -8,6 +8,7 @@ mod app_datagrams;
 mod cards;
 mod casts;
 mod conversations;
+mod counting;
 mod discovery;
 mod events;
 mod flow;
@@ -67,7 +68,6 @@ use crate::group::{Group, GroupSettings, HistorySettings, Remembered};
 use crate::identity::Member;
 use crate::machine::{Machine, Transmit, Wakeup};
 use crate::mesh::{ClockOffset, Mesh};
-use crate::multicast::Counters;
 use crate::order::ProposalRule;
 use app_datagrams::AppDatagrams;
 use conversations::Conversations;
@@ -424,35 +424,6 @@ impl Endpoint {
         spread
     }
 
-    /// Returns the counters since the start.
-    pub fn stats(&self) -> Stats {
-        let groups = self.groups.values().map(Group::counters);
-        let sum = groups.fold(self.conversations.counters(), |sum, counters| sum.plus(counters));
-        Stats {
-            data_sent: self.stats.data_sent + sum.sent,
-            data_repeated: self.stats.data_repeated + sum.repeated,
-            ..self.stats
-        }
-    }
-
-    /// Returns the bytes of all datagrams since the start.
-    pub fn traffic(&self) -> Traffic {
-        self.traffic
-    }
-
-    /// Returns a group's counters since the start, including former stays in it.
-    ///
-    /// The counters of groups left long ago may be forgotten. [`Endpoint::stats`] forgets nothing.
-    pub fn counters(&self, group: GroupName) -> Counters {
-        let past = self.former.counters(group);
-        self.group(group).map_or(past, |group| past.plus(group.counters()))
-    }
-
-    /// Returns the counters of private conversations since the start.
-    pub fn private_counters(&self) -> Counters {
-        self.conversations.counters()
-    }
-
     /// Orders, delivers and sends what has arrived or been queued. Many messages at once cost much less than one at a time.
     fn pump_queued(&mut self, now: Instant) {
         if self.schedule.take_queued() {
@@ -462,9 +433,6 @@ impl Endpoint {
 
     fn drop_group(&mut self, id: GroupId) {
         if let Some(group) = self.groups.remove(&id) {
-            let counters = group.counters();
-            self.stats.data_sent += counters.sent;
-            self.stats.data_repeated += counters.repeated;
             self.former.insert(group);
         }
     }

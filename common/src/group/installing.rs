@@ -30,7 +30,7 @@ impl Group {
             ended.extend(live.known());
             former = Some(live.view);
             self.before.extend(ended.iter().map(|id| (id.sender, id.count)));
-            self.former_counters = self.former_counters.plus(live.multicast.counters());
+            self.former_counts = self.former_counts + live.counts();
         }
         if installed.out {
             self.stage = Departure::Out(now);

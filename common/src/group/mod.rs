@@ -9,6 +9,7 @@ mod audit;
 mod batch;
 mod cast_keys;
 mod casting;
+mod counts;
 mod deliveries;
 mod event;
 mod flow;
@@ -42,13 +43,13 @@ use crate::machine::Wakeup;
 pub use crate::membership::Known;
 use crate::membership::{Context, EndingView, Membership, MembershipOutcome};
 use crate::mesh::{Mesh, MeshEvent, Rtt};
-use crate::multicast::Counters;
 pub use crate::multicast::Spread;
 use crate::order::{Order, ProposalRule};
 use crate::wire::membership::Refusal;
 use crate::wire::{Frame, Packer, Section};
 pub(crate) use active_view::ActiveView;
 pub use batch::Batch;
+pub use counts::Counts;
 use deliveries::Deliveries;
 pub use event::{
     Cause, Delivery, Event, HeldMessage, MemberStatus, MissingNumber, Reached, SendError, ViewInfo,
@@ -114,7 +115,7 @@ pub struct Group {
     /// Since when history from outside the group has waited for the current view.
     outside_waits_since: Option<Instant>,
     /// Counters of the views before the current one.
-    former_counters: Counters,
+    former_counts: Counts,
     notices: GroupNotices,
     watchdog: Watchdog,
     now: Instant,
@@ -150,7 +151,7 @@ impl Group {
             deliveries_max: settings.deliveries.clamp(1, DELIVERIES_MAX),
             before: Known::new(),
             outside_waits_since: None,
-            former_counters: Counters::default(),
+            former_counts: Counts::default(),
             notices: GroupNotices::new(settings.suspect_after),
             watchdog: Watchdog::default(),
             now,
@@ -572,12 +573,6 @@ impl Group {
     /// Returns how far a message of the current view has come at each member except this one and the sender.
     pub fn spread(&self, id: MessageId) -> Vec<(UserName, Spread)> {
         self.live.as_ref().map(|live| live.spread(id)).unwrap_or_default()
-    }
-
-    /// Returns the counters over all views.
-    pub fn counters(&self) -> Counters {
-        let now = self.live.as_ref().map(|live| live.multicast.counters()).unwrap_or_default();
-        self.former_counters.plus(now)
     }
 
     fn with_membership<T>(

@@ -1,4 +1,4 @@
-//! A message's vector clock as the application sees it: by name.
+//! A message's vector clock as the application sees it: by name. `order::rank_clock` has the one that orders messages.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,4 +1,4 @@
-//! Schedules the receive vector for each member.
+//! The acknowledgements of B-multicast: when each member gets the receive vector, which says what this one holds.
 //!
 //! Every member gets it. The data's sender gets it soon, because it waits for it. The others get it later, because
 //! they only learn from it which fragments are stable and who could repair. It is added to any datagram that leaves
@@ -29,6 +29,8 @@ struct Due {
     piggybacks: bool,
     /// Fragments from this peer since the last acknowledgement.
     fragments: usize,
+    /// Whether it has sent a duplicate since then.
+    has_repeated: bool,
     /// Its fragments that the application has taken since then.
     delivered: u64,
 }
@@ -88,7 +90,13 @@ impl AckSchedule {
 
     /// Handles a duplicate fragment: the peer does not know that it is held.
     pub(super) fn repeated(&mut self, now: Instant, from: Rank) {
+        self.dues[from].has_repeated = true;
         self.soon(now, from);
+    }
+
+    /// Whether the next vector answers fragments from this member. Any other one only passes on news.
+    pub(super) fn is_awaited(&self, rank: Rank) -> bool {
+        self.dues[rank].fragments > 0 || self.dues[rank].has_repeated
     }
 
     /// Handles that the application has taken this many fragments of a sender.

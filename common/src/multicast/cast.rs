@@ -37,9 +37,10 @@ impl Multicast {
                 }
                 self.cast_stable = self.send.stable();
             }
-            if !std::mem::replace(&mut is_numbered, true) && !self.number_cast(out) {
+            if !is_numbered && !self.number_cast(out) {
                 return true;
             }
+            is_numbered = true;
             let Some(slot) = self.windows[self.me].get(seq) else { return false };
             if !push_slot(out, self.me, seq, slot) {
                 let takers = self.others().filter(|&rank| self.takes_casts(rank));

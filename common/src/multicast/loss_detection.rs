@@ -1,4 +1,4 @@
-//! The fragments of this member that are under way to one peer, and the decision which are lost.
+//! Retransmission: finds the lost ones among the fragments that are under way to one peer. `resend` sends them again.
 //!
 //! Consecutive fragments sent at the same instant form one run, so a window costs a few entries. Datagrams are
 //! numbered, and the peer returns the highest number that has arrived. A fragment is *lost* if its packet has a lower

@@ -1,18 +1,29 @@
-//! Reliable multicast in one view: every member receives what one member sends, or the view changes.
+//! Reliable B-multicast over UDP: every member of a view receives what one member sends, or the view changes.
 //!
-//! A message, or a batch of short ones, is split into fragments with consecutive `seq`, and each fragment is sent once to every other member.
-//! The receivers report what they hold of every sender (the receive vector). These vectors determine which fragments
-//! the sender must repeat, which ones another holder can repair, which ones are *stable*, and how much a sender may
-//! have in flight. A fragment is stable when all members hold it. It is then forgotten once it is delivered here as
-//! well.
+//! The textbook's B-multicast sends a message to each member over a reliable channel (Coulouris et al., *Distributed
+//! Systems*, section 15.4.1). UDP has no such channel, so this module adds acknowledgements and retransmission:
+//!
+//! 1. The sender numbers the message, and keeps it: [`Multicast::send`].
+//! 2. It sends a copy to each other member: [`Multicast::write`].
+//! 3. A receiver stores it under its number, and drops a duplicate: [`Multicast::handle_data`].
+//! 4. The receiver acknowledges it, with its next `write`.
+//! 5. The sender notes who has it: [`Multicast::handle_acks`]. It retransmits what is not acknowledged in time:
+//!    [`Multicast::handle_timeout`].
+//! 6. The receiver B-delivers each sender's messages once, in the order of their numbers: [`Multicast::poll_message`].
+//!    The module `order` then decides when the application gets them.
+//!
+//! A B-multicast is lost for some if its sender crashes halfway. So an acknowledgement is a *receive vector*, which says
+//! what a member holds of every sender. From these, a member learns what it lacks, and who else can repair it. A message
+//! is *stable* when all members hold it, and only then do they forget it.
+//!
+//! The rest is there for speed. Short messages form batches, and long ones are split into fragments, which carry the
+//! numbers (`fragments`). An acknowledgement covers all fragments up to a number, and rides on other datagrams (`acks`).
+//! Windows keep a sender from overrunning a receiver or the network (`send_window`, `congestion`). On a LAN, IP multicast
+//! can replace the copies of step 2 (`cast`).
 //!
 //! One [`Multicast`] serves exactly one view, and members are identified by their rank in it. It is live until
 //! [`Multicast::freeze`], which is called when a view change is promised. After that it is either dropped at once, or
 //! released up to the cut by [`Multicast::release`] and dropped once it is drained.
-//!
-//! Its use is that of every other layer. Pass input to `handle_*`, take complete messages from
-//! [`Multicast::poll_message`], and call [`Multicast::write`] for every other member before sleeping until
-//! [`Multicast::poll_timeout`].
 
 mod acks;
 mod assembly;
@@ -54,6 +65,7 @@ use stability::StabilityMatrix;
 
 use crate::base::id::Rank;
 use crate::base::limits::RECEIVE_BUFFER;
+use crate::base::protocol_counts::ProtocolCounts;
 use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
 use crate::machine::{Earliest, Wakeup};
@@ -170,11 +182,14 @@ pub struct Multicast {
     cast_stable: u64,
     fetch: Option<Fetch>,
     counters: Counters,
+    /// Number of receive vectors and repair requests that were sent to a member that waits for them.
+    acknowledgements: u64,
 }
 
 impl Multicast {
     /// Starts a view of `members` members in which this node has rank `me`.
     pub fn new(now: Instant, me: Rank, members: usize) -> Multicast {
+        assert!(me < members, "a member is in its own view");
         let peer = Receiver {
             flight: Flight::new(now, credit(RECEIVE_BUFFER, members)),
             repairs: RepairQueue::default(),
@@ -200,6 +215,7 @@ impl Multicast {
             cast_stable: 0,
             fetch: None,
             counters: Counters::default(),
+            acknowledgements: 0,
         }
     }
 
@@ -220,16 +236,18 @@ impl Multicast {
     ///
     /// If the number has fallen, the other members are informed soon.
     pub fn set_backlog(&mut self, now: Instant, backlog: u64) {
-        if std::mem::replace(&mut self.backlog, backlog) > backlog {
+        if backlog < self.backlog {
             self.acks.read(now);
         }
+        self.backlog = backlog;
     }
 
     /// Updates how many fragments of this view wait behind earlier events. Acknowledgements count them as undelivered.
     pub(crate) fn set_deferred(&mut self, now: Instant, fragments: u64) {
-        if std::mem::replace(&mut self.deferred, fragments) > fragments {
+        if fragments < self.deferred {
             self.acks.read(now);
         }
+        self.deferred = fragments;
     }
 
     /// Returns the number of fragments that wait to be delivered.
@@ -305,7 +323,17 @@ impl Multicast {
         Counters { refused: self.counters.refused + malformed, ..self.counters }
     }
 
-    /// Handles a fragment from the member with rank `from`, which is its sender or a holder.
+    /// Returns the messages that the multicast has sent since the view began.
+    pub(crate) fn protocol_counts(&self) -> ProtocolCounts {
+        ProtocolCounts {
+            data: self.counters.sent,
+            acknowledgements: self.acknowledgements,
+            retransmissions: self.counters.repeated,
+            ..ProtocolCounts::default()
+        }
+    }
+
+    /// Step 3: handles a fragment from the member with rank `from`, which is its sender or a holder.
     pub fn handle_data(&mut self, now: Instant, from: Rank, data: &DataFrame<'_>) {
         let sender = usize::from(data.sender);
         if !self.is_other(from) || !self.is_other(sender) {
@@ -319,10 +347,12 @@ impl Multicast {
         match self.windows[sender].receive(data, is_repair, &mut self.memory) {
             accepted @ (Accepted::New | Accepted::Gap) => {
                 self.unread.insert(sender);
+                // A gap is acknowledged at once, because that is how the sender learns of a loss before its timeout.
                 self.acks.received(now, from, sender, accepted == Accepted::Gap);
                 self.watch(now, sender);
             }
             Accepted::Duplicate => {
+                // The acknowledgement may be what was lost, so a duplicate gets another one.
                 self.counters.duplicates += 1;
                 self.acks.repeated(now, from);
             }
@@ -346,7 +376,7 @@ impl Multicast {
         }
     }
 
-    /// Handles a receive vector.
+    /// Step 5: handles a receive vector.
     pub fn handle_acks<'a>(&mut self, now: Instant, from: Rank, acks: impl Into<AckList<'a>>) {
         let acks = acks.into();
         if !self.is_other(from) || acks.of.len() != self.windows.len() {
@@ -360,6 +390,7 @@ impl Multicast {
         senders.insert(from);
         for sender in senders {
             let ack = &acks.of[sender];
+            // To believe in fragments that don't exist yet would make them stable before anyone has them.
             if sender == self.me && ack.contiguous > self.send.last() {
                 self.counters.refused += 1;
                 continue;
@@ -386,6 +417,7 @@ impl Multicast {
     fn update_stability(&mut self, now: Instant, sender: Rank) {
         let contiguous = self.windows[sender].contiguous();
         let stable = self.stability.stable(sender, contiguous);
+        debug_assert!(stable <= contiguous, "a fragment is stable only if this member holds it too");
         if sender != self.me {
             self.windows[sender].free(stable);
             self.watch(now, sender);
@@ -394,6 +426,7 @@ impl Multicast {
         if stable > self.send.stable() {
             let window = &self.windows[sender];
             self.send.advance(stable, |seq| window.get(seq).map_or(0, |slot| slot.payload.len()));
+            // The others may forget these fragments too, but that is not worth a datagram.
             (0..self.peers.len()).for_each(|rank| self.acks.piggyback(rank));
         }
         self.windows[sender].free(stable);
@@ -407,7 +440,7 @@ impl Multicast {
         self.watches[sender].update(now, contiguous, claimed, is_suspected);
     }
 
-    /// Returns the next complete message.
+    /// Step 6: returns the next complete message.
     ///
     /// The messages of each sender come in order and without gaps, this member's own included. Returns `None` while
     /// frozen. After [`Multicast::release`], messages come only up to the cut.
@@ -420,6 +453,7 @@ impl Multicast {
                 }
                 arrived
             }),
+            // This member has reported what it has delivered, and the view change relies on that report.
             MulticastPhase::Frozen => None,
             MulticastPhase::Released(cut) => {
                 let mut windows = self.windows.iter_mut().zip(cut);
@@ -481,7 +515,7 @@ impl Multicast {
         }
     }
 
-    /// Handles the passing of time.
+    /// Step 5: marks what is overdue, so that the next `write` sends it again or asks for it.
     pub fn handle_timeout(&mut self, now: Instant) {
         if self.is_released() {
             return;
@@ -495,6 +529,7 @@ impl Multicast {
         }
     }
 
+    /// Asks other holders for the fragments that their senders have not delivered in time.
     fn request_missing(&mut self, now: Instant) {
         let usable: Vec<Rank> = self.others().filter(|&rank| !self.is_suspected(rank)).collect();
         let timeout = usable.iter().map(|&rank| self.peers[rank].flight.timing().timeout()).max();

@@ -1,4 +1,4 @@
-//! Transmits: the application's messages enter this member's stream, and frames enter datagrams.
+//! The sending half of B-multicast: messages enter this member's stream, and frames enter datagrams.
 
 use bytes::Bytes;
 
@@ -46,7 +46,7 @@ impl Multicast {
         self.phase == MulticastPhase::Live && len <= PAYLOAD_MAX && self.send.fits(len, credit)
     }
 
-    /// Sends a message or a batch to all members, this one included.
+    /// Step 1: sends a message or a batch to all members, this one included.
     ///
     /// The caller must check [`Multicast::can_send`] before. A message that does not fit is a caller's error and is
     /// not sent.
@@ -61,11 +61,14 @@ impl Multicast {
         for slot in fragments::split(head, payload.clone()) {
             let len = slot.payload.len();
             let seq = self.send.push(len);
+            // The sender receives its own message at once. This is also the copy from which it retransmits.
             self.windows[self.me].accept(seq, len, || slot);
         }
         self.windows[self.me].note_joined(first, payload);
         self.unread.insert(self.me);
         self.send.end_batch(messages);
+        debug_assert_eq!(self.windows[self.me].contiguous(), self.send.last(), "a sender holds all it sends");
+        // In a view of one, the message is stable already.
         self.update_stability(now, self.me);
     }
 
@@ -99,7 +102,7 @@ impl Multicast {
         due.remove(self.me);
     }
 
-    /// Writes the frames that are due for one member.
+    /// Steps 2 and 4: writes the frames that are due for one member.
     ///
     /// Returns whether more is due than fitted. The caller then sends the datagram and calls again. Acknowledgements
     /// alone wait a little for other data to leave with.
@@ -109,6 +112,7 @@ impl Multicast {
             return false;
         }
         self.peers[out.to].flight.end_packet();
+        // What unblocks the receiver comes first: it cannot deliver new fragments before the lost ones.
         let is_full = self.write_acks(out)
             || self.write_request(out)
             || self.resend_lost(out)
@@ -147,9 +151,11 @@ impl Multicast {
         });
         let written = self.push_receive_vector(out, newest, u64::from(shows_reading));
         if written {
+            self.acknowledgements += u64::from(self.acks.is_awaited(to));
             self.acks.written(to);
             let peer = &mut self.peers[to];
-            (peer.has_shown_reading, peer.is_reading) = (shows_reading, peer.is_reading && !shows_reading);
+            peer.has_shown_reading = shows_reading;
+            peer.is_reading &= !shows_reading;
         }
         due && !written
     }
@@ -170,6 +176,7 @@ impl Multicast {
         let Some(request) = self.peers[to].request.take() else { return false };
         let frame = Frame::RepairRequest(request);
         if out.push(&frame) {
+            self.acknowledgements += 1;
             return false;
         }
         if let Frame::RepairRequest(request) = frame {

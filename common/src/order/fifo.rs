@@ -1,4 +1,10 @@
-//! Delivers each sender's messages in the order of sending, as the multicast hands them over.
+//! FIFO order: delivers each sender's messages in the order of sending.
+//!
+//! In the textbook, a sender numbers its messages, and a receiver holds one back until it has delivered the previous one
+//! (Coulouris et al., *Distributed Systems*, section 15.4.3). The multicast does both already, since it needs the numbers
+//! for its acknowledgements. So [`Fifo::accept`] queues a message, and [`Fifo::poll_deliver`] returns it unchanged.
+//!
+//! Nothing relates the messages of different senders, so an answer can overtake its question.
 
 use std::collections::VecDeque;
 
@@ -15,6 +21,7 @@ pub(super) struct Fifo {
 
 impl Fifo {
     pub(super) fn accept(&mut self, arrived: Arrived) {
+        // No correct member of such a group sends a vector clock.
         self.refused += arrived.head.deps.len() as u64;
         self.ready.push_back(arrived);
     }

@@ -2,7 +2,7 @@
 //!
 //! One [`DeliveryOrder`] serves exactly one view. It sits between the multicast, which hands over complete messages in
 //! each sender's order, and the application. It holds each message back until the message's turn comes, and can always
-//! name what the message is waiting for.
+//! name what the message is waiting for. The rules are in `fifo`, in `causal` (vector clocks) and in `total` (ISIS).
 //!
 //! At the end of a view, the members that continue together accept the same messages (the cut) and deliver until no
 //! further message can be delivered. All of them have then delivered the same messages, and all discard the same
@@ -32,6 +32,7 @@ use total::Total;
 
 use crate::base::audit::{Audited, Trend, holds};
 use crate::base::id::Rank;
+use crate::base::protocol_counts::ProtocolCounts;
 use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
@@ -171,6 +172,14 @@ impl DeliveryOrder {
     pub(crate) fn counters(&self) -> Option<(u64, u64)> {
         let OrderRule::Total(total) = &self.rule else { return None };
         Some(total.counters())
+    }
+
+    /// Returns the messages that the order has sent. A vector clock needs none, because it travels with the data.
+    pub(crate) fn protocol_counts(&self) -> ProtocolCounts {
+        match &self.rule {
+            OrderRule::Fifo(_) | OrderRule::Causal(_) => ProtocolCounts::default(),
+            OrderRule::Total(total) => total.protocol_counts(),
+        }
     }
 
     /// Which of the four orders this is.

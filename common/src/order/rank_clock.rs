@@ -1,4 +1,8 @@
-//! A vector clock with one entry per member of the view.
+//! The vector clock, which has one entry for each member of the view. `causal` says how it orders messages.
+//!
+//! A message carries only the entries that have changed since its sender's previous one (Singhal and Kshemkalyani 1992).
+//! That is enough, because every receiver gets a sender's messages in order. Applications see the same numbers with the
+//! members' names, as a [`VectorClock`](crate::VectorClock).
 
 use arrayvec::ArrayVec;
 
@@ -6,7 +10,7 @@ use crate::base::id::Rank;
 use crate::base::limits::MEMBERS_MAX;
 use crate::wire::multicast::Deps;
 
-/// Number of messages of each member of the view, by rank.
+/// A vector clock: the number of messages of each member of the view, by rank.
 pub type RankClock = ArrayVec<u64, MEMBERS_MAX>;
 
 /// Returns the clock of a view of `members` members at its start: all entries are zero.
@@ -18,6 +22,7 @@ pub(super) fn zero(members: usize) -> RankClock {
 ///
 /// A message's own number stands for that entry.
 pub(super) fn changes(me: Rank, before: &RankClock, now: &RankClock) -> Deps {
+    debug_assert!(before.iter().zip(now).all(|(before, now)| before <= now), "a clock never goes back");
     let entries = before.iter().zip(now).enumerate();
     let changed = entries.filter(|&(rank, (before, now))| rank != me && before != now);
     changed.map(|(rank, (_, &now))| (rank as u8, now)).collect()

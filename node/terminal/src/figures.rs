@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use decury::base::protocol_counts::ProtocolCounts;
 use decury_tracker::protocol::figures::{Figures, Tally};
 
 /// Width of the narrowest terminal supported, in columns.
@@ -27,15 +28,17 @@ pub(super) fn traffic(traffic: decury::Traffic) -> String {
 
 /// Formats the result of a run, and the reason for its end, in one line.
 pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
-    let Tally { sent, received, retransmitted, latency, .. } = &figures.all;
+    let Tally { sent, received, latency, protocol, .. } = &figures.all;
     let mut text = format!("bye: {sent} sent, {received} received");
     // Writing into a string cannot fail.
-    if *retransmitted > 0 {
-        _ = write!(text, ", {retransmitted} sent again");
-    }
     if let Some(latency) = latency {
         let [p50, p99, error] = [latency.p50_us, latency.p99_us, latency.clock_error_us].map(millis);
         _ = write!(text, "; latency p50 {p50} ms, p99 {p99} ms (clocks +-{error} ms)");
+    }
+    if let Some(protocol) = protocol.filter(|protocol| *protocol != ProtocolCounts::default()) {
+        let ProtocolCounts { data, acknowledgements, proposals, decisions, .. } = protocol;
+        _ = write!(text, "; protocol: {data} data, {acknowledgements} acks, {proposals} proposals, ");
+        _ = write!(text, "{decisions} decisions, {} sent again", protocol.retransmissions);
     }
     if let Some(why) = why {
         _ = write!(text, "; {why}");
@@ -45,15 +48,18 @@ pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
 
 fn block(name: &str, tally: &Tally) -> String {
     let latency = |of: Option<u64>| of.map_or_else(|| "-".to_owned(), millis);
-    let Tally { sent, received, retransmitted, latency: measured, .. } = tally;
+    let Tally { sent, received, latency: measured, .. } = tally;
+    let protocol = tally.protocol.unwrap_or_default();
     let rows = [
         [("sent", count(*sent)), ("received", count(*received))],
-        [("total", count(tally.total())), ("sent again", count(*retransmitted))],
+        [("total", count(tally.total())), ("sent again", count(tally.sent_again()))],
         [
             ("per second", rate(tally.messages_per_s())),
             ("clocks +-ms", latency(measured.map(|m| m.clock_error_us))),
         ],
         [("p50 ms", latency(measured.map(|m| m.p50_us))), ("p99 ms", latency(measured.map(|m| m.p99_us)))],
+        [("data", count(protocol.data)), ("acks", count(protocol.acknowledgements))],
+        [("proposals", count(protocol.proposals)), ("decisions", count(protocol.decisions))],
     ];
     let mut text: String = name.chars().take(WIDTH).collect();
     for [(left, a), (right, b)] in rows {
@@ -92,7 +98,15 @@ mod tests {
 
     fn figures() -> Figures {
         let latency = Some(Percentiles { p50_us: 310, p99_us: 1_250, clock_error_us: 40 });
-        let all = Tally { sent: 12, received: 25, spanned_us: 7_500_000, retransmitted: 2, latency };
+        let protocol = Some(ProtocolCounts {
+            data: 24,
+            acknowledgements: 26,
+            proposals: 13,
+            decisions: 22,
+            retransmissions: 3,
+        });
+        let all =
+            Tally { sent: 12, received: 25, spanned_us: 7_500_000, retransmitted: 2, latency, protocol };
         let quiet = Tally { latency: None, spanned_us: 0, received: 0, ..all };
         let groups = [("lobby".parse().unwrap(), quiet), ("silent".parse().unwrap(), Tally::default())];
         Figures { all, groups: groups.into_iter().collect(), ..Figures::default() }
@@ -104,14 +118,18 @@ mod tests {
             table(&figures()),
             "in all\n  \
              sent            12  received        25\n  \
-             total           37  sent again       2\n  \
+             total           37  sent again       3\n  \
              per second     3.2  clocks +-ms   0.04\n  \
-             p50 ms        0.31  p99 ms        1.25\n\
+             p50 ms        0.31  p99 ms        1.25\n  \
+             data            24  acks            26\n  \
+             proposals       13  decisions       22\n\
              #lobby\n  \
              sent            12  received         0\n  \
-             total           12  sent again       2\n  \
+             total           12  sent again       3\n  \
              per second     0.0  clocks +-ms      -\n  \
-             p50 ms           -  p99 ms           -"
+             p50 ms           -  p99 ms           -\n  \
+             data            24  acks            26\n  \
+             proposals       13  decisions       22"
         );
     }
 
@@ -120,12 +138,19 @@ mod tests {
         let latency =
             Some(Percentiles { p50_us: 999_999, p99_us: 3_600_000_000, clock_error_us: 98_999_999 });
         let most = 4_999_949_999;
-        let tally =
-            Tally { sent: most, received: most, spanned_us: 1_000_000_000, retransmitted: most, latency };
+        let protocol = Some(ProtocolCounts { data: most, proposals: most, ..ProtocolCounts::default() });
+        let tally = Tally {
+            sent: most,
+            received: most,
+            spanned_us: 1_000_000_000,
+            retransmitted: most,
+            latency,
+            protocol,
+        };
         let name = "x".repeat(50).parse().unwrap();
         let groups = std::iter::once((name, tally)).collect();
         let table = table(&Figures { private: Tally { sent: 1, ..tally }, groups, ..Figures::default() });
-        assert_eq!(table.lines().count(), 15);
+        assert_eq!(table.lines().count(), 21);
         for line in table.lines() {
             assert!(line.chars().count() <= WIDTH, "{line}");
         }
@@ -136,7 +161,8 @@ mod tests {
         assert_eq!(farewell(&Figures::default(), None), "bye: 0 sent, 0 received");
         assert_eq!(
             farewell(&figures(), Some("ended by SIGTERM")),
-            "bye: 12 sent, 25 received, 2 sent again; latency p50 0.31 ms, p99 1.25 ms (clocks +-0.04 ms); ended by SIGTERM"
+            "bye: 12 sent, 25 received; latency p50 0.31 ms, p99 1.25 ms (clocks +-0.04 ms); \
+             protocol: 24 data, 26 acks, 13 proposals, 22 decisions, 3 sent again; ended by SIGTERM"
         );
     }
 }

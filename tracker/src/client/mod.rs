@@ -40,6 +40,7 @@ use crate::protocol::messages::{
     TrackerRequest, TrackerRequestFrame, Welcome,
 };
 use crate::protocol::stream;
+use crate::protocol::stream::PROTOCOL_COUNTS;
 use crate::protocol::tracker_key::TrackerKey;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::address::Addresses;
@@ -196,10 +197,17 @@ impl TrackerClient {
     ///
     /// Otherwise they are lost, since a node that ends does not wait for a tracker.
     pub fn report_run(&mut self, now: Instant, figures: Figures) {
-        if self.tracker().is_some() {
-            let number = self.number();
-            self.send(now, number, TrackerRequest::Run(figures));
+        if self.tracker().is_none() {
+            return;
         }
+        let request = if self.shared_capabilities().is_some_and(|shared| shared.has(PROTOCOL_COUNTS)) {
+            let counts = figures.counts();
+            TrackerRequest::CountedRun(figures, counts)
+        } else {
+            TrackerRequest::Run(figures)
+        };
+        let number = self.number();
+        self.send(now, number, request);
     }
 
     /// Signs out and ends. The client makes no more attempts.

@@ -138,7 +138,8 @@ impl PendingQuestion {
             | TrackerAnswer::Admitted { .. }
             | TrackerAnswer::Roster { .. }
             | TrackerAnswer::Status(_)
-            | TrackerAnswer::Runs { .. } => Some(Reply::Done),
+            | TrackerAnswer::Runs { .. }
+            | TrackerAnswer::CountedRuns { .. } => Some(Reply::Done),
             TrackerAnswer::Joined(joined) => Some(Reply::Joined(joined)),
             TrackerAnswer::Found(found) => Some(Reply::Found(found)),
             TrackerAnswer::Away { key } => Some(Reply::Away { key }),

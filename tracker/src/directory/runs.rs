@@ -42,8 +42,9 @@ impl ReportedRuns {
     pub(super) fn page(&self, after: Option<u64>) -> TrackerAnswer {
         let mut behind = self.last.iter().filter(|run| run.number > after.unwrap_or(0)).peekable();
         let (mut runs, mut room) = (List::<ReportedRun, LISTING_MAX>::new(), PAGE_BYTES);
-        while let Some(run) = behind.next_if(|run| !runs.is_full() && encoded_len(run) <= room) {
-            room -= encoded_len(run);
+        let len = |run: &ReportedRun| encoded_len(run) + encoded_len(&run.figures.counts());
+        while let Some(run) = behind.next_if(|run| !runs.is_full() && len(run) <= room) {
+            room -= len(run);
             // The list has room, as checked above.
             let _ = runs.try_push(run.clone());
         }
@@ -57,6 +58,7 @@ mod tests {
     use crate::protocol::messages::TrackerFrame;
     use crate::protocol::stream::encode;
     use decury::base::limits::GROUPS_MAX;
+    use decury::base::protocol_counts::ProtocolCounts;
 
     use super::*;
 
@@ -72,9 +74,21 @@ mod tests {
             spanned_us: u64::MAX,
             retransmitted: u64::MAX,
             latency: Some(latency),
+            protocol: Some(ProtocolCounts {
+                data: u64::MAX,
+                acknowledgements: u64::MAX,
+                proposals: u64::MAX,
+                decisions: u64::MAX,
+                retransmissions: u64::MAX,
+            }),
         };
         let name = "g".repeat(50).parse().unwrap();
-        Figures { groups: (0..groups).map(|_| (name, tally)).collect(), ..Figures::default() }
+        Figures {
+            all: tally,
+            private: tally,
+            groups: (0..groups).map(|_| (name, tally)).collect(),
+            ..Figures::default()
+        }
     }
 
     /// Reads all pages, each of which must fit into a frame. Returns the numbers of the runs.
@@ -82,7 +96,7 @@ mod tests {
         let mut numbers: Vec<u64> = Vec::new();
         loop {
             let answer = runs.page(numbers.last().copied());
-            let frame = TrackerFrame::Answer { request: u32::MAX, result: Ok(answer.clone()) };
+            let frame = TrackerFrame::Answer { request: u32::MAX, result: Ok(answer.clone().packed()) };
             assert!(encode(&frame).len() > 2, "the page does not fit into a frame");
             let TrackerAnswer::Runs { runs: page, more } = answer else { panic!() };
             numbers.extend(page.iter().map(|run| run.number));

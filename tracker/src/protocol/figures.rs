@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::limits::GROUPS_MAX;
 use decury::base::list::List;
+use decury::base::protocol_counts::ProtocolCounts;
 
 /// The figures of a run, either current or final.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +38,15 @@ pub struct Tally {
     pub retransmitted: u64,
     /// Latency of the messages, if any was measured.
     pub latency: Option<Percentiles>,
+    /// What the protocol has sent. A node of release 0.5.0 or earlier does not report it.
+    ///
+    /// The encoding of a tally is released, so this travels beside it, in [`RunCounts`].
+    #[serde(skip)]
+    pub protocol: Option<ProtocolCounts>,
 }
+
+/// The field `protocol` of each tally of a run: in total, in private, and for each group.
+pub type RunCounts = List<Option<ProtocolCounts>, { GROUPS_MAX + 2 }>;
 
 /// Percentiles of the latency, in microseconds.
 ///
@@ -67,10 +76,36 @@ pub struct ReportedRun {
     pub figures: Figures,
 }
 
+impl Figures {
+    /// Returns what the encoding of these figures leaves out.
+    pub fn counts(&self) -> RunCounts {
+        let groups = self.groups.iter().map(|(_, tally)| tally);
+        [&self.all, &self.private].into_iter().chain(groups).map(|tally| tally.protocol).collect()
+    }
+
+    /// Puts that back into decoded figures.
+    #[must_use]
+    pub fn with_counts(self, counts: &RunCounts) -> Figures {
+        let mut counts = counts.iter().copied();
+        let mut complete = |tally| Tally { protocol: counts.next().flatten(), ..tally };
+        Figures {
+            all: complete(self.all),
+            private: complete(self.private),
+            groups: self.groups.iter().map(|&(name, tally)| (name, complete(tally))).collect(),
+            ..self
+        }
+    }
+}
+
 impl Tally {
     /// Number of messages sent and received together.
     pub fn total(&self) -> u64 {
         self.sent.saturating_add(self.received)
+    }
+
+    /// Number of retransmissions of any kind, as far as they are known.
+    pub fn sent_again(&self) -> u64 {
+        self.protocol.map_or(self.retransmitted, |protocol| protocol.retransmissions)
     }
 
     /// Deliveries per second between the first and the last, or zero if no time passed.
@@ -83,8 +118,8 @@ impl Tally {
 /// Figures under the names by which programs read them, serialised as a map.
 ///
 /// The keys are `sent`, `received`, `total`, `messages_per_s`, `latency_us` (`p50`, `p99`, `clock_error_us`; null if
-/// nothing was measured), `retransmitted`, `datagrams` and `ran_us`. `private`, and each group by name in
-/// `per_group`, have the same keys except the last two.
+/// nothing was measured), `retransmitted`, `protocol`, `datagrams` and `ran_us`. `private`, and each group by
+/// name in `per_group`, have the same keys except the last two.
 #[derive(Clone, Debug, Serialize)]
 pub struct Readable<'a> {
     #[serde(flatten)]
@@ -104,6 +139,7 @@ struct ReadableTally {
     messages_per_s: f64,
     latency_us: ReadableLatency,
     retransmitted: u64,
+    protocol: Option<ProtocolCounts>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -140,6 +176,7 @@ impl From<&Tally> for ReadableTally {
                 clock_error_us: latency.map(|latency| latency.clock_error_us),
             },
             retransmitted: tally.retransmitted,
+            protocol: tally.protocol,
         }
     }
 }

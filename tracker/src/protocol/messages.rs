@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::figures::{Figures, ReportedRun};
+use super::figures::{Figures, ReportedRun, RunCounts};
 use super::mail::{LetterPart, MailPage};
 use super::roster::RosterEntry;
 use super::status::TrackerStatus;
@@ -179,6 +179,8 @@ pub enum TrackerRequest {
         /// The mailbox's owner.
         to: UserName,
     },
+    /// Replaces [`TrackerRequest::Run`] with the capability [`PROTOCOL_COUNTS`](super::stream::PROTOCOL_COUNTS).
+    CountedRun(Figures, RunCounts),
 }
 
 impl TrackerRequest {
@@ -342,6 +344,37 @@ pub enum TrackerAnswer {
         /// Whether there are more after the last.
         more: bool,
     },
+    /// Carries [`TrackerAnswer::Runs`] to a client with the capability [`PROTOCOL_COUNTS`](super::stream::PROTOCOL_COUNTS).
+    CountedRuns {
+        /// The runs, sorted by number.
+        runs: List<(ReportedRun, RunCounts), LISTING_MAX>,
+        /// Whether there are more after the last.
+        more: bool,
+    },
+}
+
+impl TrackerAnswer {
+    /// Returns an answer whose encoding keeps the protocol counts, if there are any.
+    pub(crate) fn packed(self) -> TrackerAnswer {
+        match self {
+            TrackerAnswer::Runs { runs, more }
+                if runs.iter().any(|run| run.figures.all.protocol.is_some()) =>
+            {
+                let runs = runs.iter().map(|run| (run.clone(), run.figures.counts())).collect();
+                TrackerAnswer::CountedRuns { runs, more }
+            }
+            other => other,
+        }
+    }
+
+    /// Reverses [`TrackerAnswer::packed`].
+    pub(crate) fn unpacked(self) -> TrackerAnswer {
+        let TrackerAnswer::CountedRuns { runs, more } = self else { return self };
+        let runs = runs
+            .into_iter()
+            .map(|(run, counts)| ReportedRun { figures: run.figures.with_counts(&counts), ..run });
+        TrackerAnswer::Runs { runs: runs.collect(), more }
+    }
 }
 
 /// The terms of a sign-in.

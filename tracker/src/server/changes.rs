@@ -246,7 +246,7 @@ impl<S: DirectoryStore> Server<S> {
         let Some(unhandled) = &mut connection.unhandled else { return false };
         unhandled.extend_from_slice(bytes);
         if !bytes.is_empty() {
-            connection.heard = now;
+            self.leases.renew(now, stream);
         }
         if unhandled.len() > UNHANDLED_MAX {
             self.close(now, stream, Closing::TooFast);

@@ -29,7 +29,7 @@ impl<S: DirectoryStore> Server<S> {
         let silent = if is_elsewhere {
             Duration::from_micros(self.time_of_day(now).saturating_sub(self.directory.heard_us(user)))
         } else {
-            now.since(self.connections.get(&sought).map_or(Instant::ZERO, |sought| sought.heard))
+            now.since(self.leases.heard_at(sought).unwrap_or(Instant::ZERO))
         };
         if let Some(contact) = self.directory.contact(session(stream)).filter(|_| sought != stream) {
             if is_elsewhere {

@@ -1,9 +1,12 @@
-//! The clients' connections, sans-IO: bytes and the time go in; answers, notices and deadlines come out.
+//! The tracker's TCP server: it answers the nodes' requests to join, leave and list groups, and expects their heartbeats.
 //!
-//! A connection counts as alive when a whole frame arrives. One without a frame for the length of the lease is
-//! closed, signed in or not. If a client sends too much, or data that does not decode, one last frame gives the
-//! reason. The server never waits for a client: a driver closes a connection whose client does not read. Nor does it
-//! wait for its store: what concerns accounts is answered later, once it is durable.
+//! Bytes and the time go in, and answers, notices and deadlines come out. `tcp` has the sockets. [`Server::carry_out`] has a
+//! line for each request, the `directory` knows who is in which group, and `heartbeats` finds the nodes that are gone.
+//! The tracker never sees a group's messages, unless it relays them, sealed, for nodes without a direct path.
+//!
+//! If a client sends too much, or data that does not decode, one last frame gives the reason. The server never waits
+//! for a client: a driver closes a connection whose client does not read. Nor does it wait for its store: what concerns
+//! accounts is answered later, once it is durable.
 
 mod access;
 mod activity;
@@ -11,11 +14,12 @@ mod admission;
 mod capacity;
 mod changes;
 mod find;
+mod heartbeats;
 mod quotas;
 mod relay;
 mod sign_in;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -26,7 +30,7 @@ use crate::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
 use crate::protocol::status::TrackerStatus;
-use crate::protocol::stream::{self, ACCESS, StreamError};
+use crate::protocol::stream::{self, ACCESS, PROTOCOL_COUNTS, StreamError};
 use crate::protocol::token::TrackerToken;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::address::IpNetwork;
@@ -43,6 +47,7 @@ pub(crate) use activity::ACTIVITY;
 use admission::{Admission, AdmissionVerdict};
 use capacity::CapacityWatch;
 use changes::StoreChanges;
+use heartbeats::{Lapse, Leases};
 use quotas::DailyQuotas;
 use relay::RelayedTraffic;
 
@@ -89,15 +94,12 @@ struct ClientConnection {
     relayed: RelayedTraffic,
     /// The user's name, once signed in.
     name: Option<UserName>,
-    heard: Instant,
     /// Whether another tracker waits for a sign of life from this client.
     is_sought: bool,
     /// The bytes behind a request that waits for the store, if there is one.
     unhandled: Option<Vec<u8>>,
     /// Bytes for this connection among the actions.
     queued: usize,
-    /// Time of the next check for silence, which is this connection's entry among `checks`.
-    check: Instant,
 }
 
 /// The tracker without its sockets.
@@ -114,9 +116,7 @@ pub struct Server<S = MemoryStore> {
     admission: Admission,
     quotas: DailyQuotas,
     capacity: CapacityWatch,
-    checks: BTreeSet<(Instant, StreamId)>,
-    /// Lost connections of signed-in clients, sorted by the end of their lease. Some clients have come back since.
-    lost: VecDeque<(Instant, SessionId)>,
+    leases: Leases,
     /// The time until which no further client of another version is worth a warning.
     versions_quiet_until: Instant,
     actions: VecDeque<StreamAction>,
@@ -158,8 +158,7 @@ impl<S: DirectoryStore> Server<S> {
             admission: Admission::new(config.limits.connections),
             quotas: DailyQuotas::new(&config.limits),
             capacity: CapacityWatch::default(),
-            checks: BTreeSet::new(),
-            lost: VecDeque::new(),
+            leases: Leases::new(config.lease),
             versions_quiet_until: Instant::ZERO,
             actions: VecDeque::new(),
             origin_us: 0,
@@ -232,8 +231,13 @@ impl<S: DirectoryStore> Server<S> {
             Ok(TrackerAnswer::Welcome(_)) => self.connections.get(&stream).and_then(|client| client.name),
             _ => None,
         };
-        let knows_access = self.connections.get(&stream).is_some_and(|client| client.frames.shares(ACCESS));
-        let result = if knows_access { result } else { result.map_err(TrackerRefusal::without_access) };
+        let knows =
+            |capability| self.connections.get(&stream).is_some_and(|client| client.frames.shares(capability));
+        let result = match result {
+            Ok(answer) if knows(PROTOCOL_COUNTS) => Ok(answer.packed()),
+            Err(refusal) if !knows(ACCESS) => Err(refusal.without_access()),
+            unchanged => unchanged,
+        };
         self.send(stream, &TrackerFrame::Answer { request, result });
         if let Some(messages) = name.and_then(|name| self.directory.waiting_mail(name)) {
             let messages = u32::try_from(messages).unwrap_or(u32::MAX);
@@ -261,7 +265,7 @@ impl<S: DirectoryStore> Server<S> {
 
     fn forget(&mut self, stream: StreamId) -> Option<ClientConnection> {
         let connection = self.connections.remove(&stream)?;
-        self.checks.remove(&(connection.check, stream));
+        self.leases.close(stream);
         self.admission.remove(stream, IpNetwork::of(connection.peer.ip()));
         Some(connection)
     }
@@ -271,7 +275,7 @@ impl<S: DirectoryStore> Server<S> {
         let Some(name) = connection.name else { return };
         self.note_last_seen(now, name);
         if self.apply(now, stream, DirectoryChange::Disconnect).is_ok() {
-            self.lost.push_back((now + self.config.lease, session(stream)));
+            self.leases.await_return(now, stream);
         }
     }
 
@@ -316,7 +320,7 @@ impl<S: DirectoryStore> Server<S> {
     fn handle_request(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
         let at_us = self.time_of_day(now);
         let Some(connection) = self.connections.get_mut(&stream) else { return };
-        connection.heard = now;
+        self.leases.renew(now, stream);
         if let Some(name) = connection.name.filter(|_| std::mem::take(&mut connection.is_sought)) {
             self.directory.note_heard(name, at_us);
         }
@@ -413,23 +417,10 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::TakeMail { .. } | TrackerRequest::DropMail { .. } => Ok(TrackerAnswer::Done),
             TrackerRequest::Find { user } => self.find(now, stream, user),
             TrackerRequest::Run(figures) => self.apply(now, stream, DirectoryChange::Run(figures)),
+            TrackerRequest::CountedRun(figures, counts) => {
+                self.apply(now, stream, DirectoryChange::Run(figures.with_counts(&counts)))
+            }
         })
-    }
-
-    /// Closes a connection that has been silent for the lease, or schedules the next check.
-    fn check(&mut self, now: Instant, stream: StreamId) {
-        let Some(connection) = self.connections.get_mut(&stream) else { return };
-        let due = connection.heard + self.config.lease;
-        if due > now {
-            // Checks at whole seconds share a wakeup. Only a client that is still silent then needs one for itself.
-            let whole = Instant::from_micros(due.as_micros() / 1_000_000 * 1_000_000);
-            connection.check = if whole > now { whole } else { due };
-            self.checks.insert((connection.check, stream));
-            return;
-        }
-        self.close(now, stream, Closing::Silent);
-        // The silence has already lasted for a whole lease, so the client gets no second one.
-        let _ = self.apply(now, stream, DirectoryChange::Expire);
     }
 }
 
@@ -445,7 +436,6 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
                 return self.end(stream, &mut frames, Closing::TooManyConnections);
             }
         }
-        let check = now + self.config.lease;
         let connection = ClientConnection {
             peer,
             frames,
@@ -454,14 +444,12 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             allowance: Allowance::for_requests(now).with_rate(self.config.limits.requests_per_second),
             relayed: RelayedTraffic::new(now, self.config.limits.relayed_per_second),
             name: None,
-            heard: now,
             is_sought: false,
             unhandled: None,
             queued: 0,
-            check,
         };
         self.connections.insert(stream, connection);
-        self.checks.insert((check, stream));
+        self.leases.open(now, stream);
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, mut bytes: &[u8]) {
@@ -508,17 +496,12 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
     }
 
     fn handle_stream_timeout(&mut self, now: Instant) {
-        while let Some((at, stream)) = self.checks.pop_first() {
-            if at > now {
-                self.checks.insert((at, stream));
-                break;
+        while let Some((stream, lapse)) = self.leases.poll_lapsed(now) {
+            if lapse == Lapse::Silent {
+                self.close(now, stream, Closing::Silent);
             }
-            self.check(now, stream);
-        }
-        while self.lost.front().is_some_and(|(at, _)| *at <= now) {
-            let Some((_, SessionId(session))) = self.lost.pop_front() else { break };
-            // This is refused if the client has signed in again, which is fine.
-            let _ = self.apply(now, StreamId(session), DirectoryChange::Expire);
+            // This is refused if the user has signed in again on another connection, which is fine.
+            let _ = self.apply(now, stream, DirectoryChange::Expire);
         }
     }
 
@@ -534,9 +517,7 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
     }
 
     fn poll_stream_timeout(&self) -> Option<Wakeup> {
-        let silence = self.checks.first().map(|(at, _)| Wakeup { at: *at, reason: "server: client timeout" });
-        let lease = self.lost.front().map(|(at, _)| Wakeup { at: *at, reason: "server: a lease expires" });
-        Wakeup::earliest(silence, lease)
+        self.leases.poll_timeout()
     }
 }
 

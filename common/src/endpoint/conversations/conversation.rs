@@ -15,12 +15,11 @@ use crate::base::id::{GroupId, Incarnation, MemberId, MessageId, Rank, ViewId};
 use crate::base::limits::DELIVERIES_MAX;
 use crate::base::payloads::Payloads;
 use crate::base::time::Instant;
-use crate::group::{ActiveView, Event, Outbox, Received, SendError, Watchdog};
+use crate::group::{ActiveView, Counts, Event, Outbox, Received, SendError, Watchdog};
 use crate::identity::Member;
 use crate::machine::Wakeup;
 use crate::membership::View;
 use crate::mesh::{Mesh, Rtt};
-use crate::multicast::Counters;
 use crate::order::{Order, Ordered};
 use crate::wire::membership::{JoinRefused, JoinRequest, Refusal};
 use crate::wire::{Frame, Outgoing, Packer, Section};
@@ -359,7 +358,7 @@ impl Conversation {
     }
 
     /// Returns the counters since the conversation began.
-    pub(super) fn counters(&self) -> Counters {
-        self.live.multicast.counters()
+    pub(super) fn counts(&self) -> Counts {
+        self.live.counts()
     }
 }

@@ -1,4 +1,6 @@
-//! One node's private conversations. Each begins with its first message and ends when it is no longer needed.
+//! Private messages between two nodes. They use the reliable multicast in FIFO order, as a group of two would.
+//!
+//! A conversation begins with its first message, and ends when it is no longer needed.
 
 mod calls;
 mod conversation;
@@ -14,11 +16,10 @@ use crate::base::address::Addresses;
 use crate::base::id::{Incarnation, MemberId, MessageId, UserName, ViewId};
 use crate::base::limits::{CONVERSATIONS_MAX, FORMER_SPEAKERS_MAX};
 use crate::base::time::Instant;
-use crate::group::{Event, Received, SendError};
+use crate::group::{Counts, Event, Received, SendError};
 use crate::identity::Member;
 use crate::machine::Wakeup;
 use crate::mesh::{Mesh, MeshEvent, Rtt};
-use crate::multicast::Counters;
 use crate::wire::membership::JoinRequest;
 use crate::wire::{Frame, Packer, Section};
 use conversation::Conversation;
@@ -69,7 +70,7 @@ pub(super) struct Conversations {
     /// The conversation whose event was taken last.
     served: Option<ViewId>,
     /// Counters of conversations that are over.
-    past: Counters,
+    past: Counts,
     /// Users with whom a conversation could not be started.
     refused: BTreeSet<UserName>,
     /// Events that belong to no single conversation.
@@ -88,7 +89,7 @@ impl Conversations {
             of: BTreeMap::new(),
             speakers: VecDeque::new(),
             served: None,
-            past: Counters::default(),
+            past: Counts::default(),
             refused: BTreeSet::new(),
             events: VecDeque::new(),
             closed: false,
@@ -298,7 +299,7 @@ impl Conversations {
         of.retain(|_, conversation| {
             let kept = !conversation.is_over() || conversation.has_event();
             if !kept {
-                *past = past.plus(conversation.counters());
+                *past = *past + conversation.counts();
                 if !conversation.is_speaker() {
                     remember(speakers, FormerSpeaker::of(conversation));
                 }
@@ -406,8 +407,8 @@ impl Conversations {
     }
 
     /// Returns the counters since the start.
-    pub(super) fn counters(&self) -> Counters {
-        self.of.values().fold(self.past, |sum, conversation| sum.plus(conversation.counters()))
+    pub(super) fn counts(&self) -> Counts {
+        self.of.values().fold(self.past, |sum, conversation| sum + conversation.counts())
     }
 
     /// Sets the addresses at which others may reach this node.

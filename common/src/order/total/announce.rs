@@ -18,6 +18,7 @@ use super::Total;
 use super::stream::Stream;
 use crate::base::id::Rank;
 use crate::base::limits::{AGREED_MAX, MEMBERS_MAX};
+use crate::base::protocol_counts::ProtocolCounts;
 use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
 use crate::machine::{Earliest, Wakeup};
@@ -57,6 +58,10 @@ struct AnnouncedTo {
     decided: bool,
     /// Whether it repeats its decisions until that frame arrives.
     is_waiting: bool,
+    /// Whether that frame has decisions of any sender that the last one lacked.
+    has_news: bool,
+    /// Number of such frames that the peer was waiting for.
+    acknowledgements: u64,
     /// Latest time to send that frame.
     decided_at: Option<Instant>,
     /// When the last `Decided` frame was sent.
@@ -108,6 +113,10 @@ struct Repeated {
     passed: u64,
     repeat_at: Option<Instant>,
     wait: Duration,
+    /// Number of frames that had a new range.
+    new_frames: u64,
+    /// Number of frames that had none.
+    repeated_frames: u64,
 }
 
 impl Repeated {
@@ -144,7 +153,12 @@ impl Repeated {
 
     /// Records that everything up to `upto` has been written, and schedules its repetition.
     fn written(&mut self, now: Instant, upto: u64, timeout: Duration) {
-        self.sent = self.sent.max(upto);
+        if upto > self.sent {
+            self.sent = upto;
+            self.new_frames += 1;
+        } else {
+            self.repeated_frames += 1;
+        }
         self.passed = upto;
         if self.repeat_at.is_none() && self.sent > self.confirmed {
             self.wait = (self.wait * 2).clamp(timeout.max(REPEAT.0), REPEAT.1.max(timeout));
@@ -162,6 +176,8 @@ impl Announcer {
             delay: None,
             decided: false,
             is_waiting: false,
+            has_news: false,
+            acknowledgements: 0,
             decided_at: None,
             decided_sent_at: None,
             overdue: OverdueDecisions::default(),
@@ -178,7 +194,10 @@ impl Announcer {
     /// Notes that this member holds new decisions of a sender, which every peer must learn.
     pub(super) fn hold_decisions(&mut self, sender: Rank) {
         self.peers[sender].is_waiting = true;
-        self.peers.iter_mut().for_each(|peer| peer.decided = true);
+        for peer in &mut self.peers {
+            peer.decided = true;
+            peer.has_news = true;
+        }
     }
 
     /// Records that `member` holds all of this member's decisions up to `upto`.
@@ -202,7 +221,8 @@ impl Announcer {
     pub(super) fn heard(&mut self, member: Rank, asks: bool) {
         if let Some(peer) = self.peers.get_mut(member) {
             peer.overdue.clear();
-            (peer.decided, peer.is_waiting) = (peer.decided || asks, peer.is_waiting || asks);
+            peer.decided |= asks;
+            peer.is_waiting |= asks;
         }
     }
 
@@ -404,8 +424,11 @@ impl Total {
         if ask {
             peer.overdue.asked(now, peer.timeout);
         }
-        (peer.decided, peer.decided_at, peer.decided_sent_at) = (false, None, Some(now));
-        peer.is_waiting = false;
+        // In `total`, only the sender of a decision waits for its acknowledgement. In `safe`, everyone does.
+        peer.acknowledgements += u64::from(peer.is_waiting || (self.uniform && peer.has_news));
+        (peer.decided, peer.is_waiting, peer.has_news) = (false, false, false);
+        peer.decided_at = None;
+        peer.decided_sent_at = Some(now);
         false
     }
 
@@ -437,6 +460,18 @@ impl Total {
         let decisions = &self.announcer.peers[member].decisions;
         decisions.confirmed < decisions.sent
             || self.first_held().is_some_and(|held| held.waits_for.member() == member)
+    }
+
+    /// Returns the messages that ISIS has sent in this view.
+    pub(in crate::order) fn protocol_counts(&self) -> ProtocolCounts {
+        let mut counts = ProtocolCounts::default();
+        for peer in &self.announcer.peers {
+            counts.proposals += peer.proposals.new_frames;
+            counts.decisions += peer.decisions.new_frames;
+            counts.acknowledgements += peer.acknowledgements;
+            counts.retransmissions += peer.proposals.repeated_frames + peer.decisions.repeated_frames;
+        }
+        counts
     }
 
     pub(in crate::order) fn set_timeout(&mut self, rank: Rank, timeout: Duration) {

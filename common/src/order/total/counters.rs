@@ -41,6 +41,8 @@ impl Counters {
             self.highest += 1;
             self.fresh = Some(sender);
         }
+        debug_assert!(self.highest > self.agreed, "a proposal is above every agreed priority");
+        debug_assert!(self.highest >= self.proposed, "proposals never fall");
         self.proposed = self.highest;
         self.highest
     }

@@ -1,17 +1,47 @@
-//! ISIS with ranges: one sequence at all members, in agreement with causal order.
+//! Total order with ISIS: all members deliver the same sequence, and none of them is in charge of it.
 //!
-//! When a member receives a message, it proposes a priority above all that it has proposed or seen final. The sender
-//! takes the largest proposal and announces it. Each member orders its queue by priority, using its own proposal for
-//! a message whose priority is not final, and delivers the head once its priority is final. A later message can only
-//! get a priority above every final one that its receivers have seen, so it cannot overtake. (Birman and Joseph 1987;
-//! in the form of Birman, Schiper and Stephenson 1991 over FIFO senders, which makes the sequence agree with
-//! causality.)
+//! # The algorithm
 //!
-//! A priority is (counter, proposer's rank, sender's rank, number). Proposals and decisions cover ranges and ride on
-//! other datagrams. A sender never waits for one decision before it sends the next message.
+//! The members agree on a priority for each message, and deliver by ascending priority (Birman and Joseph 1987; Coulouris
+//! et al., *Distributed Systems*, section 15.4.3).
 //!
-//! Files: `counters` (what to propose), `priorities` (ranges), `stream` (state of one sender's messages), `announce` (sending and
-//! repeating), `flush` (report, decide, adopt), `safe` (rules that the order `safe` adds), `waits` (what the queue waits for).
+//! 1. The sender B-multicasts the message: [`Total::stamp`].
+//! 2. Each member proposes a priority above all that it has proposed or seen agreed. It puts the message into its
+//!    hold-back queue at that priority, and sends the proposal to the sender: [`Total::accept`].
+//! 3. The sender collects the proposals: [`Total::handle_proposals`]. When it has all, it picks the highest, and
+//!    B-multicasts that decision: [`Total::decide_mine`].
+//! 4. Each member moves the message to the agreed priority, which is *final*: [`Total::handle_decisions`].
+//! 5. A member delivers the head of its queue if its priority is final: [`Total::poll_deliver`].
+//!
+//! A priority is a counter and its proposer's rank, which breaks a tie. Say Ann writes A while Bob writes B:
+//!
+//! | | Ann proposes | Bob proposes | agreed |
+//! |---|---|---|---|
+//! | A | 1.ann | 2.bob | 2.bob |
+//! | B | 2.ann | 1.bob | 2.ann |
+//!
+//! Each had put their own message first, and now both deliver B and then A.
+//!
+//! # Why it works
+//!
+//! Nothing can get in front of a final head. A message that is in the queue stands behind it, and can only move further
+//! back, because the agreed priority is at least this member's proposal. A message that has not arrived yet will get a
+//! higher proposal from this member, by step 2. So every member delivers by the agreed priorities, which are the same
+//! everywhere.
+//!
+//! The sequence is also causal (Birman, Schiper and Stephenson 1991). Whoever answers has seen the question's priority,
+//! and proposes a higher one for the answer.
+//!
+//! # What is added
+//!
+//! For speed, a sender doesn't wait for one decision before it sends the next message, and short messages form batches.
+//! Consecutive messages of one sender share a counter (`counters`), so one proposal or decision covers a range of them
+//! (`priorities`). Their numbers break the tie. The queue consists of one part for each sender (`stream`), and its head is
+//! the lowest of their first messages.
+//!
+//! For faults, proposals and decisions are repeated until they are confirmed (`announce`). If a member crashes, the view
+//! change decides what was left open (`flush`). `safe` has the rules of uniform total order, and `waits` says what the
+//! queue is waiting for.
 
 mod announce;
 mod audit;
@@ -47,9 +77,10 @@ use stream::{Stream, UndecidedMessage};
 /// Largest counter accepted. No correct member sends a higher one, and ignoring it prevents overflow.
 const COUNTER_MAX: u64 = 1 << 62;
 
-/// A message's priority, which determines its position in the sequence.
+/// A message's place in the sequence: the counter with its proposer, then the message's sender and number for a tie.
 type Priority = (PriorityBase, Rank, u64);
 
+/// One member's state of ISIS in one view.
 #[derive(Clone, Debug)]
 pub(super) struct Total {
     me: Rank,
@@ -58,14 +89,17 @@ pub(super) struct Total {
     uniform: bool,
     /// Number of messages of the group's sequence delivered so far.
     position: u64,
+    /// The largest counters that this member has proposed, and seen agreed.
     counters: Counters,
+    /// The hold-back queue, by sender, with the proposed and the final priorities.
     streams: Vec<Stream>,
     /// The senders that have messages in the queue.
     waiting: RankSet,
     /// Each member's proposals for this member's messages, by rank.
     proposed: Vec<PriorityRuns>,
+    /// The proposals and decisions that the other members have yet to get.
     announcer: Announcer,
-    /// Number of messages delivered here, by sender.
+    /// Number of messages delivered here, by sender. ISIS needs no vector clock, but applications see one.
     delivered: RankClock,
     /// The value of `delivered` when this member last sent a message.
     stamped: RankClock,
@@ -77,7 +111,7 @@ pub(super) struct Total {
     next: Option<(Rank, u64)>,
     /// The priority with which those messages begin. Only the audit reads it.
     passed: Priority,
-    /// Whether a view change is promised.
+    /// Whether a view change is promised. This member has then reported its priorities, and must not add any.
     frozen: bool,
     /// The decisions of the last cut this member was ready for, by sender.
     adopted: Option<Vec<PriorityRuns>>,
@@ -137,7 +171,7 @@ impl Total {
         self.unsettled.front().is_some_and(|&last| last <= self.streams[self.me].known_to_all())
     }
 
-    /// Returns the order's part of this member's next batch. All its messages share a priority.
+    /// Step 1: returns the order's part of this member's next batch. All its messages share a priority.
     pub(super) fn stamp(&mut self, messages: u64) -> OrderStamp {
         let deps = rank_clock::changes(self.me, &self.stamped, &self.delivered);
         self.stamped = self.delivered.clone();
@@ -146,15 +180,18 @@ impl Total {
         }
         self.sent += messages;
         self.unsettled.push_back(self.sent);
+        // The sender is a member too, and takes step 2 at once.
         let counter = self.counters.propose(self.me, 0);
         self.streams[self.me].mine.extend(self.sent, (counter, self.me));
         OrderStamp { deps, proposal: counter }
     }
 
+    /// Step 2: holds a sender's next message back, and proposes a priority for it.
     pub(super) fn accept(&mut self, arrived: Arrived) {
         let Arrived { sender, index, head, payload, .. } = arrived;
         let proposal = head.proposal.min(COUNTER_MAX);
         let Some(stream) = self.streams.get_mut(sender) else { return };
+        debug_assert!(index > stream.accepted(), "the multicast hands over each message once, and in order");
         self.refused += rank_clock::apply(sender, &mut stream.clock, &head.deps);
         stream.clock[sender] = index;
         let clock = stream.clock.clone();
@@ -162,15 +199,18 @@ impl Total {
         stream.accept(UndecidedMessage { earlier, index, count, payload, sent_at, clock, proposal });
         self.waiting.insert(sender);
         if sender == self.me {
+            // `stamp` has proposed already. The other proposals may be here too, or there may be no other member.
             self.decide_mine();
         } else if self.frozen {
             self.counters.see_proposal(proposal);
         } else {
+            // The announcer finds the proposal in `mine`, and sends it.
             let counter = self.counters.propose(sender, proposal);
             self.streams[sender].mine.extend(index, (counter, self.me));
         }
     }
 
+    /// Step 3: collects a member's proposals for this member's messages.
     pub(super) fn handle_proposals(&mut self, from: Rank, ranges: &[Agreed]) {
         let sent = self.sent;
         if self.frozen || from == self.me {
@@ -183,6 +223,7 @@ impl Total {
             }
             self.counters.see_proposal(range.counter);
             self.announcer.repeat_decisions(from, range.first);
+            // A member can only propose in its own name, whatever the frame says.
             let range = Agreed { rank: from as u8, ..*range };
             if let Some(runs) = self.proposed.get_mut(from) {
                 runs.take(&range, sent);
@@ -191,7 +232,7 @@ impl Total {
         self.decide_mine();
     }
 
-    /// Decides, in order, about each own message that all members have proposed for.
+    /// Step 3: decides, in order, about each own message that all members have proposed for.
     fn decide_mine(&mut self) {
         if self.frozen {
             return;
@@ -199,13 +240,16 @@ impl Total {
         let stream = &self.streams[self.me];
         let all = self.proposed.iter().enumerate().filter(|&(rank, _)| rank != self.me).map(|(_, runs)| runs);
         let all = all.chain(std::iter::once(&stream.mine));
+        // One missing proposal might be the highest, so the slowest member sets the pace.
         let upto = all.clone().map(|runs| runs.upto()).min().unwrap_or(0).min(stream.accepted());
         let mut decided = Vec::new();
         let mut next = stream.finals.upto() + 1;
         while next <= upto {
+            // One decision covers the messages from `next` on for which no member's proposal changes.
             let here: ArrayVec<_, MEMBERS_MAX> = all.clone().filter_map(|runs| runs.run(next)).collect();
             let last = here.iter().map(|run| run.last).min().unwrap_or(next).min(upto);
             let stamp = here.iter().map(|run| run.stamp).max().unwrap_or_default();
+            debug_assert!((next..=upto).contains(&last), "each message is decided once, and in order");
             decided.push((last, stamp));
             next = last + 1;
         }
@@ -216,12 +260,14 @@ impl Total {
             self.streams[self.me].finals.extend(last, stamp);
             self.counters.see_agreed(stamp.0);
         }
+        // The sender has just taken step 4 for itself. The announcer tells the others.
         let upto = self.streams[self.me].finals.upto();
         self.streams[self.me].note_decided(self.me, upto);
         self.proposed.iter_mut().for_each(|runs| runs.forget(upto));
         self.announcer.hold_decisions(self.me);
     }
 
+    /// Step 4: notes the agreed priorities of a sender's messages.
     pub(super) fn handle_decisions(&mut self, from: Rank, ranges: &[Agreed]) {
         let members = self.streams.len();
         let Some(stream) = self.streams.get_mut(from).filter(|_| from != self.me) else { return };
@@ -231,16 +277,19 @@ impl Total {
                 self.refused += 1;
                 continue;
             }
+            // The sender has needed our proposal, so a true decision is about a message that is here.
             let accepted = stream.accepted();
             stream.finals.take(range, accepted);
             seen = seen.max(range.counter);
         }
         let upto = stream.finals.upto();
         stream.note_decided(self.me, upto);
+        // Every later proposal must be higher, so that no new message gets in front of these.
         self.counters.see_agreed(seen);
         self.announcer.hold_decisions(from);
     }
 
+    /// Handles a member's acknowledgement: up to where it holds the decisions of each sender.
     pub(super) fn handle_decided(&mut self, from: Rank, uptos: &[u64], asks: bool) {
         if from == self.me {
             return;
@@ -253,6 +302,7 @@ impl Total {
         self.announcer.heard(from, asks);
     }
 
+    /// Step 5: returns the head of the queue, if its priority is final.
     pub(super) fn poll_deliver(&mut self) -> Option<Ordered> {
         if self.frozen && !self.finished {
             return None;
@@ -265,6 +315,10 @@ impl Total {
             self.waiting.remove(rank);
         }
         let uniform = self.uniform.then(|| self.is_everywhere(rank, index));
+        debug_assert!(
+            index > self.delivered[rank],
+            "each sender's messages are delivered once, and in order"
+        );
         self.delivered[rank] = index;
         self.position = self.position.saturating_add(u64::from(earlier) + 1);
         let position = Some(self.position);
@@ -303,13 +357,17 @@ impl Total {
         {
             return Some(rank);
         }
-        let (priority @ (_, rank, index), is_final) = self.head()?;
-        if is_final {
-            self.passed = priority;
+        let (priority, is_final) = self.head()?;
+        if !is_final {
+            // Its agreed priority may still be the lowest, so final messages behind it have to wait.
+            self.next = None;
+            return None;
         }
+        let (_, rank, index) = priority;
         let last = if self.finished { index } else { self.final_upto(rank, index) };
-        self.next = is_final.then_some((rank, last));
-        is_final.then_some(rank)
+        self.passed = priority;
+        self.next = Some((rank, last));
+        Some(rank)
     }
 
     /// Returns the last deliverable message that shares this one's final priority.
@@ -328,13 +386,14 @@ impl Total {
         senders.insert(self.me);
         for rank in senders {
             let stream = &self.streams[rank];
+            // A sender's priorities never fall, so only its first message can be the head.
             let waits = stream.front().map(|pending| pending.index);
             let sent = (rank == self.me && stream.accepted() < self.sent).then_some(stream.accepted() + 1);
-            if let Some(index) = waits.or(sent)
-                && let Some((stamp, is_final)) = self.place(rank, index)
-                && head.is_none_or(|(lowest, _)| (stamp, rank, index) < lowest)
-            {
-                head = Some(((stamp, rank, index), is_final && waits.is_some()));
+            let Some(index) = waits.or(sent) else { continue };
+            let Some((stamp, is_final)) = self.place(rank, index) else { continue };
+            let priority = (stamp, rank, index);
+            if head.is_none_or(|(lowest, _)| priority < lowest) {
+                head = Some((priority, is_final && waits.is_some()));
             }
         }
         head
@@ -363,6 +422,7 @@ impl Total {
         }
         match stream.finals.get(index) {
             Some(stamp) => Some((stamp, index <= self.deliverable(sender))),
+            // Until the decision, this member's proposal is a lower bound for it.
             None => stream.mine.get(index).map(|stamp| (stamp, false)),
         }
     }

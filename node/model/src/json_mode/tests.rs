@@ -134,13 +134,21 @@ fn the_offer_of_a_file_and_its_state_name_the_same_hash() {
 #[test]
 fn figures_are_the_same_when_asked_for_and_at_the_end() {
     let latency = Some(Percentiles { p50_us: 310, p99_us: 1_250, clock_error_us: 40 });
-    let all = Tally { sent: 2, received: 3, spanned_us: 4_000_000, retransmitted: 1, latency };
+    let protocol = Some(decury::base::protocol_counts::ProtocolCounts {
+        data: 4,
+        acknowledgements: 5,
+        proposals: 1,
+        decisions: 4,
+        retransmissions: 2,
+    });
+    let all = Tally { sent: 2, received: 3, spanned_us: 4_000_000, retransmitted: 1, latency, protocol };
     let groups = std::iter::once((name("lobby"), all)).collect();
     let figures = Figures { ran_us: 5_000_000, datagrams: 9, all, private: Tally::default(), groups };
     let tally = r#""sent":2,"received":3,"total":5,"messages_per_s":0.5,"#.to_owned()
-        + r#""latency_us":{"p50":310,"p99":1250,"clock_error_us":40},"retransmitted":1"#;
+        + r#""latency_us":{"p50":310,"p99":1250,"clock_error_us":40},"retransmitted":1,"#
+        + r#""protocol":{"data":4,"acknowledgements":5,"proposals":1,"decisions":4,"retransmissions":2}"#;
     let none = r#""sent":0,"received":0,"total":0,"messages_per_s":0.0,"#.to_owned()
-        + r#""latency_us":{"p50":null,"p99":null,"clock_error_us":null},"retransmitted":0"#;
+        + r#""latency_us":{"p50":null,"p99":null,"clock_error_us":null},"retransmitted":0,"protocol":null"#;
     let rest = format!(
         r#""at":7,{{re}}{tally},"datagrams":9,"ran_us":5000000,"per_group":{{"lobby":{{{tally}}}}},"private":{{{none}}}"#
     );

@@ -58,6 +58,10 @@ fn statistics_count_all_messages_and_the_tracker_keeps_them() {
     let whose: Vec<&Value> = runs.iter().map(|run| &run["user"]).collect();
     assert_eq!(whose, ["ann", "bob"]);
     assert_counts(&runs[0], 20, 31);
+    for kind in ["data", "acknowledgements", "proposals", "decisions"] {
+        let (all, lobby) = (&runs[0]["protocol"][kind], &runs[0]["per_group"]["lobby"]["protocol"][kind]);
+        assert!(all.as_u64() >= lobby.as_u64() && lobby.as_u64() > Some(0), "{kind}: {}", runs[0]);
+    }
     assert_counts(&runs[1]["per_group"]["lobby"], 10, 30);
 }
 
@@ -71,10 +75,10 @@ fn line_mode_shows_statistics_as_a_table_and_in_the_last_line() {
     ann.types("!s");
     let table = ann.until("the table", |said| {
         let begin = said.errors.iter().position(|line| line == "in all")?;
-        said.errors.get(begin..begin + 10).map(<[String]>::to_vec)
+        said.errors.get(begin..begin + 14).map(<[String]>::to_vec)
     });
     assert!(table.iter().all(|line| line.len() <= 40), "{table:?}");
-    assert_eq!((&table[5][..], &table[1]), ("#lobby", &table[6]));
+    assert_eq!((&table[7][..], &table[1]), ("#lobby", &table[8]));
     assert!(table[1].starts_with("  sent ") && table[1].ends_with(" 3"), "{table:?}");
     ann.types("!q");
     let last = ann.ended().said.errors.pop().unwrap();

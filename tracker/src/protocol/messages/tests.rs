@@ -6,6 +6,7 @@ use crate::protocol::figures::{Percentiles, Tally};
 use crate::protocol::stream::encode;
 use crate::protocol::token::{StreamEnds, TrackerToken};
 use decury::base::limits::{ADDRESSES_MAX, NAME_MAX};
+use decury::base::protocol_counts::ProtocolCounts;
 use decury::base::rng::Rng;
 use decury::identity::{NodeKeys, UserSecret};
 
@@ -27,9 +28,21 @@ fn largest_figures() -> Figures {
         spanned_us: u64::MAX,
         retransmitted: u64::MAX,
         latency: Some(latency),
+        protocol: None,
     };
     let groups = (0..GROUPS_MAX).map(|_| (longest(), most)).collect();
     Figures { ran_us: u64::MAX, datagrams: u64::MAX, all: most, private: most, groups }
+}
+
+fn largest_counts() -> RunCounts {
+    let most = ProtocolCounts {
+        data: u64::MAX,
+        acknowledgements: u64::MAX,
+        proposals: u64::MAX,
+        decisions: u64::MAX,
+        retransmissions: u64::MAX,
+    };
+    (0..GROUPS_MAX + 2).map(|_| Some(most)).collect()
 }
 
 fn largest_run() -> ReportedRun {
@@ -63,6 +76,10 @@ fn largest() -> Vec<TrackerFrame> {
         is_elsewhere: true,
     });
     let runs = TrackerAnswer::Runs { runs: std::iter::once(largest_run()).collect(), more: true };
+    let counted = TrackerAnswer::CountedRuns {
+        runs: std::iter::once((largest_run(), largest_counts())).collect(),
+        more: true,
+    };
     let listed = RosterEntry {
         name: longest(),
         key: UserKey([255; 32]),
@@ -72,7 +89,8 @@ fn largest() -> Vec<TrackerFrame> {
     };
     let roster = TrackerAnswer::Roster { users: (0..ROSTER_PAGE_MAX).map(|_| listed).collect(), more: true };
     let admitted = TrackerAnswer::Admitted { is_closed: true };
-    let answers = [TrackerAnswer::Joined(joined), groups, users, members, found, runs, roster, admitted];
+    let answers =
+        [TrackerAnswer::Joined(joined), groups, users, members, found, runs, counted, roster, admitted];
     let answers = answers.map(|answer| TrackerFrame::Answer { request: u32::MAX, result: Ok(answer) });
     let relayed = TrackerNotice::Relayed { from: Incarnation(u64::MAX), datagram: largest_datagram() };
     answers.into_iter().chain([TrackerFrame::Notice(relayed)]).collect()
@@ -101,6 +119,7 @@ fn the_largest_frames_fit_and_survive() {
         TrackerRequest::Report(report),
         TrackerRequest::SignIn(Box::new(sign_in)),
         TrackerRequest::Run(largest_figures()),
+        TrackerRequest::CountedRun(largest_figures(), largest_counts()),
         TrackerRequest::Token(
             TrackerToken::from_bytes([255; 16]).prove(StreamEnds { client: None, tracker: None }),
         ),

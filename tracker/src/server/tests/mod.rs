@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use crate::protocol::figures::{Figures, ReportedRun};
 use crate::protocol::messages::{GroupReport, Joined, SignIn, TrackerNotice, UserEntry, Welcome};
 use decury::base::address::Addresses;
@@ -205,8 +207,8 @@ fn random_bytes_on_many_connections_do_no_harm() {
     }
     assert_eq!(world.ask(1, TrackerRequest::Heartbeat), Ok(TrackerAnswer::Done));
     world.pass(2 * LEASE);
-    assert!(world.server.connections.is_empty() && world.server.checks.is_empty());
-    assert!(world.server.lost.is_empty() && world.server.admission.is_empty());
+    assert!(world.server.connections.is_empty() && world.server.leases.poll_timeout().is_none());
+    assert!(world.server.admission.is_empty());
     assert_eq!(world.server.directory().users(None), none(), "all leases ran out");
     assert_eq!(
         world.server.directory().groups(None),

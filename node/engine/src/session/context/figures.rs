@@ -7,6 +7,7 @@ use decury::base::id::GroupName;
 use decury::base::limits::GROUPS_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{Endpoint, Latency};
+use decury::group::Counts;
 use decury_tracker::protocol::figures::{Figures, Percentiles, Tally};
 use hdrhistogram::Histogram;
 
@@ -76,16 +77,13 @@ impl RunStatistics {
 
     /// Returns the statistics so far.
     pub(crate) fn figures(&self, now: Instant, endpoint: &Endpoint) -> Figures {
-        let stats = endpoint.stats();
-        let groups = self.groups.iter().map(|(&group, figures)| {
-            let retransmitted = endpoint.counters(group).repeated;
-            (group, figures.tally(retransmitted))
-        });
+        let groups =
+            self.groups.iter().map(|(&group, figures)| (group, figures.tally(endpoint.group_counts(group))));
         Figures {
             ran_us: micros(now.since(self.since)),
-            datagrams: stats.datagrams_sent,
-            all: self.all.tally(stats.data_repeated),
-            private: self.private.tally(endpoint.private_counters().repeated),
+            datagrams: endpoint.stats().datagrams_sent,
+            all: self.all.tally(endpoint.counts()),
+            private: self.private.tally(endpoint.private_counts()),
             groups: groups.collect(),
         }
     }
@@ -105,11 +103,17 @@ impl GroupFigures {
         }
     }
 
-    fn tally(&self, retransmitted: u64) -> Tally {
+    fn tally(&self, counts: Counts) -> Tally {
         let spanned = self.deliveries.map_or(Duration::ZERO, |(first, last)| last.since(first));
         let latency = self.latencies.as_ref().map(|latencies| latencies.percentiles());
-        let (sent, received) = (self.sent, self.received);
-        Tally { sent, received, spanned_us: micros(spanned), retransmitted, latency }
+        Tally {
+            sent: self.sent,
+            received: self.received,
+            spanned_us: micros(spanned),
+            retransmitted: counts.multicast.repeated,
+            latency,
+            protocol: Some(counts.protocol),
+        }
     }
 }
 
@@ -160,7 +164,7 @@ mod tests {
         for sample in 1..=1_000 {
             figures.receive(at(sample), took(sample * 10, sample / 100));
         }
-        let latency = figures.tally(0).latency.unwrap();
+        let latency = figures.tally(Counts::default()).latency.unwrap();
         assert!(latency.p50_us.abs_diff(5_000) <= 50, "{latency:?}");
         assert!(latency.p99_us.abs_diff(9_900) <= 99, "{latency:?}");
         assert_eq!(latency.clock_error_us, 9);
@@ -171,7 +175,7 @@ mod tests {
         let mut figures = GroupFigures::default();
         figures.receive(at(0), took(u64::MAX, u64::MAX));
         figures.receive(at(0), took(0, 0));
-        let latency = figures.tally(0).latency.unwrap();
+        let latency = figures.tally(Counts::default()).latency.unwrap();
         assert!(latency.p99_us.abs_diff(LONGEST_US) <= LONGEST_US / 100, "{latency:?}");
         assert!(latency.p50_us <= 1, "{latency:?}");
     }
@@ -185,9 +189,15 @@ mod tests {
         statistics.received(at(1), "g0".parse().ok(), None);
         statistics.received(at(3), None, took(7, 1));
         assert_eq!((statistics.groups.len(), statistics.all.sent), (GROUPS_MAX, 2 * GROUPS_MAX as u64));
-        let whole = statistics.all.tally(4);
+        let whole = statistics.all.tally(Counts::default());
         assert_eq!((whole.received, whole.spanned_us, whole.retransmitted), (2, 2, 4));
-        assert_eq!((statistics.private.tally(0).received, statistics.private.tally(0).sent), (1, 0));
-        assert_eq!(statistics.groups[&"g0".parse().unwrap()].tally(0).latency, None);
+        assert_eq!(
+            (
+                statistics.private.tally(Counts::default()).received,
+                statistics.private.tally(Counts::default()).sent
+            ),
+            (1, 0)
+        );
+        assert_eq!(statistics.groups[&"g0".parse().unwrap()].tally(Counts::default()).latency, None);
     }
 }

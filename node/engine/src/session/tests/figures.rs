@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use decury::base::protocol_counts::ProtocolCounts;
 use decury_model::{Command, SessionEvent};
 use decury_model::{in_group, in_private};
 use decury_tracker::protocol::figures::{Figures, Tally};
@@ -77,4 +78,43 @@ fn a_run_that_ends_while_the_tracker_is_away_does_not_wait_for_it() {
     world.submit(0, Command::Quit);
     world.wait(0, |event| matches!(event, SessionEvent::Bye { .. }));
     assert_eq!(world.now, start);
+}
+
+/// The formulas are those of `docs/teaching.md`.
+#[test]
+fn one_message_at_a_time_costs_what_the_manual_says() {
+    const TEXTS: u64 = 6;
+    let names = ["ann", "bob", "cid", "dan"];
+    for (order, n) in
+        ["fifo", "causal", "total", "safe"].into_iter().flat_map(|order| [(order, 2), (order, 4)])
+    {
+        let mut world = SessionWorld::with(&names[..n]);
+        for node in 0..n {
+            world.join(node, &format!("!j lobby {order}"));
+        }
+        let sum = |world: &mut SessionWorld| {
+            world.pass(Duration::from_secs(2));
+            let counts = (0..n).map(|node| asked(world, node).all.protocol.unwrap());
+            counts.fold(ProtocolCounts::default(), |sum, counts| sum + counts)
+        };
+        let before = sum(&mut world);
+        for text in 0..TEXTS {
+            world.type_line(text as usize % n, "hello");
+            world.pass(Duration::from_secs(1));
+        }
+        let (acknowledgements, priorities) = match order {
+            "total" => (2, 1),
+            "safe" => (n as u64 + 1, 1),
+            _ => (1, 0),
+        };
+        let copies = TEXTS * (n as u64 - 1);
+        let expected = ProtocolCounts {
+            data: copies,
+            acknowledgements: copies * acknowledgements,
+            proposals: copies * priorities,
+            decisions: copies * priorities,
+            retransmissions: 0,
+        };
+        assert_eq!(sum(&mut world), before + expected, "{order}, {n} members");
+    }
 }
