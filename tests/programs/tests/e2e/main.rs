@@ -32,6 +32,7 @@ mod mailboxes;
 mod messages;
 mod node_program;
 mod notifications;
+mod orders;
 mod owners;
 mod peers;
 mod people;
