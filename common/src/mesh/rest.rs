@@ -51,7 +51,8 @@ impl Peer {
     ///
     /// That counts for the suspicion time. It does not count for the link, which that node may need as its way around.
     pub(super) fn wake_missed(&mut self, now: Instant) {
-        if self.may_rest() && self.rest.asked_since.is_none() {
+        // A question that has only just left must not postpone the suspicion.
+        if self.may_rest() && self.rest.missed_since.is_none() {
             let missed_for = self.timing.silence();
             let since = now.as_micros().saturating_sub(missed_for.as_micros() as u64);
             self.rest.missed_since = Some(Instant::from_micros(since));
