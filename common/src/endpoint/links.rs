@@ -90,6 +90,20 @@ impl Endpoint {
         Some(BadLink::KeptOut { group, user, is_own, exclusion })
     }
 
+    /// Returns the users whom a bad link keeps in another view of a group, with the reason.
+    #[doc(hidden)]
+    pub fn kept_out(&self, now: Instant, group: GroupName) -> Vec<(UserName, Exclusion)> {
+        let reports = self.group(group).map(|group| group.kept_out(now, &self.mesh)).unwrap_or_default();
+        let named = |report: KeptOut| Some((self.name_of(report.node).or(report.name)?, report.exclusion));
+        reports.into_iter().filter_map(named).collect()
+    }
+
+    /// Whether a node still answers, even if that takes too long for the suspicion time.
+    #[doc(hidden)]
+    pub fn answers(&self, now: Instant, node: Incarnation) -> bool {
+        self.mesh.answers(now, node)
+    }
+
     /// Returns the links to the nodes of this one's groups and conversations, sorted by name.
     #[doc(hidden)]
     pub fn links(&self, now: Instant) -> Vec<PeerLink> {
@@ -114,10 +128,8 @@ impl Endpoint {
     fn link_to(&self, now: Instant, node: Incarnation) -> Option<PeerLink> {
         let name = self.name_of(node)?;
         let is_reached = self.mesh.reaches(now, node);
-        let is_heard =
-            self.mesh.heard_at(node).is_some_and(|at| now.since(at) < self.mesh.suspect_after() * 4);
         let route = if is_reached { self.way_to(node) } else { Reached::No };
-        if !is_reached && !is_heard {
+        if !is_reached && !self.mesh.is_heard(now, node) {
             return Some(PeerLink { name, route, round_trip: None, loss: None });
         }
         let round_trip = self.mesh.rtt(node).map(|rtt| rtt.smoothed);

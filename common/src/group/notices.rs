@@ -212,6 +212,11 @@ impl Group {
         }
     }
 
+    /// Returns the nodes that a bad link keeps in another view.
+    pub(crate) fn kept_out(&self, now: Instant, mesh: &Mesh) -> Vec<KeptOut> {
+        self.membership.kept_out(now, mesh)
+    }
+
     /// Returns the next report about a node that a bad link keeps out.
     pub(crate) fn poll_kept_out(&mut self) -> Option<KeptOut> {
         self.membership.poll_kept_out()

@@ -117,7 +117,7 @@ impl Membership {
         }
         let outside = self.peers.iter().copied().filter(|&node| is_outside(node));
         for node in Vec::from_iter(outside) {
-            let Some(report) = self.exclusion_of(cx, node) else {
+            let Some(report) = self.exclusion_of(cx.now, cx.mesh, node) else {
                 self.exclusions.since.remove(&node);
                 continue;
             };
@@ -138,23 +138,32 @@ impl Membership {
         }
     }
 
-    fn exclusion_of(&self, cx: &Context<'_>, node: Incarnation) -> Option<KeptOut> {
+    fn exclusion_of(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> Option<KeptOut> {
         let name = self.roster.contact_name(node);
-        if let Some(Slowness { round_trip, is_own }) = cx.mesh.slowness(node) {
+        if let Some(Slowness { round_trip, is_own }) = mesh.slowness(node) {
             return Some(KeptOut { node, name, is_own, exclusion: Exclusion::Slow(round_trip) });
         }
         // Both ends count the same dropouts, so the one who is kept out knows how long the others make him wait.
         let wait = self.roster.probation(node).filter(|_| self.is_ordered())?;
         let is_own = !self.roster.is_guarding;
-        if is_own && !cx.mesh.has_good_neighbour(node) {
+        if is_own && !mesh.has_good_neighbour(node) {
             return None;
         }
-        let exclusion = match cx.mesh.well_since(node) {
-            None => Exclusion::Lossy(cx.mesh.loss(cx.now, node).filter(|&loss| loss >= REPORTED_LOSS)?),
-            Some(since) if cx.now < since + wait => Exclusion::Unsteady(wait),
+        let exclusion = match mesh.well_since(node) {
+            None => Exclusion::Lossy(mesh.loss(now, node).filter(|&loss| loss >= REPORTED_LOSS)?),
+            Some(since) if now < since + wait => Exclusion::Unsteady(wait),
             Some(_) => return None,
         };
         Some(KeptOut { node, name, is_own, exclusion })
+    }
+
+    /// Returns the present reason for each node that is still heard, once there has been a report.
+    pub fn kept_out(&self, now: Instant, mesh: &Mesh) -> Vec<KeptOut> {
+        let Exclusions { since, made, .. } = &self.exclusions;
+        let is_reported =
+            |&node: &Incarnation| made.iter().any(|report| report.node == node || report.is_own);
+        let nodes = since.keys().copied().filter(is_reported).filter(|&node| mesh.is_heard(now, node));
+        nodes.filter_map(|node| self.exclusion_of(now, mesh, node)).collect()
     }
 
     /// Returns the next report about a node that is kept out.

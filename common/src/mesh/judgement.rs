@@ -174,6 +174,18 @@ impl Mesh {
         self.peers.get(&node)?.heard_at
     }
 
+    /// Whether a peer's datagrams still arrive, if only now and then.
+    pub fn is_heard(&self, now: Instant, node: Incarnation) -> bool {
+        self.heard_at(node).is_some_and(|at| now.since(at) < self.suspect_after() * 4)
+    }
+
+    /// Whether a peer still answers, however late.
+    pub fn answers(&self, now: Instant, node: Incarnation) -> bool {
+        let is_recent =
+            |peer: &Peer| now.since(peer.mutual_at) < peer.timing.trip() + peer.timing.suspect_after();
+        self.peers.get(&node).is_some_and(|peer| peer.met && is_recent(peer))
+    }
+
     /// Returns the slowest recent round trip to any peer that is quick enough for this node.
     pub fn slowest_trip(&self) -> Duration {
         self.timing.trip()

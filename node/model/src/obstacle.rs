@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use decury::membership::Exclusion;
+
 /// The obstacle between two nodes, as far as one of them can know it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Obstacle {
@@ -17,6 +19,8 @@ pub enum Obstacle {
         /// This node's UDP port.
         port: u16,
     },
+    /// The nodes hear each other, but too badly to be in one view.
+    BadLink(Exclusion),
 }
 
 /// The reason why a node is out of reach.
@@ -46,6 +50,15 @@ impl fmt::Display for Obstacle {
                 "no UDP packets get through; probably a firewall or router blocks them, or a node has reached a limit \
                  for peers; use a VPN, open UDP port {port} at your router, or see the limits in --help"
             ),
+            Obstacle::BadLink(Exclusion::Slow(trip)) => {
+                write!(f, "an answer takes {:.1} s, which is too long for the group", trip.as_secs_f64())
+            }
+            Obstacle::BadLink(Exclusion::Lossy(percent)) => {
+                write!(f, "{percent}% of the packets are lost, which is too much for the group")
+            }
+            Obstacle::BadLink(Exclusion::Unsteady(wait)) => {
+                write!(f, "the connection has kept failing, and must stay good for {} s", wait.as_secs())
+            }
         }
     }
 }

@@ -1,9 +1,8 @@
 //! Tests the queues in virtual time. Each node has one thread, which is its reader.
 
-use std::time::Duration;
-
 use std::net::SocketAddr;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use super::*;
 use crate::base::limits::{DELIVERIES_MAX, FRAGMENT_MAX, SUSPECT_AFTER, UNDELIVERED_MAX};

@@ -269,19 +269,21 @@ fn source_of(source: Option<UserName>, names: &Names) -> String {
 
 fn kept_out(group: GroupName, user: &str, is_own: bool, exclusion: Exclusion) -> String {
     let who = if is_own { "you are".to_owned() } else { format!("{user} is") };
+    // One who is kept out has bad links to all, so it would be wrong to name one of them.
+    let connection = if is_own { "your connection".to_owned() } else { format!("the connection to {user}") };
     let why = match exclusion {
         Exclusion::Slow(trip) => format!(
-            "an answer from {user} takes {:.1} s, and everyone would have to wait that long. To allow it, all \
-             members start with --suspect-after {}s",
+            "an answer over {connection} takes {:.1} s, and everyone would have to wait that long. To allow it, all \
+             members restart with --suspect-after {}s",
             trip.as_secs_f64(),
             Exclusion::suspect_after_for(trip).as_secs()
         ),
         Exclusion::Lossy(percent) => format!(
-            "the connection to {user} loses {percent}% of its packets, which would hold everyone up. That ends by \
+            "{connection} loses {percent}% of its packets, which would hold everyone up. That ends by \
              itself when the connection is good again; a cable or a place nearer to the Wi-Fi may help"
         ),
         Exclusion::Unsteady(wait) => format!(
-            "the connection to {user} keeps failing, which would hold everyone up. That ends by itself when it has \
+            "{connection} keeps failing, which would hold everyone up. That ends by itself when it has \
              been good for {} s",
             wait.as_secs()
         ),
@@ -296,7 +298,7 @@ fn fault_too_slow(delay: Duration, suspect_after: Duration, rests: bool) -> Stri
     };
     format!(
         "a delay of {delay:?} is more than the suspicion time of {suspect_after:?} allows: messages take a relay \
-         if there is one, {outcome}. To see the delay, all members start with --suspect-after {}s",
+         if there is one, {outcome}. To allow this delay in both directions, all members restart with --suspect-after {}s",
         Exclusion::suspect_after_for(delay * 2).as_secs()
     )
 }

@@ -234,6 +234,10 @@ impl Reachability {
             }
             absent.meetings += 1;
             absent.ask_at = Some(core.now + ASK_AGAIN);
+        } else if core.endpoint.answers(core.now, node) && !self.sought.contains(&name) {
+            // Nothing blocks its datagrams. They are only slow, which the group reports with the round trip.
+            absent.why = None;
+            absent.ask_at = Some(core.now + CHECK_EVERY);
         } else if is_running {
             let obstacle = find_obstacle(&core.config.addresses, addresses);
             let cause =

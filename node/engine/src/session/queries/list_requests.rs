@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{KnownGroup, MemberStatus, Reached};
-use decury_model::{ErrorCode, GroupSummary, MemberSummary, Notice, Pattern, SessionEvent, UserSummary};
+use decury_model::{
+    ErrorCode, GroupSummary, MemberSummary, Notice, Obstacle, Pattern, SessionEvent, UserSummary,
+};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
 
@@ -145,7 +147,12 @@ pub(crate) fn own_members(
         host: users.host_of(name),
         ..MemberSummary::new(name, reached)
     };
-    for other in core.names_elsewhere(group).into_iter().map(through_device).chain(absent) {
+    let kept_out =
+        core.endpoint.kept_out(core.now, group).into_iter().map(|(name, exclusion)| MemberSummary {
+            obstacle: Some(Obstacle::BadLink(exclusion)),
+            ..MemberSummary::new(name, Reached::No)
+        });
+    for other in core.names_elsewhere(group).into_iter().map(through_device).chain(kept_out).chain(absent) {
         if members.iter().all(|member| member.name != other.name) {
             members.push(other);
         }

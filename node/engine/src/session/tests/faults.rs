@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use decury::endpoint::Cause;
+use decury::membership::Exclusion;
 use decury_model::in_group;
-use decury_model::{ErrorCode, MemberSummary, SessionEvent};
+use decury_model::{ErrorCode, MemberSummary, Obstacle, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, answered, code, is_notice};
@@ -63,6 +64,27 @@ fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
         let SessionEvent::Members { members, .. } = world.answer(node, "!lm") else { panic!() };
         let losses = Vec::from_iter(members.iter().filter_map(|member| member.loss));
         assert!(matches!(losses[..], [5..=60]), "{members:?}");
+    }
+}
+
+#[test]
+fn a_slow_member_is_listed_with_his_round_trip_and_no_firewall_is_blamed() {
+    let mut world = SessionWorld::with(&[]);
+    world.rests = false;
+    for name in ["ann", "bob", "cid"] {
+        let node = world.add(name, true);
+        world.join(node, "!j lobby total");
+    }
+    world.pass(5 * SECOND);
+    world.answer(2, "!fault delay=3s");
+    world.pass(30 * SECOND);
+    for (node, expected) in [(0, 1), (2, 2)] {
+        let count = |kind| world.nodes[node].events.iter().filter(|event| is_notice(event, kind)).count();
+        assert_eq!((count("kept_out"), count("unreachable")), (1, 0));
+        let SessionEvent::Members { members, .. } = world.answer(node, "!lm") else { panic!() };
+        let is_slow =
+            |it: &&MemberSummary| matches!(it.obstacle, Some(Obstacle::BadLink(Exclusion::Slow(_))));
+        assert_eq!(members.iter().filter(is_slow).count(), expected, "{members:?}");
     }
 }
 
