@@ -64,7 +64,7 @@ pub struct Cli {
 /// A command for a running tracker.
 #[derive(Debug, Subcommand)]
 enum TrackerCommand {
-    /// Show the statistics that nodes reported when they ended, the oldest first
+    /// Show the statistics of the nodes that have ended since the tracker started, the oldest first
     Reports(QuestionArgs),
     /// Show the status of a running tracker: users, accounts, groups, waiting messages
     Status(QuestionArgs),

@@ -1,8 +1,8 @@
 //! The mio event loop: one thread waits for UDP datagrams and timers, and feeds them to the state machines.
 //!
 //! Each round sends what the protocol has to say, sleeps in mio's `Poll` until a datagram arrives or the next deadline
-//! comes, and hands both to the protocol. The page of [`io`](crate::io) shows that loop, and `runtime/main_loop.rs` of the
-//! program `node` runs it.
+//! comes, and hands both to the protocol. The page of [`io`](crate::io) shows that loop, and the programs run it in
+//! `node/src/runtime/main_loop.rs`.
 
 use std::io;
 use std::net::SocketAddr;

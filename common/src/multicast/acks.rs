@@ -4,7 +4,8 @@
 //! they only learn from it which fragments are stable and who could repair. It is added to any datagram that leaves
 //! earlier.
 //!
-//! A member that reads brief heartbeats gets no datagram just for such news, unless the group is busy.
+//! Unless the group is busy, such news get no datagram of their own. The exception is a member of an early release,
+//! which lacks the capability `QUIET`.
 
 use std::time::Duration;
 

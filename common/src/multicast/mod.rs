@@ -21,9 +21,9 @@
 //! Windows keep a sender from overrunning a receiver or the network (`send_window`, `congestion`). On a LAN, IP multicast
 //! can replace the copies of step 2 (`cast`).
 //!
-//! One [`Multicast`] serves exactly one view, and members are identified by their rank in it. It is live until
-//! [`Multicast::freeze`], which is called when a view change is promised. After that it is either dropped at once, or
-//! released up to the cut by [`Multicast::release`] and dropped once it is drained.
+//! One [`Multicast`] serves one *view*, an agreed list of members, in which a member's position is its *rank*. When
+//! members come or go, [`Multicast::freeze`] stops it. The members then agree on the view's last messages, the *cut*, and
+//! [`Multicast::release`] hands those over.
 
 mod acks;
 mod assembly;

@@ -3,20 +3,19 @@
 //! The steps are those of CBCAST (Birman, Schiper and Stephenson 1991; Coulouris et al., *Distributed Systems*, section
 //! 15.4.3). Each member's vector clock counts the messages that it has delivered from each sender.
 //!
-//! 1. The sender attaches its clock to the message, and B-multicasts it: [`Causal::stamp`].
+//! 1. The sender B-multicasts the message with its clock, from [`Causal::stamp`].
 //! 2. A receiver puts the message into its hold-back queue: [`Causal::accept`].
 //! 3. The message waits until it is its sender's next one, and no other entry of its clock is above the receiver's:
 //!    [`lacking`].
 //! 4. The receiver delivers it, and advances the sender's entry of its own clock: [`Causal::poll_deliver`].
 //!
-//! Say Ann asks, and Bob answers. The answer carries `[1, 1, 0]`. If it reaches Cid first, his clock is still `[0, 0, 0]`.
-//! So it waits for Ann's first message.
+//! Say Ann asks, and Bob answers. The answer carries `[1, 1, 0]`: the counts of Ann, Bob and Cid. If it reaches Cid first,
+//! his clock is still `[0, 0, 0]`. So it waits for Ann's first message.
 //!
 //! Three things are added for speed. A message carries only the entries that have changed (`rank_clock`). Each sender has
 //! a queue of its own, so step 3 checks only the first message of each. A batch of short messages shares one clock.
 //!
-//! The queues have no limit of their own: the multicast holds at most one ring's length of undelivered messages per
-//! sender.
+//! The queues need no limit of their own, because the multicast stops a sender who is too far ahead of a receiver.
 
 use std::collections::VecDeque;
 

@@ -37,8 +37,8 @@ pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
     }
     if let Some(protocol) = protocol.filter(|protocol| *protocol != ProtocolCounts::default()) {
         let ProtocolCounts { data, acknowledgements, proposals, decisions, .. } = protocol;
-        _ = write!(text, "; protocol: {data} data, {acknowledgements} acks, {proposals} proposals, ");
-        _ = write!(text, "{decisions} decisions, {} sent again", protocol.retransmissions);
+        _ = write!(text, "; protocol: data {data}, acks {acknowledgements}, proposals {proposals}, ");
+        _ = write!(text, "decisions {decisions}, sent again {}", protocol.retransmissions);
     }
     if let Some(why) = why {
         _ = write!(text, "; {why}");
@@ -162,7 +162,7 @@ mod tests {
         assert_eq!(
             farewell(&figures(), Some("ended by SIGTERM")),
             "bye: 12 sent, 25 received; latency p50 0.31 ms, p99 1.25 ms (clocks +-0.04 ms); \
-             protocol: 24 data, 26 acks, 13 proposals, 22 decisions, 3 sent again; ended by SIGTERM"
+             protocol: data 24, acks 26, proposals 13, decisions 22, sent again 3; ended by SIGTERM"
         );
     }
 }

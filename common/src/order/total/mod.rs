@@ -5,7 +5,7 @@
 //! The members agree on a priority for each message, and deliver by ascending priority (Birman and Joseph 1987; Coulouris
 //! et al., *Distributed Systems*, section 15.4.3).
 //!
-//! 1. The sender B-multicasts the message: [`Total::stamp`].
+//! 1. The sender B-multicasts the message. It adds its own proposal, from [`Total::stamp`].
 //! 2. Each member proposes a priority above all that it has proposed or seen agreed. It puts the message into its
 //!    hold-back queue at that priority, and sends the proposal to the sender: [`Total::accept`].
 //! 3. The sender collects the proposals: [`Total::handle_proposals`]. When it has all, it picks the highest, and
@@ -13,12 +13,13 @@
 //! 4. Each member moves the message to the agreed priority, which is *final*: [`Total::handle_decisions`].
 //! 5. A member delivers the head of its queue if its priority is final: [`Total::poll_deliver`].
 //!
-//! A priority is a counter and its proposer's rank, which breaks a tie. Say Ann writes A while Bob writes B:
+//! A priority is a counter and its proposer. A tie goes by *rank*, the position in the list of members. Ann comes before
+//! Bob there, so (2, Ann) is below (2, Bob). Say Ann writes A while Bob writes B:
 //!
 //! | | Ann proposes | Bob proposes | agreed |
 //! |---|---|---|---|
-//! | A | 1.ann | 2.bob | 2.bob |
-//! | B | 2.ann | 1.bob | 2.ann |
+//! | A | (1, Ann) | (2, Bob) | (2, Bob) |
+//! | B | (2, Ann) | (1, Bob) | (2, Ann) |
 //!
 //! Each had put their own message first, and now both deliver B and then A.
 //!
@@ -36,12 +37,12 @@
 //!
 //! For speed, a sender doesn't wait for one decision before it sends the next message, and short messages form batches.
 //! Consecutive messages of one sender share a counter (`counters`), so one proposal or decision covers a range of them
-//! (`priorities`). Their numbers break the tie. The queue consists of one part for each sender (`stream`), and its head is
-//! the lowest of their first messages.
+//! (`priorities`). The proof still holds, because their numbers break the tie, and so each proposal is still the highest
+//! so far. The queue has one part for each sender (`stream`), and its head is the lowest of their first messages.
 //!
-//! For faults, proposals and decisions are repeated until they are confirmed (`announce`). If a member crashes, the view
-//! change decides what was left open (`flush`). `safe` has the rules of uniform total order, and `waits` says what the
-//! queue is waiting for.
+//! For faults, proposals and decisions are repeated until they are confirmed (`announce`). If a member crashes, the others
+//! agree on a new list of members, or *view*, and decide what was left open (`flush`). In the order `safe`, a message is
+//! delivered only once all members have its final priority (`safe`). `waits` says what the queue is waiting for.
 
 mod announce;
 mod audit;
