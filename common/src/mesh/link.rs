@@ -113,6 +113,10 @@ impl Link {
             Some(round) => record.handle_overtaken(round),
             None => {}
         }
+        // After an outage, two lucky datagrams must not make a lossy link look good. So a loss begins the proof again.
+        if is_news && !self.up && !record.is_poor() && record.has_just_lost() {
+            self.since = now;
+        }
     }
 
     /// Handles the number of a heartbeat or ping.
@@ -217,6 +221,22 @@ mod tests {
         assert!(heard(&[0, 1_000, 1_100, 1_200], 1_200).is_up());
         assert!(!heard(&[0, 1_000, 1_100, 1_301, 1_400], 1_400).is_up(), "a gap starts the proof again");
         assert!(heard(&[0, 1_000, 1_150, 1_350], 1_350).is_up());
+    }
+
+    #[test]
+    fn a_link_that_was_down_is_not_good_while_it_loses_rounds() {
+        let is_good_after = |rounds: &[u16]| {
+            let mut link = Link { record: Some(Record::default()), ..heard(&[0], 1_000) };
+            for &round in rounds {
+                let (now, number) = (at(u64::from(round) * 100), u64::from(round));
+                link.count_round(now, PACE, number, Some(round));
+                link.handle_hello(now, PACE, number);
+            }
+            link.is_good()
+        };
+        assert!(is_good_after(&[10, 11, 12]));
+        assert!(!is_good_after(&[10, 12]));
+        assert!(is_good_after(&[10, 12, 13, 14]));
     }
 
     #[test]

@@ -63,6 +63,11 @@ impl Record {
         (lost * 100 / (self.rounds + missed).clamp(1, u64::BITS)) as u8
     }
 
+    /// Whether the round before the newest one was lost.
+    pub(super) fn has_just_lost(&self) -> bool {
+        self.lost & 0b10 != 0
+    }
+
     fn recently_lost(&self) -> u32 {
         (self.lost & ((1 << RECENT) - 1)).count_ones()
     }
