@@ -89,7 +89,8 @@ impl Peer {
         echo: Option<Echo>,
     ) {
         let is_late = echo.and_then(|echo| self.is_late(now, echo));
-        let memory = self.lapse_memory();
+        // A paused peer's first answer is late. That is still its outage, and not a second lapse.
+        let memory = if self.link.is_up() { self.lapse_memory() } else { Duration::ZERO };
         if let (Some(is_late), Some(record)) = (is_late, &mut self.link.record) {
             record.handle_trip(now, is_late, memory);
         }
