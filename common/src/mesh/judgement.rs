@@ -17,23 +17,6 @@ const LAPSES_ADD_UP: u32 = 4;
 /// The percentage of loss from which a peer's report shows that the link to it is bad.
 const REPORTED_LOSSY: u8 = 25;
 
-/// The reports of this node and of a peer.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Reports {
-    /// The number of this node's rounds on the direct link.
-    round: u16,
-    /// How far the numbers of heartbeats were ahead of that, when a heartbeat last had a report.
-    reported_lead: Option<u16>,
-    /// The peer's newest report.
-    theirs: LinkReport,
-}
-
-impl Reports {
-    pub(super) fn begin_round(&mut self) {
-        self.round = self.round.wrapping_add(1);
-    }
-}
-
 /// A round trip that is too long for a suspicion time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slowness {

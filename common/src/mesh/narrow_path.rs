@@ -15,7 +15,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::Mesh;
-use super::peer::Peer;
 use crate::base::id::Incarnation;
 use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
@@ -92,11 +91,9 @@ impl Mesh {
 
     /// Whether passing on a datagram of this size should put the path to this peer on trial.
     pub(crate) fn needs_relay_trial(&self, now: Instant, node: Incarnation, bytes: usize) -> bool {
-        let is_due = |peer: &Peer| {
-            let is_recent = |at| now.since(at) < peer.timing.suspect_after();
-            peer.size.route_trial.is_none() && !peer.size.tried_at.is_some_and(is_recent)
-        };
-        bytes == DATAGRAM_MAX && self.peers.get(&node).is_some_and(is_due)
+        let Some(peer) = self.peers.get(&node) else { return false };
+        let is_recent = |at| now.since(at) < peer.timing.suspect_after();
+        bytes == DATAGRAM_MAX && peer.size.route_trial.is_none() && !peer.size.tried_at.is_some_and(is_recent)
     }
 
     /// Pads the datagrams for this peer from now on, until a heartbeat among them is echoed.

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use super::carriers::Carriers;
 use super::clock_offset::{ClockFilter, RoundTrip};
-use super::judgement::Reports;
 use super::keepalive::Keepalive;
 use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::{LinkFlood, LinkState};
 use super::narrow_path::PathSize;
 use super::path_validation::PathValidation;
+use super::record::Reports;
 use super::rtt::Rtt;
 use super::timing::Timing;
 use super::trips::{PauseFilter, Sent, SentLog};

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use super::trips::BURST;
 use crate::base::time::Instant;
+use crate::wire::mesh::LinkReport;
 
 /// Rounds for which a poor link must be well. With the default suspicion time, they take eight seconds.
 const PROBATION: u8 = 64;
@@ -144,6 +145,23 @@ impl Record {
             Some(_) | None => {}
         }
         self.troubled_at = Some(now);
+    }
+}
+
+/// The reports of this node and of a peer.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Reports {
+    /// The number of this node's rounds on the direct link.
+    pub(super) round: u16,
+    /// How far the numbers of heartbeats were ahead of that, when a heartbeat last had a report.
+    pub(super) reported_lead: Option<u16>,
+    /// The peer's newest report.
+    pub(super) theirs: LinkReport,
+}
+
+impl Reports {
+    pub(super) fn begin_round(&mut self) {
+        self.round = self.round.wrapping_add(1);
     }
 }
 

@@ -13,9 +13,10 @@ use decury_tests::sim::checks::Violation;
 use decury_tests::sim::people::Reached;
 use decury_tests::sim::pinned::{Run, Unplanned};
 use decury_tests::sim::plan::{PinError, Plan};
+use decury_tests::sim::run::lasting;
 use decury_tests::sim::run::{self, RunOutcome};
 use decury_tests::sim::shrink::shrink;
-use decury_tests::sim::{household, lasting, logs, panics, report};
+use decury_tests::sim::{household, logs, panics, report};
 
 /// Largest number of runs spent on shrinking a plan.
 const SHRINK_RUNS: usize = 1_000;

@@ -14,7 +14,7 @@
 //! - `inspection`: the checks that look into the programs: invariants, bounded lengths, capabilities.
 //! - [`plan`], [`run`]: a seed's workload and faults. A safety phase runs under the faults; then they heal, and
 //!   everything must converge.
-//! - [`lasting`]: a last phase of a plan, in which a fault stays, and the healthy members must go on.
+//! - [`run::lasting`]: a last phase of a plan, in which a fault stays, and the healthy members must go on.
 //! - [`replica`]: runs of their own for replicated state machines.
 //! - [`people`], [`household`], [`age`]: runs in which people type lines, each at a `person_host`.
 //! - [`pinned`]: a run of any kind in a file.
@@ -40,7 +40,6 @@ pub mod host_event;
 pub mod host_id;
 pub mod household;
 mod inspection;
-pub mod lasting;
 pub mod limits;
 pub mod logs;
 pub mod members;

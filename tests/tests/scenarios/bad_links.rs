@@ -1,4 +1,4 @@
-//! Links that are bad but alive, and stay so. `sim::lasting` has the checks.
+//! Links that are bad but alive, and stay so. `sim::run::lasting` has the checks.
 
 use std::time::Duration;
 
@@ -6,10 +6,9 @@ use decury::endpoint::Reached;
 use decury::order::Order;
 use decury_tests::sim::host::Habits;
 use decury_tests::sim::host_event::Noticed;
-use decury_tests::sim::lasting::Lasting;
-use decury_tests::sim::lasting::ailment::{Ailment, BadLink, Defect, Direction};
 use decury_tests::sim::network::{Fault, Hosts, NetworkRule};
 use decury_tests::sim::plan::Plan;
+use decury_tests::sim::plan::ailment::{Ailment, BadLink, Defect, Direction, Lasting};
 use decury_tests::sim::scripted_world::GroupStage;
 use decury_tests::sim::{report, run};
 

@@ -5,6 +5,7 @@ use decury::base::id::MessageId;
 use decury::order::Order;
 use decury_tests::sim::HostId;
 use decury_tests::sim::frames::FrameKind;
+use decury_tests::sim::host_event::Noticed;
 use decury_tests::sim::network::{Effect, FrameFilter, Hosts, NetworkRule};
 use decury_tests::sim::scripted_world::GroupStage;
 use decury_tests::sim::world::{Mishap, Trap, Trigger};
@@ -188,6 +189,9 @@ fn adopted_through_outsider() {
     let ready = [c, d].map(|host| stage.lose(ready_beyond(y), host, Hosts::ALL));
     stage.until("both are ready for X", |stage| ready.iter().all(|rule| stage.world.hits(*rule) > 0));
     stage.kill(outsider);
+    // An attempt that still waits for the outsider would leave time for X to be installed.
+    let gone = Noticed::Suspected("n3".parse().unwrap());
+    stage.until("the outsider is suspected", |stage| stage.noticed(c).contains(&gone));
     let prepare = stage.watch(FrameKind::Prepare, Hosts::ALL, Hosts::ALL);
     stage.until_hit(prepare, 1);
     stage.release_all(ready);

@@ -4,6 +4,7 @@
 //! few of them, and all combinations occur. The steps are explicit, so that a failing plan can be printed and made
 //! smaller step by step.
 
+pub mod ailment;
 mod faults;
 mod pinned;
 mod wire;
@@ -21,9 +22,9 @@ use serde::{Deserialize, Serialize};
 use super::host::Habits;
 use super::host_clock::HostClock;
 use super::host_id::HostId;
-use super::lasting::Lasting;
 use super::network::NetworkRule;
 use super::world::Trap;
+use ailment::Lasting;
 pub use pinned::{PinError, PinnedPlan};
 
 /// A workload and its faults.

@@ -8,9 +8,9 @@ use decury::base::rng::Rng;
 
 use super::setup::{Kind, Setup, choose, names};
 use super::{Broken, ReplicaRun};
-use crate::sim::lasting::ailment::{Ailment, Defect};
 use crate::sim::network::Hosts;
 use crate::sim::people::Reached;
+use crate::sim::plan::ailment::{Ailment, Defect};
 use crate::sim::run::{RunOutcome, conduct_with};
 use crate::sim::{HostId, World};
 
@@ -110,7 +110,7 @@ impl ReplicaRun<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::lasting::ailment::Direction;
+    use crate::sim::plan::ailment::Direction;
 
     #[test]
     #[ignore = "slow: .ci/run"]

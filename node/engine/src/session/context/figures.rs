@@ -189,15 +189,12 @@ mod tests {
         statistics.received(at(1), "g0".parse().ok(), None);
         statistics.received(at(3), None, took(7, 1));
         assert_eq!((statistics.groups.len(), statistics.all.sent), (GROUPS_MAX, 2 * GROUPS_MAX as u64));
-        let whole = statistics.all.tally(Counts::default());
+        let mut counts = Counts::default();
+        counts.multicast.repeated = 4;
+        let whole = statistics.all.tally(counts);
         assert_eq!((whole.received, whole.spanned_us, whole.retransmitted), (2, 2, 4));
-        assert_eq!(
-            (
-                statistics.private.tally(Counts::default()).received,
-                statistics.private.tally(Counts::default()).sent
-            ),
-            (1, 0)
-        );
+        let private = statistics.private.tally(Counts::default());
+        assert_eq!((private.received, private.sent), (1, 0));
         assert_eq!(statistics.groups[&"g0".parse().unwrap()].tally(Counts::default()).latency, None);
     }
 }

@@ -53,7 +53,7 @@ fn delays_that_add_up_to_more_than_the_suspicion_time_allows_get_a_warning() {
 
 #[test]
 fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
-    let mut world = SessionWorld::with(&["ann", "bob"]);
+    let mut world = SessionWorld::sealed_with(&["ann", "bob"]);
     for node in 0..2 {
         world.join(node, "!j lobby");
     }
@@ -69,10 +69,10 @@ fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
 
 #[test]
 fn a_slow_member_is_listed_with_his_round_trip_and_no_firewall_is_blamed() {
-    let mut world = SessionWorld::with(&[]);
-    world.rests = false;
-    for name in ["ann", "bob", "cid"] {
-        let node = world.add(name, true);
+    let mut world = SessionWorld::deserted();
+    (world.is_sealed, world.rests) = (true, false);
+    let mut world = world.settled_by(&["ann", "bob", "cid"]);
+    for node in 0..3 {
         world.join(node, "!j lobby total");
     }
     world.pass(5 * SECOND);

@@ -47,7 +47,7 @@ fn messages_count_in_the_group_that_they_belong_to() {
 
 #[test]
 fn a_run_ends_with_its_figures_and_the_tracker_has_them() {
-    let mut world = SessionWorld::with(&["ann", "bob"]);
+    let mut world = SessionWorld::sealed_with(&["ann", "bob"]);
     world.join(0, "!j lobby");
     world.join(1, "!j lobby");
     world.type_line(0, "hello");
@@ -68,6 +68,14 @@ fn a_run_ends_with_its_figures_and_the_tracker_has_them() {
         assert!(figures.ran_us > 0 && figures.datagrams > 0);
     }
     assert_eq!(world.runs().len(), 2);
+}
+
+#[test]
+fn a_tracker_without_the_capability_gets_the_figures_without_the_counts() {
+    let mut world = SessionWorld::with(&["ann"]);
+    world.submit(0, Command::Quit);
+    world.wait(0, |event| matches!(event, SessionEvent::Bye { .. }));
+    assert_eq!(Vec::from_iter(world.runs().iter().map(|run| run.figures.all.protocol)), [None]);
 }
 
 #[test]

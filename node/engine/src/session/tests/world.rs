@@ -145,13 +145,22 @@ impl SessionWorld {
 
     /// Creates a world with a tracker and a ready node for each name.
     pub(super) fn with(names: &[&str]) -> SessionWorld {
-        let mut world = SessionWorld::deserted();
-        world.start_tracker();
+        SessionWorld::deserted().settled_by(names)
+    }
+
+    /// Does the same with encryption. Only its handshakes announce capabilities.
+    pub(super) fn sealed_with(names: &[&str]) -> SessionWorld {
+        SessionWorld { is_sealed: true, ..SessionWorld::deserted() }.settled_by(names)
+    }
+
+    /// Starts a tracker, and a ready node for each name.
+    pub(super) fn settled_by(mut self, names: &[&str]) -> SessionWorld {
+        self.start_tracker();
         for name in names {
-            let node = world.add(name, true);
-            world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
+            let node = self.add(name, true);
+            self.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
         }
-        world
+        self
     }
 
     pub(super) fn add(&mut self, name: &str, input_can_wait: bool) -> usize {

@@ -4,7 +4,6 @@
 //! writing. Their views must settle, and their messages must arrive within bounds that follow from the drawn links and the
 //! configured suspicion time, never from the product's timers. Then the fault ends, and all must be back within a minute.
 
-pub mod ailment;
 mod waits;
 
 use std::time::Duration;
@@ -14,16 +13,15 @@ use decury::base::limits::{MEMBERS_MAX, SUSPECT_AFTER};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::order::Order;
-use serde::{Deserialize, Serialize};
 
-use super::checks::Violation;
-use super::host_event::{HistoryRecord, HostEvent, Noticed};
-use super::members::Stay;
-use super::network::Hosts;
-use super::plan::{Plan, Step};
-use super::run::{CONVERGE_WITHIN, DELIVER_WITHIN};
-use super::{HostId, World};
-use ailment::{Ailment, BadLink, Defect, longest_path};
+use super::{CONVERGE_WITHIN, DELIVER_WITHIN};
+use crate::sim::checks::Violation;
+use crate::sim::host_event::{HistoryRecord, HostEvent, Noticed};
+use crate::sim::members::Stay;
+use crate::sim::network::Hosts;
+use crate::sim::plan::ailment::{Ailment, BadLink, Defect, Lasting, longest_path};
+use crate::sim::plan::{Plan, Step};
+use crate::sim::{HostId, World};
 use waits::Waits;
 
 /// The time between two messages.
@@ -45,15 +43,6 @@ const BACK_WITHIN: Duration = Duration::from_secs(60);
 
 /// A broken promise, and how it is broken.
 type Broken = (&'static str, String);
-
-/// The last phase of a plan.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Lasting {
-    /// The fault.
-    pub ailment: Ailment,
-    /// How long it stays.
-    pub length: Duration,
-}
 
 /// Draws the plan of a seed, with a fault that stays.
 pub fn plan(seed: u64) -> Plan {

@@ -9,6 +9,15 @@ use serde::{Deserialize, Serialize};
 use crate::sim::HostId;
 use crate::sim::network::{Effect, Fault, Hosts, NetworkRule, Ratio};
 
+/// The last phase of a plan.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Lasting {
+    /// The fault.
+    pub ailment: Ailment,
+    /// How long it stays.
+    pub length: Duration,
+}
+
 /// What a packet of 1,200 bytes carries over IPv4.
 const NARROW: usize = 1_172;
 
@@ -205,7 +214,7 @@ fn draw_slow_links(rng: &mut Rng, hosts: usize) -> Vec<BadLink> {
 }
 
 /// Returns the most hops that one host needs to reach another without these links, if all can.
-pub(super) fn longest_path(hosts: usize, bad: &[BadLink]) -> Option<u32> {
+pub(crate) fn longest_path(hosts: usize, bad: &[BadLink]) -> Option<u32> {
     let is_good = |from: usize, to: usize| !bad.iter().any(|link| (link.from.0, link.to.0) == (from, to));
     let mut longest = 0;
     for start in 0..hosts {

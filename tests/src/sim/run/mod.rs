@@ -1,5 +1,7 @@
 //! Runs a plan: a safety phase under its faults, then everything heals and must converge.
 
+pub mod lasting;
+
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -13,7 +15,6 @@ use decury::endpoint::ViewMember;
 use super::checks::Violation;
 use super::endpoint;
 use super::host_id::HostId;
-use super::lasting;
 use super::members::Stay;
 use super::panics;
 use super::plan::{Plan, Step};
