@@ -290,6 +290,9 @@ impl Core {
         if let (None, Some(entry)) = (before, entry) {
             self.tell_namesakes_apart(group, entry.name);
         }
+        if let Some(entry) = entry.filter(|entry| !entry.has_left) {
+            self.meet_addressee(entry.name);
+        }
         if entry.is_some_and(|entry| entry.floor != before.and_then(|before| before.floor)) {
             self.push(Effect::ShareFloors(group));
         }
@@ -574,6 +577,14 @@ impl Core {
             && let Some((&key, _)) = entries.find(|(_, entry)| entry.name == user && !entry.has_left)
         {
             self.update_people(|people| people.know(user, key));
+        }
+    }
+
+    /// Does the same if the user has written to a member before learning of him. Carriers and other computers need his key.
+    fn meet_addressee(&mut self, user: UserName) {
+        if self.people.key(user).is_none() && self.sort_times.has_messages(Chat::User(user)) {
+            self.meet_absent(user);
+            self.push(Effect::ShareFacts);
         }
     }
 
