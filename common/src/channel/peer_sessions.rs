@@ -148,7 +148,8 @@ impl PeerSessions {
         };
         let limit = if current.is_initiator { RENEW_AFTER } else { RENEW_LATE };
         let is_silent = self.unanswered_since.is_some_and(|since| now.since(since) >= SILENCE);
-        is_silent || now.since(current.began_at) >= limit
+        // Even a silent session gets some time. On a slow route, each would otherwise be gone before its first datagram arrives.
+        now.since(current.began_at) >= if is_silent { SILENCE } else { limit }
     }
 
     /// Whether to ask this address for the peer's key now. Notes that it is asked.
