@@ -1,5 +1,7 @@
 //! Sends new fragments once, to all members that IP multicast reaches. Repairs always go to one member.
 
+use std::time::Duration;
+
 use super::transmit::{push_slot, wire_bytes};
 use super::{Multicast, MulticastPhase};
 use crate::base::id::Rank;
@@ -9,6 +11,9 @@ use crate::wire::{Outgoing, Traffic};
 
 /// Number of fragments that must have become stable before a cast says so, which lets the members forget them.
 const STABLE_EVERY: u64 = WINDOW_SLOTS as u64 / 8;
+/// A member is far away if its round trip takes this long, and [`FAR_FACTOR`] times as long as that of the nearest one.
+const FAR_TRIP: Duration = Duration::from_millis(500);
+const FAR_FACTOR: u32 = 16;
 
 impl Multicast {
     /// Sets whether casts reach a member. That ends by itself when they no longer arrive.
@@ -21,9 +26,16 @@ impl Multicast {
         self.peers[rank].flight.is_cast()
     }
 
-    /// Whether a member gets new fragments by cast now. One that does not answer must not hold up the others.
+    /// Whether a member gets new fragments by cast now. One that answers late or never must not hold up the others.
     pub fn takes_casts(&self, rank: Rank) -> bool {
-        self.phase == MulticastPhase::Live && self.is_cast(rank) && self.peers[rank].flight.is_answering()
+        let peer = &self.peers[rank];
+        self.phase == MulticastPhase::Live && self.is_cast(rank) && peer.flight.is_answering() && !peer.is_far
+    }
+
+    /// Whether a member with this round trip is far away. If all are slow, they share a queue, which single copies would fill.
+    pub(super) fn is_far(&self, trip: Duration) -> bool {
+        let is_much_nearer = |rank: Rank| self.peers[rank].flight.timing().smoothed() * FAR_FACTOR < trip;
+        trip >= FAR_TRIP && self.others().any(is_much_nearer)
     }
 
     /// Writes the fragments for which all these members have room. Returns whether more are due than fitted.

@@ -153,6 +153,8 @@ struct Receiver {
     /// Whether the peer must learn of [`Multicast::note_reading`], and whether the last receive vector has shown it.
     is_reading: bool,
     has_shown_reading: bool,
+    /// Whether it answers so late that casts don't wait for room in its window.
+    is_far: bool,
 }
 
 /// The reliable multicast of one view.
@@ -197,6 +199,7 @@ impl Multicast {
             newest: None,
             is_reading: false,
             has_shown_reading: false,
+            is_far: false,
         };
         Multicast {
             me,
@@ -500,8 +503,10 @@ impl Multicast {
 
     /// Sets the smoothed round-trip time to a member and its variation, as the mesh measures them.
     pub fn set_rtt(&mut self, rank: Rank, smoothed: Duration, variation: Duration) {
+        let is_far = self.is_far(smoothed);
         if let Some(peer) = self.peers.get_mut(rank) {
             peer.flight.set_rtt(Rtt { smoothed, variation });
+            peer.is_far = is_far;
         }
     }
 
