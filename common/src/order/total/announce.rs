@@ -113,6 +113,8 @@ struct Repeated {
     passed: u64,
     repeat_at: Option<Instant>,
     wait: Duration,
+    /// Whether there has been a repetition since the last confirmation.
+    is_overdue: bool,
     /// Number of frames that had a new range.
     new_frames: u64,
     /// Number of frames that had none.
@@ -126,6 +128,7 @@ impl Repeated {
             self.sent = self.sent.max(upto);
             self.passed = self.passed.max(upto);
             self.wait = Duration::ZERO;
+            self.is_overdue = false;
             self.repeat_at = self.repeat_at.filter(|_| self.sent > upto);
         }
     }
@@ -151,6 +154,13 @@ impl Repeated {
         self.passed = self.confirmed;
     }
 
+    /// Lets overdue ranges ride on a datagram that leaves anyway. On a lossy link, their timer soon backs off to a second.
+    fn ride(&mut self) {
+        if self.is_overdue {
+            self.passed = self.confirmed;
+        }
+    }
+
     /// Records that everything up to `upto` has been written, and schedules its repetition.
     fn written(&mut self, now: Instant, upto: u64, timeout: Duration) {
         if upto > self.sent {
@@ -158,6 +168,7 @@ impl Repeated {
             self.new_frames += 1;
         } else {
             self.repeated_frames += 1;
+            self.is_overdue = true;
         }
         self.passed = upto;
         if self.repeat_at.is_none() && self.sent > self.confirmed {
@@ -442,10 +453,12 @@ impl Total {
         }
     }
 
-    /// Repeats the `Decided` frame with each heartbeat, in case the last one was lost.
+    /// Repeats the `Decided` frame and all overdue ranges with each heartbeat, in case they were lost.
     pub(in crate::order) fn heartbeat(&mut self, to: Rank) {
         if let Some(peer) = self.announcer.peers.get_mut(to) {
             peer.decided = true;
+            peer.proposals.ride();
+            peer.decisions.ride();
         }
     }
 
