@@ -14,19 +14,24 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use arrayvec::ArrayVec;
+
 use super::Mesh;
 use crate::base::id::Incarnation;
 use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
 use crate::base::time::Instant;
 
-/// Repetitions of one fragment that begin a trial. With a loss of one tenth, one fragment in 100,000 needs as many.
+/// Repetitions of one fragment that must fail before a trial. With a loss of one tenth, one fragment in 100,000 needs as many.
 const REPETITIONS: u32 = 5;
+/// How many of them must follow a new proof of contact. On a quick link, the first ones all leave between two heartbeats.
+const PROOFS: u32 = 3;
 
 /// What is known about the sizes that the ways to one peer carry.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PathSize {
-    watched: Option<Watched>,
+    /// The oldest fragment, which outlasts others that take turns with it, and the latest, in case the oldest has arrived.
+    watched: ArrayVec<Watched, 2>,
     /// While the route is on trial: the number of the first heartbeat that was padded.
     route_trial: Option<u64>,
     /// The same for the direct link, whose trial goes on while a relay serves.
@@ -41,23 +46,37 @@ pub(super) struct PathSize {
 #[derive(Clone, Copy, Debug)]
 struct Watched {
     fragment: u64,
-    /// The repetitions that followed a proof of contact, and when the last of them left.
     repetitions: u32,
+    /// The repetitions that followed a proof of contact, and when the last of them left.
+    proofs: u32,
     at: Instant,
 }
 
-impl PathSize {
+impl Watched {
     /// Counts a repetition. Returns whether there have been too many.
-    fn count(&mut self, now: Instant, fragment: u64, mutual_at: Instant, forget_after: Duration) -> bool {
-        // A fragment that is not repeated any more has arrived.
-        let current = self.watched.filter(|watched| now.since(watched.at) < forget_after);
-        let watched = self.watched.insert(current.unwrap_or(Watched { fragment, repetitions: 0, at: now }));
+    fn count(&mut self, now: Instant, mutual_at: Instant) -> bool {
+        self.repetitions += 1;
         // Without an echo in between, the link may just be down.
-        if watched.fragment == fragment && mutual_at > watched.at {
-            watched.repetitions += 1;
-            watched.at = now;
+        if mutual_at > self.at {
+            self.proofs += 1;
+            self.at = now;
         }
-        watched.repetitions >= REPETITIONS
+        self.repetitions > REPETITIONS && self.proofs >= PROOFS
+    }
+}
+
+impl PathSize {
+    /// Returns the record of a fragment that is being repeated.
+    fn watch(&mut self, now: Instant, fragment: u64, forget_after: Duration) -> &mut Watched {
+        // A fragment that is not repeated any more has arrived.
+        self.watched.retain(|watched| now.since(watched.at) < forget_after);
+        if let Some(place) = self.watched.iter().position(|watched| watched.fragment == fragment) {
+            return &mut self.watched[place];
+        }
+        self.watched.truncate(1);
+        let place = self.watched.len();
+        self.watched.push(Watched { fragment, repetitions: 0, proofs: 0, at: now });
+        &mut self.watched[place]
     }
 
     /// Handles the echo of a heartbeat. `is_direct` says that the peer is known to hear this node, and gets all directly.
@@ -86,7 +105,8 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         // Repetitions back off to one a second, whatever the suspicion time is.
         let forget_after = peer.timing.suspect_after().max(Duration::from_secs(2));
-        peer.size.route_trial.is_none() && peer.size.count(now, fragment, peer.mutual_at, forget_after)
+        peer.size.route_trial.is_none()
+            && peer.size.watch(now, fragment, forget_after).count(now, peer.mutual_at)
     }
 
     /// Whether passing on a datagram of this size should put the path to this peer on trial.
@@ -101,7 +121,7 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         logging::debug!("route to {node}: padding all datagrams, as a large one keeps getting lost");
         let first = peer.sent.newest() + 1;
-        peer.size.watched = None;
+        peer.size.watched.clear();
         peer.size.tried_at = Some(now);
         peer.size.route_trial = Some(first);
         if peer.is_direct() {
@@ -132,5 +152,34 @@ impl Mesh {
     /// Returns a peer whose path has been found to drop large datagrams, once.
     pub(crate) fn poll_narrow_path(&mut self) -> Option<Incarnation> {
         self.narrow_paths.pop()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns how many of these repetitions lead to a trial. They are 100 ms apart.
+    fn trial_after(fragments: impl Iterator<Item = u64>, is_answered: bool) -> Option<u32> {
+        let mut size = PathSize::default();
+        let begins_trial = |&(count, fragment): &(u32, u64)| {
+            let now = Instant::ZERO + Duration::from_millis(100) * count;
+            let mutual_at = if is_answered { now } else { Instant::ZERO };
+            size.watch(now, fragment, Duration::from_secs(2)).count(now, mutual_at)
+        };
+        (1..100).zip(fragments).find(begins_trial).map(|(count, _)| count)
+    }
+
+    #[test]
+    fn other_fragments_do_not_hide_one_that_keeps_getting_lost() {
+        assert_eq!(trial_after(std::iter::repeat(7), true), Some(6));
+        assert_eq!(trial_after([6].into_iter().chain(std::iter::repeat(7)), true), Some(7));
+        assert_eq!(trial_after((7..10).cycle(), true), Some(16));
+    }
+
+    #[test]
+    fn neither_single_losses_nor_a_dead_link_begin_a_trial() {
+        assert_eq!(trial_after(0..100, true), None);
+        assert_eq!(trial_after(std::iter::repeat(7), false), None);
     }
 }
