@@ -268,6 +268,8 @@ impl Mesh {
     ) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
         let (way, met) = (peer.link.way(), peer.met);
+        // If a relay has brought later ones, this is only the backlog of a slow link, and must not bring that link up.
+        let is_backlog = !peer.link.is_up() && peer.is_in_touch() && !peer.is_newest(now, hello.number);
         peer.handle_report(now, hello.number, report);
         // The timers come first, because they say how long the link may take.
         let trip = peer.handle_hello(now, hello);
@@ -275,7 +277,7 @@ impl Mesh {
         if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
             self.timing.note_trip(now, trip);
         }
-        if arrival.address().is_some() {
+        if arrival.address().is_some() && !is_backlog {
             peer.judge_link(now, hello.number, report, hello.echo);
             peer.link.handle_hello(now, peer.timing.pace(), hello.number);
             if peer.link.needs_test() {

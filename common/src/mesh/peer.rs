@@ -394,7 +394,12 @@ impl Peer {
         self.answers = 0;
         self.probe_wait = PROBE_FIRST;
         let may_be_drift = held > self.timing.usual_pace() * 2 && sent.least_trip(now, held).is_zero();
-        if may_be_drift && self.rtt.is_some() { None } else { Some(now.since(sent_at).saturating_sub(held)) }
+        if may_be_drift && self.rtt.is_some() {
+            // It is no sample, but it was quick. Otherwise the next pause would confirm the last one.
+            self.pauses = PauseFilter::default();
+            return None;
+        }
+        Some(now.since(sent_at).saturating_sub(held))
     }
 
     /// When to answer its request for a heartbeat.

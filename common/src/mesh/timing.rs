@@ -151,8 +151,10 @@ impl Timing {
     ///
     /// The news of a dead link usually spreads faster. But between some of the nodes that need it, there may be none
     /// to pass it on.
+    ///
+    /// Even the newest proof is as old as a round trip, which is no reason for doubt.
     pub(super) fn doubt_after(&self) -> Duration {
-        self.suspect_after * 7 / 16
+        (self.trip + self.silence()).clamp(self.suspect_after * 7 / 16, self.suspect_after)
     }
 
     /// Returns the wait before a repetition: at least `usual`, and long enough for an answer.
