@@ -167,7 +167,9 @@ impl Group {
 
     /// Gives the notices that have become due.
     pub(super) fn advance_notices(&mut self, now: Instant, mesh: &Mesh) {
-        if mesh.rests() {
+        self.notices.limit = self.notices.usual_limit;
+        // A node that puts up with slow links would otherwise report a wait for every message.
+        if mesh.rests() || mesh.suspect_after() > mesh.configured() {
             self.notices.limit = self.notices.usual_limit.max(mesh.repeat_after(Duration::ZERO) * 4);
         }
         self.watch(now);

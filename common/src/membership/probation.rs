@@ -5,6 +5,9 @@
 //! returns when good links have led to him for a while, which doubles each time that he drops out (Suresh et al., *Stable and
 //! consistent membership at scale with Rapid*, 2018).
 //!
+//! `fifo` and `causal` wait for him only when he returns with earlier messages, or their windows are full. They give up after the
+//! same time, but take him back without good links.
+//!
 //! Only a member that is well connected with another one does any of this. If all links are bad, there is no one to protect.
 
 use std::collections::BTreeMap;
@@ -21,6 +24,8 @@ use crate::wire::membership::Prepare;
 
 /// Number of suspicion times for which a reason must hold before it is reported. A merge takes less.
 const REPORTED_AFTER: u32 = 2;
+/// The same for a node that has not answered meanwhile. Until the slowest answers can be back, a delay looks like loss.
+const UNANSWERED_REPORTED_AFTER: u32 = 6;
 /// The least percentage of loss that is reported as a reason.
 const REPORTED_LOSS: u8 = 20;
 
@@ -55,6 +60,20 @@ pub struct KeptOut {
     pub exclusion: Exclusion,
 }
 
+impl KeptOut {
+    /// Whether a reason that has held since this time is more than a passing state.
+    fn is_certain(&self, cx: &Context<'_>, since: Instant) -> bool {
+        let suspect_after = cx.mesh.suspect_after_of(self.node);
+        let needed = match self.exclusion {
+            // The slow member has stretched his own timers, and should not learn it last.
+            Exclusion::Slow(_) => cx.mesh.configured() * REPORTED_AFTER,
+            _ if cx.mesh.has_answered_since(self.node, since) => suspect_after * REPORTED_AFTER,
+            _ => suspect_after * UNANSWERED_REPORTED_AFTER,
+        };
+        cx.now.since(since) >= needed
+    }
+}
+
 /// The reports about nodes that are kept out.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Exclusions {
@@ -68,8 +87,23 @@ pub(super) struct Exclusions {
 impl Membership {
     /// Decides whether this node keeps badly connected ones out.
     pub(super) fn update_guard(&mut self, mesh: &Mesh) {
-        self.roster.is_guarding =
-            self.is_ordered() && self.peers.iter().any(|&node| mesh.well_since(node).is_some());
+        self.roster.is_guarding = self.is_ordered() && self.is_well_connected(mesh);
+        // A resting node waits for any slow peer. But a member that does not rest would expel him after each return.
+        self.roster.too_slow.clear();
+        let Some(view) = self.view.as_ref().filter(|_| mesh.rests()) else { return };
+        for &node in self.peers.iter().filter(|&&node| view.rank_of_node(node).is_none()) {
+            // The other member's suspicion time is unknown here, so the peer gets one chance.
+            if self.roster.probation(node).is_some()
+                && let Some(trip) =
+                    view.members.iter().find_map(|it| mesh.slowness_for(node, it.id.incarnation))
+            {
+                self.roster.too_slow.insert(node, trip);
+            }
+        }
+    }
+
+    fn is_well_connected(&self, mesh: &Mesh) -> bool {
+        self.peers.iter().any(|&node| mesh.well_since(node).is_some())
     }
 
     fn is_ordered(&self) -> bool {
@@ -82,7 +116,7 @@ impl Membership {
         let is_overdue = now.since(since) >= mesh.suspect_after_of(node);
         // The leader sees for itself who is suspected.
         let is_to_blame = mesh.is_failing(node) && !mesh.suspects(node);
-        if self.roster.is_guarding && is_overdue && is_to_blame && !self.silent.contains(&member) {
+        if is_overdue && is_to_blame && self.is_well_connected(mesh) && !self.silent.contains(&member) {
             logging::debug!("giving up on {node}, whose bad links hold the group up");
             self.silent.insert(member);
             self.is_urgent = true;
@@ -118,7 +152,10 @@ impl Membership {
         let outside = self.peers.iter().copied().filter(|&node| is_outside(node));
         for node in Vec::from_iter(outside) {
             let Some(report) = self.exclusion_of(cx.now, cx.mesh, node) else {
-                self.exclusions.since.remove(&node);
+                // A link that flaps has little recent loss at the end of each good spell.
+                if cx.mesh.well_since(node).is_some() {
+                    self.exclusions.since.remove(&node);
+                }
                 continue;
             };
             let Exclusions { since, made, unread } = &mut self.exclusions;
@@ -127,8 +164,7 @@ impl Membership {
             if cx.mesh.heard_at(node).is_none_or(|at| cx.now.since(at) >= suspect_after / 2) {
                 continue;
             }
-            let has_lasted =
-                cx.now.since(*since.entry(node).or_insert(cx.now)) >= cx.mesh.configured() * REPORTED_AFTER;
+            let has_lasted = report.is_certain(cx, *since.entry(node).or_insert(cx.now));
             // One who is kept out by all is told so once.
             let is_known = made.iter().any(|known| known.node == node || known.is_own && report.is_own);
             if has_lasted && !is_known && unread.len() < MEMBERS_MAX {
@@ -142,6 +178,9 @@ impl Membership {
         let name = self.roster.contact_name(node);
         if let Some(Slowness { round_trip, is_own }) = mesh.slowness(node) {
             return Some(KeptOut { node, name, is_own, exclusion: Exclusion::Slow(round_trip) });
+        }
+        if let Some(&trip) = self.roster.too_slow.get(&node) {
+            return Some(KeptOut { node, name, is_own: false, exclusion: Exclusion::Slow(trip) });
         }
         // Both ends count the same dropouts, so the one who is kept out knows how long the others make him wait.
         let wait = self.roster.probation(node).filter(|_| self.is_ordered())?;

@@ -110,6 +110,8 @@ pub(super) struct Roster {
     places: Vec<(UserName, Instant)>,
     /// Whether a node that has dropped out must have good links to return.
     pub(super) is_guarding: bool,
+    /// The nodes that are too slow for another member of the view, with their round trips.
+    pub(super) too_slow: BTreeMap<Incarnation, Duration>,
 }
 
 impl Membership {
@@ -212,6 +214,13 @@ impl Roster {
             self.nodes.remove(&oldest);
         }
         self.nodes.len() < CANDIDATES_MAX
+    }
+
+    /// Notes that a view change has ended. The beacons that say so may be a slow trip away.
+    pub(super) fn restart_freezes(&mut self, now: Instant) {
+        for frozen_at in self.nodes.values_mut().filter_map(|node| node.frozen_at.as_mut()) {
+            *frozen_at = now;
+        }
     }
 
     /// The newest state of a node.
@@ -326,8 +335,11 @@ impl Roster {
         self.merges.get(&node).filter(|merges| merges.merged_at.is_none()).map(|merges| merges.wait)
     }
 
-    /// Whether this node keeps a peer out because its links have not been good for that long.
+    /// Whether this node keeps a peer out because its links have not been good for that long, or are too slow.
     pub(super) fn is_on_probation(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
+        if self.too_slow.contains_key(&node) {
+            return true;
+        }
         let Some(wait) = self.probation(node) else { return false };
         self.is_guarding && mesh.well_since(node).is_none_or(|since| now < since + wait)
     }

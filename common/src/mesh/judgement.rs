@@ -147,6 +147,15 @@ impl Mesh {
         (!is_own || is_confirmed).then_some(Slowness { round_trip: peer.timing.trip(), is_own })
     }
 
+    /// Returns the round trip to a slow peer if a quick one with a fixed suspicion time does not put up with it.
+    pub fn slowness_for(&self, node: Incarnation, quick: Incarnation) -> Option<Duration> {
+        let slow = self.peers.get(&node).filter(|peer| !peer.timing.is_timely())?;
+        let judge = self.peers.get(&quick)?;
+        let is_strict = judge.is_in_touch() && judge.timing.is_timely() && !judge.rests;
+        let is_refused = self.links.hears(quick, node).is_none_or(|link| !link.is_heard_steadily());
+        (is_strict && is_refused).then(|| slow.timing.trip())
+    }
+
     /// Whether a peer says that it has a good link from a node other than this one.
     pub fn has_good_neighbour(&self, node: Incarnation) -> bool {
         let mut links = self.links.sets().get(&node).into_iter().flat_map(|set| &set.peers);
@@ -168,6 +177,11 @@ impl Mesh {
         let is_recent =
             |peer: &Peer| now.since(peer.mutual_at) < peer.timing.trip() + peer.timing.suspect_after();
         self.peers.get(&node).is_some_and(|peer| peer.met && is_recent(peer))
+    }
+
+    /// Whether a peer has echoed a heartbeat that left at this time or later.
+    pub fn has_answered_since(&self, node: Incarnation, since: Instant) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.met && peer.mutual_at >= since)
     }
 
     /// Returns the slowest recent round trip to any peer that is quick enough for this node.

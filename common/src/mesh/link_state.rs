@@ -132,7 +132,8 @@ impl LinkState {
         avoided
     }
 
-    fn hears(&self, node: Incarnation, other: Incarnation) -> Option<Neighbour> {
+    /// Returns how `node` receives from `other` directly, if it does.
+    pub(super) fn hears(&self, node: Incarnation, other: Incarnation) -> Option<Neighbour> {
         let peers = &self.sets.get(&node)?.peers;
         peers.iter().find(|peer| peer.node == other && peer.is_heard()).copied()
     }

@@ -288,7 +288,7 @@ fn kept_out(group: GroupName, user: &str, is_own: bool, exclusion: Exclusion) ->
             wait.as_secs()
         ),
     };
-    format!("{who} kept out of #{group}: {why}")
+    format!("{who} kept out of #{group}: {why}. Messages of the meantime are exchanged afterwards")
 }
 
 fn fault_too_slow(delay: Duration, suspect_after: Duration, rests: bool) -> String {
