@@ -4,8 +4,8 @@
 //! once in a term, and only for a log that is as up to date as its own.
 //!
 //! A follower looks for a new leader if the present one takes four times as long to answer as a majority without it, plus
-//! 20 ms. That margin doubles with each such change, and halves every 20 seconds. A leader is also replaced if a disk write
-//! takes over a second, or if 32 MiB are waiting for its `apply`.
+//! 20 ms, and that majority answers within a second. The margin doubles with each such change, and halves every 20 seconds. A
+//! leader is also replaced if a disk write takes over a second, or if 32 MiB are waiting for its `apply`.
 
 use std::cmp::Reverse;
 use std::time::Duration;

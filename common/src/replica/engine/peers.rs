@@ -9,10 +9,15 @@ use crate::replica::entry::Run;
 use crate::replica::limits::{HEARTBEAT, LATE};
 use crate::replica::message::{Checks, Message, Ping, Status};
 
-/// Time without an answer after which a member's node is no longer taken to run a replica.
-const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// Number of round trips without a status after which a member's node is no longer taken to run a replica. A status may queue
+/// behind large entries.
+const SILENT_TRIPS: u32 = 16;
+/// The least and the greatest time that this comes to.
+const SILENCE: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
 /// The age of a status at which even a resting member asks for a new one. Any message may have been lost.
 const REFRESH_AFTER: Duration = Duration::from_secs(120);
+/// Number of regular statuses in a round trip at most. More would fill the window of a slow link, and commands would queue.
+const STATUSES_PER_TRIP: u32 = 8;
 
 /// The capabilities of a member's node.
 #[derive(Clone, Copy, Debug, Default)]
@@ -49,6 +54,8 @@ pub(super) struct Peer {
     /// Since when it is in reach.
     pub(super) since: Instant,
     pub(super) is_status_due: bool,
+    /// When a heartbeat has last sent it a status.
+    told_at: Instant,
     /// Whether it asks for a status at each heartbeat, and since when this member does.
     pub(super) is_asking: bool,
     asked_since: Option<Instant>,
@@ -75,6 +82,7 @@ impl Peer {
             is_present: false,
             since: now,
             is_status_due: true,
+            told_at: now,
             is_asking: true,
             asked_since: Some(now),
             ping: None,
@@ -138,15 +146,21 @@ impl Peer {
         let heard_at = self.ping.map_or(self.since, |(_, arrived)| arrived);
         let is_up_to_date = self.is_present && now.since(heard_at) < REFRESH_AFTER;
         let asks = !(is_resting && is_up_to_date && self.abilities.rests);
+        // An echo that is held for too long measures nothing, which limits the pause.
+        let has_paused = now.since(self.told_at) >= (self.round_trip / STATUSES_PER_TRIP).min(LATE / 2);
         // The first status after the last question says that there are no more.
-        self.is_status_due |= asks || self.is_asked() || self.is_asking;
+        if asks != self.is_asked() || has_paused && (asks || self.is_asking) {
+            self.is_status_due = true;
+            self.told_at = now;
+        }
         self.asked_since = asks.then(|| self.asked_since.unwrap_or(now));
 
         let asked_since = self.asked_since.unwrap_or(now);
         // Ping and echo each wait for a heartbeat.
         let overdue = now.since(self.echoed.max(asked_since)).saturating_sub(2 * HEARTBEAT);
         self.delay = (self.delay * 7 + self.round_trip.max(overdue)) / 8;
-        self.is_present &= now.since(heard_at.max(asked_since)) < SILENCE_MAX;
+        let silence = (self.round_trip * SILENT_TRIPS).clamp(SILENCE.0, SILENCE.1);
+        self.is_present &= now.since(heard_at.max(asked_since)) < silence;
         let applied = self.status().and_then(|status| status.copy).map_or(0, |copy| copy.applied);
         self.pace.check(now, applied, commit);
     }
@@ -199,5 +213,26 @@ impl Peers {
 
     pub(super) fn lags(&self, name: UserName) -> bool {
         self.0.get(&name).is_some_and(|peer| peer.pace.lags)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_link_gets_fewer_statuses_and_more_time() {
+        let after_a_silent_minute = |millis| {
+            let round_trip = Duration::from_millis(millis);
+            let mut peer = Peer { round_trip, is_present: true, ..Peer::new(Instant::ZERO, None) };
+            let mut statuses = 0;
+            for beat in 1..=600 {
+                peer.is_status_due = false;
+                peer.tick(Instant::ZERO + HEARTBEAT * beat, 0, false);
+                statuses += u32::from(peer.is_status_due);
+            }
+            (statuses, peer.is_present)
+        };
+        assert_eq!([1, 1_600, 10_000].map(after_a_silent_minute), [(600, false), (300, false), (120, true)]);
     }
 }

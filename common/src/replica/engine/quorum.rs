@@ -9,6 +9,7 @@ use super::Engine;
 use crate::base::id::UserName;
 use crate::replica::entry::Lineage;
 use crate::replica::errors::{BadChange, NoQuorum};
+use crate::replica::limits::LATE;
 use crate::replica::message::{Stance, Status};
 use crate::replica::voters::{Change, Voters};
 
@@ -150,8 +151,10 @@ impl Engine {
         let is_fit = |name| self.is_fit_member(name);
         let delay = if is_fit(member) { self.peers.delay(member) } else { Duration::MAX };
         let Some(bound) = delay.checked_sub(self.ballot.tolerance) else { return false };
+        // If all links are slow, one large entry delays a leader's statuses by several round trips, whoever leads.
+        let bound = if is_fit(member) { LATE.min(bound / 4) } else { bound };
         let is_better =
-            |name| name != member && self.holds(name) && is_fit(name) && self.peers.delay(name) < bound / 4;
+            |name| name != member && self.holds(name) && is_fit(name) && self.peers.delay(name) < bound;
         self.electorates().all(|voters| voters.count(is_better) >= voters.majority())
     }
 
