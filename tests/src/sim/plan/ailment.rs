@@ -233,3 +233,16 @@ pub(crate) fn longest_path(hosts: usize, bad: &[BadLink]) -> Option<u32> {
     }
     Some(longest)
 }
+
+/// Returns the delays of the slow ones among these links.
+pub(crate) fn delays(links: &[BadLink]) -> impl Iterator<Item = Duration> {
+    links.iter().filter_map(|link| match link.defect {
+        Defect::Slow(delay) => Some(delay),
+        Defect::Lossy(_) | Defect::Flapping(_) | Defect::Narrow => None,
+    })
+}
+
+/// Returns the sum of the delays that the suspicion time allows. Routes need not avoid those.
+pub(crate) fn allowed_delay(links: &[BadLink]) -> Duration {
+    delays(links).filter(|&delay| delay < SUSPECT_AFTER).sum()
+}

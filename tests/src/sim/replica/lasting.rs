@@ -10,12 +10,16 @@ use super::setup::{Kind, Setup, choose, names};
 use super::{Broken, ReplicaRun};
 use crate::sim::network::Hosts;
 use crate::sim::people::Reached;
-use crate::sim::plan::ailment::{Ailment, Defect};
+use crate::sim::plan::ailment::{Ailment, allowed_delay, delays};
 use crate::sim::run::{RunOutcome, conduct_with};
 use crate::sim::{HostId, World};
 
 /// Time within which each healthy voter gets a result, besides the delays of the links.
 const PROGRESS_WITHIN: Duration = Duration::from_secs(10);
+/// The round trips for a view and an election.
+const ELECTION_TRIPS: u32 = 15;
+/// The round trips for a client's two open commands. In the least window of ten kilobytes, 64 kB take 7 to the leader and 7 back.
+const COMMAND_TRIPS: u32 = 2 * (7 + 7);
 /// How often it must do so.
 const ROUNDS: usize = 4;
 
@@ -43,7 +47,7 @@ fn run_with(seed: u64, is_printed: bool, choice: Choice) -> (RunOutcome, Reached
         voters: names(hosts),
         changing: Vec::new(),
         suspect_after: SUSPECT_AFTER,
-        patience: Duration::from_secs(60),
+        patience: Duration::from_secs(600),
         pause: Duration::from_millis(400),
         open_max: 2,
         padding: 0,
@@ -76,13 +80,9 @@ impl ReplicaRun<'_> {
             Ailment::Member(host, ..) => healthy.retain(|&other| other != host),
             Ailment::Pause { host, length, .. } => self.world.pause(host, length),
             Ailment::AllSlow { ref links, .. } => {
-                let slowest = links.iter().map(|link| match link.defect {
-                    Defect::Slow(delay) => delay * 2,
-                    Defect::Lossy(_) | Defect::Flapping(_) | Defect::Narrow => Duration::ZERO,
-                });
-                within += slowest.max().unwrap_or_default() * 15;
+                within += delays(links).max().unwrap_or_default() * 2 * (ELECTION_TRIPS + COMMAND_TRIPS);
             }
-            Ailment::Links(_) => {}
+            Ailment::Links(ref links) => within += allowed_delay(links) * COMMAND_TRIPS,
         }
         // If only one member has large commands, only that one can notice a narrow path.
         self.journal.borrow_mut().only_large_from = healthy.last().copied();
@@ -110,7 +110,7 @@ impl ReplicaRun<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::plan::ailment::Direction;
+    use crate::sim::plan::ailment::{Defect, Direction};
 
     #[test]
     #[ignore = "slow: .ci/run"]

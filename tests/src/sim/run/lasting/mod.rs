@@ -14,12 +14,12 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::order::Order;
 
-use super::{CONVERGE_WITHIN, DELIVER_WITHIN};
+use super::CONVERGE_WITHIN;
 use crate::sim::checks::Violation;
 use crate::sim::host_event::{HistoryRecord, HostEvent, Noticed};
 use crate::sim::members::Stay;
 use crate::sim::network::Hosts;
-use crate::sim::plan::ailment::{Ailment, BadLink, Defect, Lasting, longest_path};
+use crate::sim::plan::ailment::{Ailment, BadLink, Defect, Lasting, allowed_delay, delays, longest_path};
 use crate::sim::plan::{Plan, Step};
 use crate::sim::{HostId, World};
 use waits::Waits;
@@ -152,18 +152,20 @@ impl Phase<'_> {
 
     /// A good path around a bad link keeps the view, and soon carries the messages.
     fn bad_links(&mut self, links: &[BadLink]) -> Result<(), Broken> {
+        // A resting member finds even a dead link only by using it.
+        for &author in &self.healthy {
+            self.world.send(author, self.group, 20);
+        }
         self.talk(self.lasting.length);
         self.keeps_view(self.began)?;
         self.keeps_no_one_out()?;
         let hops = longest_path(self.healthy.len(), links).unwrap_or_default();
-        // A delay that the suspicion time allows need not be avoided.
-        let allowed = delays(links).filter(|&delay| delay < SUSPECT_AFTER).sum::<Duration>();
-        let usual = self.latency(self.hop() * hops + allowed);
-        // The other defects show only in the course of time, and a resting member finds even a dead link only by using it.
+        let usual = self.latency(self.hop() * hops + allowed_delay(links));
+        // The other defects show only in the course of time.
         let is_obvious = |link: &BadLink| matches!(link.defect, Defect::Slow(_) | Defect::Lossy(90..));
         if links.iter().any(|link| link.defect == Defect::Narrow) {
             self.delivers_within(NARROW_WITHIN + usual, self.began)
-        } else if links.iter().all(is_obvious) && !self.plan.has_rest() {
+        } else if links.iter().all(is_obvious) {
             self.delivers_within(usual, self.began + SUSPECT_AFTER)
         } else {
             self.waits_rarely(usual)
@@ -188,18 +190,25 @@ impl Phase<'_> {
         self.talk(self.lasting.length);
         self.keeps_view(formed_at)?;
         self.keeps_no_one_out()?;
-        self.delivers_within(self.latency(trip), caught_up_at)
+        // After some large messages, the next one waits a round trip for room in the congestion window.
+        self.delivers_within(self.latency(trip) + trip * 2, caught_up_at)
     }
 
     /// A member that cannot keep up costs the others little.
     fn bad_member(&mut self, host: HostId, defect: Defect) -> Result<(), Broken> {
         self.healthy.retain(|&other| other != host);
-        self.talk(self.lasting.length);
-        if let (Defect::Slow(delay), true) = (defect, self.plan.has_rest()) {
-            // Promised: "In idle mode, a slow member stays, and the group goes at his pace."
-            return self.delivers_within(self.latency(delay) * 2, self.began + self.lasting.length / 2);
-        }
         let is_ordered = matches!(self.order, Order::Total | Order::Safe);
+        let all_rest = self.healthy.iter().all(|host| self.plan.hosts[host.0].rests);
+        if let (Defect::Slow(delay), true) = (defect, all_rest) {
+            // Promised: "If they are all in idle mode, he stays, and sets the pace of `total` and `safe`."
+            let trip = if is_ordered { delay + self.hop() } else { self.hop() };
+            self.talk(delay * 2 * 10);
+            let settled_at = self.world.now();
+            self.talk(self.lasting.length);
+            self.keeps_view(settled_at)?;
+            return self.delivers_within(self.latency(trip), settled_at);
+        }
+        self.talk(self.lasting.length);
         match defect {
             Defect::Slow(_) => self.tells_why(host)?,
             Defect::Lossy(_) | Defect::Flapping(_) if is_ordered => self.tells_why(host)?,
@@ -247,7 +256,7 @@ impl Phase<'_> {
         if self.world.converge(self.group, CONVERGE_WITHIN) {
             // Each member delivers this only after all that he has missed.
             self.talk(TALK_EVERY);
-            self.world.settle(DELIVER_WITHIN);
+            self.world.settle(BACK_WITHIN);
         }
         let took = self.world.now().since(healed_at);
         if took > BACK_WITHIN {
@@ -370,11 +379,4 @@ impl Phase<'_> {
         }
         Ok(())
     }
-}
-
-fn delays(links: &[BadLink]) -> impl Iterator<Item = Duration> {
-    links.iter().filter_map(|link| match link.defect {
-        Defect::Slow(delay) => Some(delay),
-        Defect::Lossy(_) | Defect::Flapping(_) | Defect::Narrow => None,
-    })
 }
