@@ -466,3 +466,42 @@ fn amendments_removals_tokens_and_bans_work_with_every_release_since_0_2() {
         );
     }
 }
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn the_reports_of_all_builds_reach_every_tracker_and_every_reader() {
+    for (at, other) in BOTH_WAYS {
+        let world = TestWorld::new();
+        let tracker = at.tracker(&world, &[]);
+        for (name, build) in [("ann", at), ("bob", other)] {
+            let mut node = build.node(&world, name, &tracker, "total");
+            node.types("hello");
+            node.hears("lobby", name, "hello");
+            quit(node);
+        }
+        for reader in [at, other] {
+            let mut command = reader.program("tracker");
+            let output = command.args(["reports", "--json", "--tracker", &tracker.address]).output().unwrap();
+            let text = String::from_utf8(output.stdout).unwrap();
+            let runs = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+            let seen = Vec::from_iter(runs.map(|run| (run["sent"].as_u64(), run["protocol"].is_object())));
+            // The counts need today's node, tracker and reader.
+            let has_counts = matches!((at, reader), (Current, Current));
+            assert_eq!(seen, [(Some(1), has_counts), (Some(1), false)], "{reader:?} at {at:?}: {text}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
+fn a_member_of_any_release_relays_around_a_slow_link() {
+    for release in [V0_1, V0_2, V0_3, V0_4, V0_5] {
+        let world = TestWorld::new();
+        let tracker = Current.tracker(&world, &[]);
+        let mut nodes = [("ann", Current), ("bob", release), ("cid", Current)]
+            .map(|(name, build)| build.node(&world, name, &tracker, "total"));
+        all_see(&nodes);
+        ask(&mut nodes[2], "!fault from=ann,delay=30s");
+        all_talk(&mut nodes, "total", 100);
+    }
+}
