@@ -35,7 +35,11 @@ pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
         let [p50, p99, error] = [latency.p50_us, latency.p99_us, latency.clock_error_us].map(millis);
         _ = write!(text, "; latency p50 {p50} ms, p99 {p99} ms (clocks +-{error} ms)");
     }
-    if let Some(protocol) = protocol.filter(|protocol| *protocol != ProtocolCounts::default()) {
+    // Nodes also exchange profiles. Their counts alone would contradict "0 sent".
+    if let Some(protocol) = *protocol
+        && protocol != ProtocolCounts::default()
+        && sent + received > 0
+    {
         let ProtocolCounts { data, acknowledgements, proposals, decisions, .. } = protocol;
         _ = write!(text, "; protocol: data {data}, acks {acknowledgements}, proposals {proposals}, ");
         _ = write!(text, "decisions {decisions}, sent again {}", protocol.retransmissions);
@@ -158,7 +162,8 @@ mod tests {
 
     #[test]
     fn the_last_line_only_shows_what_was_measured() {
-        assert_eq!(farewell(&Figures::default(), None), "bye: 0 sent, 0 received");
+        let all = Tally { protocol: figures().all.protocol, ..Tally::default() };
+        assert_eq!(farewell(&Figures { all, ..Figures::default() }, None), "bye: 0 sent, 0 received");
         assert_eq!(
             farewell(&figures(), Some("ended by SIGTERM")),
             "bye: 12 sent, 25 received; latency p50 0.31 ms, p99 1.25 ms (clocks +-0.04 ms); \
