@@ -466,7 +466,9 @@ impl Peer {
     pub(super) fn ping(&mut self, now: Instant) -> Vec<(SocketAddr, Ping)> {
         let pace = self.timing.pace();
         self.reports.begin_round();
-        self.ping_at = now + pace;
+        // A peer that does not rest has not stretched its times, and would take each longer gap for an outage.
+        let is_impatient = self.timing.rests && !self.rests;
+        self.ping_at = now + if is_impatient { self.timing.usual_pace() } else { pace };
         self.has_beaten = false;
         self.pinged = (self.pinged + 1) % self.ways().count().max(1);
         let heard_at = self.path.filter(|_| self.link.is_heard(now, pace * PINGED_FOR));
