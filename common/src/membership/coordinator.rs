@@ -81,7 +81,10 @@ impl Membership {
         let me = self.me.id.incarnation;
         let leads_view = self.view_leader(cx) == Some(me);
         let over_all = self.foreign_leader(cx, &view);
-        if std::mem::replace(&mut self.standoff.leader, over_all) != over_all {
+        if self.standoff.leader != over_all {
+            self.standoff.leader = over_all;
+            // The pause was for the former leader's answer. On slow links, the new one would merge without this view.
+            self.request_at = cx.now;
             self.end_standoff(cx.now, cx.mesh);
         }
         if let Some(leader) = over_all {
