@@ -90,7 +90,10 @@ impl Membership {
         self.roster.is_guarding = self.is_ordered() && self.is_well_connected(mesh);
         // A resting node waits for any slow peer. But a member that does not rest would expel him after each return.
         self.roster.too_slow.clear();
-        let Some(view) = self.view.as_ref().filter(|_| mesh.rests()) else { return };
+        if !mesh.rests() {
+            return;
+        }
+        let Some(view) = &self.view else { return };
         for &node in self.peers.iter().filter(|&&node| view.rank_of_node(node).is_none()) {
             // The other member's suspicion time is unknown here, so the peer gets one chance.
             if self.roster.probation(node).is_some()
@@ -159,17 +162,22 @@ impl Membership {
                 continue;
             };
             let Exclusions { since, made, unread } = &mut self.exclusions;
-            let suspect_after = cx.mesh.suspect_after_of(node);
+            let recently = cx.mesh.suspect_after_of(node) / 2;
             // A node that is silent may just have crashed.
-            if cx.mesh.heard_at(node).is_none_or(|at| cx.now.since(at) >= suspect_after / 2) {
+            let mut has_lasted = false;
+            if cx.mesh.heard_at(node).is_some_and(|at| cx.now.since(at) < recently) {
+                has_lasted = report.is_certain(cx, *since.entry(node).or_insert(cx.now));
+            }
+            // One who is kept out by all is told so once.
+            if made.iter().any(|known| known.node == node || known.is_own && report.is_own) {
                 continue;
             }
-            let has_lasted = report.is_certain(cx, *since.entry(node).or_insert(cx.now));
-            // One who is kept out by all is told so once.
-            let is_known = made.iter().any(|known| known.node == node || known.is_own && report.is_own);
-            if has_lasted && !is_known && unread.len() < MEMBERS_MAX {
+            if has_lasted && unread.len() < MEMBERS_MAX {
                 made.push(report);
                 unread.push(report);
+            } else if cx.mesh.is_heard(cx.now, node) {
+                // Its beacons bring no news, so nothing else may wake a resting node.
+                self.check_by(cx.now + recently, "membership: report a node that is kept out");
             }
         }
     }
@@ -188,7 +196,9 @@ impl Membership {
         if is_own && !mesh.has_good_neighbour(node) {
             return None;
         }
-        let exclusion = match mesh.well_since(node) {
+        // Other members may lack this node's way through the tracker, and keep the peer out all the same.
+        let well_since = if mesh.bypasses_poor_link(now, node) { None } else { mesh.well_since(node) };
+        let exclusion = match well_since {
             None => Exclusion::Lossy(mesh.loss(now, node).filter(|&loss| loss >= REPORTED_LOSS)?),
             Some(since) if now < since + wait => Exclusion::Unsteady(wait),
             Some(_) => return None,

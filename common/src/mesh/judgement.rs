@@ -130,6 +130,13 @@ impl Mesh {
         peer.well_since.is_none() && (is_bad_inward || is_bad_outward)
     }
 
+    /// Whether the outside relay may serve a peer whose direct link is alive, but poor.
+    pub fn bypasses_poor_link(&self, now: Instant, node: Incarnation) -> bool {
+        let Some(peer) = self.peers.get(&node) else { return false };
+        let is_poor = peer.link.record.as_ref().is_some_and(Record::is_poor);
+        peer.uses_outside() && is_poor && peer.link.is_heard(now, peer.lapse_memory())
+    }
+
     /// Returns the percentage of recent heartbeats that the direct link to a peer has lost, in its worse direction.
     ///
     /// Older releases don't tell which heartbeats they have sent there.
