@@ -8,9 +8,9 @@ use crossbeam_channel::{Receiver, Sender, at, never, select_biased};
 use decury::io::Waker;
 use decury_cli::platform::local_socket::Stream;
 use decury_files::typed_path;
+use decury_model::base::line_number::LineNumber;
 use decury_model::input;
 use decury_model::input::line_reader::InputText;
-use decury_model::line_number::LineNumber;
 use decury_model::timeline::{Request, Scene, Update};
 use decury_model::{Chat, Command, InputLine, SessionEvent};
 

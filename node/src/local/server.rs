@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
-use decury_model::line_number::LineNumber;
+use decury_model::base::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{InputLine, SessionEvent};
 

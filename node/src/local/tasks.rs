@@ -9,7 +9,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury_cli::platform::allow_descriptors;
 use decury_cli::platform::local_socket::{Listener, Stream};
-use decury_model::line_number::LOCAL_CLIENTS;
+use decury_model::base::line_number::LOCAL_CLIENTS;
 
 use super::connection::{Arrival, Ask, Connection, News, Node, Stop};
 use super::frames::{self, Call, Exit, Input, REFUSED, Reply, Task};

@@ -13,7 +13,7 @@ use decury_engine::store::data_dir::lasting_path;
 use decury_files::data_dir::{DataError, is_memory};
 use decury_files::{pipe, small_text};
 use decury_model::Program;
-use decury_model::screen_names::is_hashed_login;
+use decury_model::people::screen_names::is_hashed_login;
 use decury_terminal::tui::display;
 use decury_web::CERTIFICATE_FILE_MAX;
 use thiserror::Error;

@@ -18,7 +18,7 @@ use decury_cli::platform::terminal;
 use decury_cli::status::{self, print_status};
 use decury_engine::session::{Ending, Session};
 use decury_engine::user_files::open_cache;
-use decury_model::journal_record::StoreTrouble;
+use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
 use decury_terminal::threads::{InputThread, OutputEnd, OutputThread, Read};
 use decury_terminal::tui::threads::FullScreen;

@@ -9,7 +9,7 @@ use decury::machine::{Machine as _, Wakeup};
 use decury_engine::session::Session;
 use decury_engine::store::Store;
 use decury_engine::user_files::UserFiles;
-use decury_model::line_number::LOCAL_CLIENTS;
+use decury_model::base::line_number::LOCAL_CLIENTS;
 use decury_model::timeline::ScreenId;
 use decury_model::{Command, SessionEvent};
 use decury_terminal::tui::threads::FullScreen;

@@ -7,10 +7,11 @@ use std::sync::Arc;
 use decury::base::id::{MessageId, UserName};
 use decury::order::Order;
 use decury_model::FrontEnd;
-use decury_model::journal_record::HistoryEntry;
-use decury_model::mentions::rings;
-use decury_model::rows::Quote;
-use decury_model::{Arrival, Change, Chat, Origin, SessionEvent, Text, markup};
+use decury_model::messages::markup;
+use decury_model::messages::rows::Quote;
+use decury_model::records::journal_record::HistoryEntry;
+use decury_model::session::mentions::rings;
+use decury_model::{Arrival, Change, Chat, Origin, SessionEvent, Text};
 use unicode_bidi::Direction;
 
 use super::colour;

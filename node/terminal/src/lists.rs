@@ -2,7 +2,7 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{HeldMessage, OrderState, Reached, Spread, VectorClock};
-use decury_model::rows::Receipt;
+use decury_model::messages::rows::Receipt;
 use decury_model::timeline::lines;
 use decury_model::{FaultRule, GroupSummary, MemberSummary};
 

@@ -8,7 +8,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::recent::Recent;
 use decury::order::Order;
 use decury_model::input::naming;
-use decury_model::mentions::Me;
+use decury_model::session::mentions::Me;
 use decury_model::{Arrival, Chat, Names, Notice, Restored, SessionEvent};
 
 /// The number of remembered names of each kind.

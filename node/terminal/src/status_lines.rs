@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, Reached};
-use decury_model::qr_code;
-use decury_model::roster::AwayMember;
+use decury_model::base::qr_code;
+use decury_model::groups::roster::AwayMember;
 use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
 use decury::io::Waker;
+use decury_model::base::wake::LoopWaker;
 use decury_model::input::line_reader::{InputText, LineReader};
-use decury_model::wake::LoopWaker;
 use decury_model::{Command, InputLine, Names, SessionEvent};
 use decury_model::{FrontEnd, input};
 
@@ -425,7 +425,7 @@ mod tests {
         let user = "ann".parse().unwrap();
         let id = MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count: 1 };
         let text = Text::new(vec![b'x'; EVENTS_BYTES / 4].into());
-        let large = SessionEvent::Message(decury_model::sample::private(user, user, id, text));
+        let large = SessionEvent::Message(decury_model::session::sample::private(user, user, id, text));
         let mut shown = 0;
         while output.has_room() {
             output.show(0, Some(large.clone()));

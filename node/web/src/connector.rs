@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
+use decury_model::base::wake::LoopWaker;
 use decury_model::timeline::{Request, ScreenId, Update};
-use decury_model::wake::LoopWaker;
 use decury_model::{DoorRequest, InputLine, Invitation, Notification, Restored, ScreenNames, SessionEvent};
 
 use super::routing::{self, PageEvent};

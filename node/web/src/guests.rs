@@ -13,7 +13,7 @@ use decury::base::time::Instant;
 use decury::io::Driver;
 use decury_cli::status::print_status;
 use decury_files::{private_file, small_text};
-use decury_model::wake::LoopWaker;
+use decury_model::base::wake::LoopWaker;
 use decury_model::{Command, DisplayName, InputLine, Invitation};
 
 use super::connector::{self, Connector, Port};

@@ -47,7 +47,7 @@ use std::thread::JoinHandle;
 
 use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
-use decury_model::wake::LoopWaker;
+use decury_model::base::wake::LoopWaker;
 use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
 use decury_tracker::tcp::Streams;
 

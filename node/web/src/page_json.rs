@@ -5,13 +5,13 @@
 //! A second parser in JavaScript would agree only on tested cases, and WebAssembly would need a build step.
 
 use decury::base::id::{MessageId, UserName};
+use decury_model::base::line_number::LineNumber;
 use decury_model::input::command_table;
-use decury_model::journal_record::{FoundMessage, HistoryEntry};
 use decury_model::json_mode::JsonMode;
-use decury_model::line_number::LineNumber;
-use decury_model::markup::{self, Style, StyledPart};
-use decury_model::mentions::Me;
-use decury_model::rows::Key;
+use decury_model::messages::markup::{self, Style, StyledPart};
+use decury_model::messages::rows::Key;
+use decury_model::records::journal_record::{FoundMessage, HistoryEntry};
+use decury_model::session::mentions::Me;
 use decury_model::timeline::{Update, lines};
 use decury_model::{
     Arrival, Change, Chat, DeviceNotice, Notice, NoticeChoice, PeopleNotice, SessionEvent, Text, UpkeepNotice,

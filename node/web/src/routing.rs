@@ -5,7 +5,7 @@
 //! that caused it sees the number of its line.
 
 use decury_model::SessionEvent;
-use decury_model::line_number::{LineNumber, PAGES};
+use decury_model::base::line_number::{LineNumber, PAGES};
 
 /// The highest number of a page. Numbers then start again.
 pub(super) const LAST_PAGE: u64 = *PAGES.end();

@@ -21,7 +21,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::line_number::LineNumber;
+use decury_model::base::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{InputLine, ScreenNames, SessionEvent};
 use decury_tracker::protocol::allowance::Allowance;

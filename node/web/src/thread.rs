@@ -12,7 +12,7 @@ use decury::io::{Driver, is_own};
 use decury::machine::Wakeup;
 use decury_cli::status::print_status;
 use decury_files::download_dir;
-use decury_model::wake::LoopWaker;
+use decury_model::base::wake::LoopWaker;
 use decury_model::{DoorRequest, Encryption, ErrorCode, Notice, PeopleNotice, SessionEvent};
 use decury_tracker::tcp::Streams;
 

@@ -11,7 +11,7 @@ use decury::machine::{Machine as _, Transmit};
 use decury::order::Order;
 use decury_engine::rig::{NodeDisk, Rig};
 use decury_engine::session::SessionConfig;
-use decury_model::journal_record::StoredGroup;
+use decury_model::records::journal_record::StoredGroup;
 use decury_model::{HostName, SessionEvent};
 
 use super::name;

@@ -14,9 +14,9 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserSecret;
-use decury_model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
+use decury_model::messages::rows::Receipt;
 use decury_model::payload::sync::Listed;
-use decury_model::rows::Receipt;
+use decury_model::records::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery};
 use decury_model::{Chat, HistoryPart, Restored, StoreReply, StoreTask};
 
 use crate::store::Database;

@@ -65,7 +65,8 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
-use decury_model::{Invitation, KeyNotice, Restored, SessionEvent, journal_record};
+use decury_model::records::journal_record;
+use decury_model::{Invitation, KeyNotice, Restored, SessionEvent};
 
 use account::deletion::AccountDeletion;
 use account::sign_in::SignInStatus;

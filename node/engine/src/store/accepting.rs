@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::StoredMessage;
+use decury_model::messages::times::{self, Times};
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, group_codec};
-use decury_model::times::{self, Times};
 use decury_model::{Accepted, Chat, Origin, StoreReply};
 use rusqlite::{Error, OptionalExtension as _, params};
 

@@ -2,10 +2,11 @@
 
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
+use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::times::Times;
-use decury_model::{Amendment, Change, Chat, JournalRecord, Origin, sample};
+use decury_model::session::sample;
+use decury_model::{Amendment, Change, Chat, JournalRecord, Origin};
 
 use super::database::Database;
 use super::tests::{PLENTY, StoreDir, delivered, history, id, name, secret, write};

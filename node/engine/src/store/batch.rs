@@ -6,11 +6,11 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::identity::{GroupKey, UserKey};
 use decury::membership::KnownSenders;
 use decury::order::Order;
-use decury_model::journal_record::{KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
-use decury_model::person::KnownUser;
-use decury_model::retirement::Retirement;
-use decury_model::roster::RosterEntry;
-use decury_model::rows::{Quote, SystemLine};
+use decury_model::groups::roster::RosterEntry;
+use decury_model::messages::rows::{Quote, SystemLine};
+use decury_model::people::person::KnownUser;
+use decury_model::people::retirement::Retirement;
+use decury_model::records::journal_record::{KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 

@@ -3,7 +3,7 @@
 use decury::base::id::MessageId;
 use decury_model::payload;
 use decury_model::payload::sync::{Listed, Part, Span};
-use decury_model::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
+use decury_model::records::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use ring::digest;
 use rusqlite::{Error, params};
 

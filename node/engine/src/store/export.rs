@@ -9,7 +9,7 @@ use std::path::Path;
 use decury_files::platform::{rename_to_new, sync_content};
 use decury_files::{private_file, typed_path};
 use decury_model::StoreReply;
-use decury_model::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
+use decury_model::records::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
 
 use super::shiviz::ShivizLog;
 use super::transcript::Transcript;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, MessageId};
-use decury_model::rows::SystemLine;
+use decury_model::messages::rows::SystemLine;
 use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;

@@ -3,8 +3,8 @@
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
-use decury_model::journal_record::{ExportRequest, Exported, SearchQuery};
-use decury_model::sample;
+use decury_model::records::journal_record::{ExportRequest, Exported, SearchQuery};
+use decury_model::session::sample;
 use decury_model::{Chat, JournalRecord, StoreReply, StoreTask, fold};
 
 use super::database::Database;
@@ -61,7 +61,7 @@ fn an_export_has_all_stored_messages_and_counts_the_dropped_ones() {
         let request = ExportRequest {
             screen_names: Box::default(),
             chat: Chat::Group(name(group)),
-            format: decury_model::journal_record::ExportFormat::Shiviz,
+            format: decury_model::records::journal_record::ExportFormat::Shiviz,
             names: [].into(),
             hidden: Vec::new(),
             path: scratch.0.join(group),

@@ -1,6 +1,6 @@
 //! Keeps a lowered limit of the history from deleting messages before the user has been warned.
 
-use decury_model::journal_record::HistoryExcess;
+use decury_model::records::journal_record::HistoryExcess;
 use rusqlite::{Connection, Error, OptionalExtension as _};
 
 use super::row::number;

@@ -4,8 +4,8 @@ use decury::base::id::{MessageId, UserName};
 use decury::base::limits::{INSERTED_WITHIN, STORE_BYTES, STORE_MESSAGES};
 use decury::endpoint::StoredMessage;
 use decury_model::Backlog;
-use decury_model::rows::Receipt;
-use decury_model::times::Times;
+use decury_model::messages::rows::Receipt;
+use decury_model::messages::times::Times;
 use decury_tracker::limits::LETTER_PART_MAX;
 use rusqlite::{Error, Row, params};
 

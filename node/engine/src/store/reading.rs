@@ -3,10 +3,12 @@
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::journal_record::{HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup};
+use decury_model::messages::rows::{Placement, Quote};
 use decury_model::payload;
 use decury_model::payload::extra::Extra;
-use decury_model::rows::{Placement, Quote};
+use decury_model::records::journal_record::{
+    HISTORY_QUERY_MAX, HistoryEntry, HistoryQuery, LookedUp, Lookup,
+};
 use decury_model::{Amending, Chat, HistoryPart, MessageRef};
 use rusqlite::types::FromSql;
 use rusqlite::{Connection, Error, OptionalExtension as _, Params, Row, params, params_from_iter};

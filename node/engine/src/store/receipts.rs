@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{MessageId, UserName};
 use decury::base::limits::STORE_MESSAGES;
 use decury_model::Chat;
-use decury_model::rows::{ByAuthor, MessageRange, Receipt};
+use decury_model::messages::rows::{ByAuthor, MessageRange, Receipt};
 use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;

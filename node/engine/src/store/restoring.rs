@@ -6,18 +6,18 @@ use decury::base::id::{GroupName, MemberId, MessageId, UserName};
 use decury::base::limits::KNOWN_SENDERS_MAX;
 use decury::endpoint::Former;
 use decury::identity::{GroupKey, UserKey, UserSecret};
-use decury_model::choice::DatedChoice;
-use decury_model::conversation::Conversation;
-use decury_model::group_facts::StoredFacts;
-use decury_model::journal_record::{
+use decury_model::groups::conversation::Conversation;
+use decury_model::groups::group_facts::StoredFacts;
+use decury_model::groups::roster::{Roster, RosterEntry};
+use decury_model::messages::times::Times;
+use decury_model::people::choice::DatedChoice;
+use decury_model::people::person::KnownUser;
+use decury_model::people::retirement::Retirement;
+use decury_model::people::visit::HostTag;
+use decury_model::records::journal_record::{
     KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine,
     UnshownMessages,
 };
-use decury_model::person::KnownUser;
-use decury_model::retirement::Retirement;
-use decury_model::roster::{Roster, RosterEntry};
-use decury_model::times::Times;
-use decury_model::visit::HostTag;
 use decury_model::{Chat, Origin, Person, Restored, Ticket};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::journal_record::HistoryEntry;
-use decury_model::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
-use decury_model::rows::{Key, Position, SystemLine, UNREAD_MAX};
+use decury_model::messages::rows::{Key, Position, SystemLine, UNREAD_MAX};
+use decury_model::records::journal_record::HistoryEntry;
+use decury_model::session::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
 use decury_model::timeline::presence::{self, LineFilter};
 use rusqlite::{Connection, Error, OptionalExtension as _, params};
 
@@ -225,9 +225,9 @@ impl Talk<'_> {
 
 #[cfg(test)]
 mod tests {
-    use decury_model::mentions::Me;
-    use decury_model::rows::{MessageRange, Receipt};
-    use decury_model::sample;
+    use decury_model::messages::rows::{MessageRange, Receipt};
+    use decury_model::session::mentions::Me;
+    use decury_model::session::sample;
     use decury_model::{Chat, JournalRecord, Names};
 
     use super::super::tests::{PLENTY, StoreDir, delivered, id, name, write};

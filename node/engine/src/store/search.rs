@@ -13,8 +13,8 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use decury::base::id::MessageId;
-use decury_model::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
 use decury_model::payload::extra::Extra;
+use decury_model::records::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
 use decury_model::{Amendment, Change, Chat, Sieve, fold, payload, timeline};
 use rusqlite::{Connection, Error, Row, params_from_iter};
 

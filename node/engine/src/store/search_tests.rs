@@ -6,12 +6,13 @@ use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
-use decury_model::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
+use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::times::Times;
+use decury_model::records::journal_record::{FoundMessage, HistoryEntry, SearchQuery};
+use decury_model::session::sample;
 use decury_model::{
-    Amendment, Change, Chat, FileHash, FileNote, FileOffer, JournalRecord, Origin, StoreTask, fold, sample,
+    Amendment, Change, Chat, FileHash, FileNote, FileOffer, JournalRecord, Origin, StoreTask, fold,
 };
 use rusqlite::Connection;
 

@@ -7,11 +7,11 @@ use decury::base::id::MessageId;
 use decury::base::limits::HISTORY_MAX;
 use decury::base::list::List;
 use decury::endpoint::VectorClock;
+use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::sync::{
     Answer, LISTED_MAX, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish,
 };
-use decury_model::rows::{MessageRange, Receipt};
-use decury_model::sync::Serving;
+use decury_model::records::sync::Serving;
 use decury_model::{Change, Chat, payload};
 use rusqlite::{Error, OptionalExtension as _, Row, params};
 

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
 
 use decury::base::id::UserName;
-use decury_model::journal_record::HistoryEntry;
+use decury_model::records::journal_record::HistoryEntry;
 
 /// The expression with which ShiViz reads the log, and an empty line for no delimiter between executions.
 const HEADER: &str = "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n";

@@ -3,14 +3,15 @@
 use decury::base::id::{Incarnation, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::StoredMessage;
-use decury_model::journal_record::{ExportFormat, ExportRequest};
+use decury_model::messages::rows::SystemLine;
+use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
 use decury_model::payload::sync::{Answer, Listed, Query, Scope, Span, SyncNote, Wish};
-use decury_model::rows::SystemLine;
-use decury_model::sync::{Comparison, Difference, Serving, Theirs};
-use decury_model::times::Times;
-use decury_model::{Accepted, Amendment, Change, Chat, JournalRecord, Origin, StoreReply, StoreTask, sample};
+use decury_model::records::journal_record::{ExportFormat, ExportRequest};
+use decury_model::records::sync::{Comparison, Difference, Serving, Theirs};
+use decury_model::session::sample;
+use decury_model::{Accepted, Amendment, Change, Chat, JournalRecord, Origin, StoreReply, StoreTask};
 use rusqlite::Connection;
 
 use super::database::Database;

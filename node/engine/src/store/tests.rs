@@ -10,22 +10,23 @@ use decury::base::rng::Rng;
 use decury::endpoint::{Former, StoredMessage};
 use decury::identity::{Author, GroupKey, MessageHash, UserSecret};
 use decury::order::Order;
-use decury_model::conversation::{Conversation, GroupIdentity};
-use decury_model::group_facts::StoredFacts;
-use decury_model::journal_record::{
+use decury_model::Origin;
+use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::groups::group_facts::StoredFacts;
+use decury_model::groups::roster::RosterEntry;
+use decury_model::messages::times::Times;
+use decury_model::payload::group_codec;
+use decury_model::people::person::KnownUser;
+use decury_model::people::visit::{HostTag, Visit};
+use decury_model::records::journal_record::{
     HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
     UnconfirmedMessage, UnsentLine, UnshownMessages,
 };
-use decury_model::payload::group_codec;
-use decury_model::person::KnownUser;
-use decury_model::roster::RosterEntry;
-use decury_model::times::Times;
-use decury_model::visit::{HostTag, Visit};
+use decury_model::session::sample;
 use decury_model::{
     Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
     StoreTask, Ticket,
 };
-use decury_model::{Origin, sample};
 use decury_test_support::ScratchDir;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 

@@ -11,8 +11,8 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounde
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury_files::database::{DatabaseError, explain};
-use decury_model::journal_record::{HistoryQuery, HistoryResult, StoreTrouble};
-use decury_model::wake::LoopWaker;
+use decury_model::base::wake::LoopWaker;
+use decury_model::records::journal_record::{HistoryQuery, HistoryResult, StoreTrouble};
 use decury_model::{Restored, StoreReply, StoreTask};
 
 use super::database::Database;

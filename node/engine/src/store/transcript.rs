@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use decury::base::id::UserName;
 use decury_model::Chat;
-use decury_model::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
+use decury_model::records::journal_record::{ExportFormat, ExportRequest, HistoryEntry};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::{Value, json};

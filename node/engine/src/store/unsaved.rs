@@ -2,9 +2,9 @@
 
 use decury::identity::UserSecret;
 use decury_files::database::is_gone;
-use decury_model::journal_record::{LookedUp, StoreTrouble};
-use decury_model::row_query::Row;
-use decury_model::rows::SystemLine;
+use decury_model::messages::rows::SystemLine;
+use decury_model::records::journal_record::{LookedUp, StoreTrouble};
+use decury_model::session::row_query::Row;
 use decury_model::{StoreReply, StoreTask};
 use rusqlite::{Error, ErrorCode};
 
@@ -92,8 +92,8 @@ pub(super) fn trouble(error: &Error) -> StoreTrouble {
 #[cfg(test)]
 mod tests {
     use decury_model::Chat;
-    use decury_model::row_query::RowQuery;
-    use decury_model::rows::{MessageRange, Position};
+    use decury_model::messages::rows::{MessageRange, Position};
+    use decury_model::session::row_query::RowQuery;
 
     use super::super::tests::{PLENTY, StoreDir, delivered, history, id, name, texts, write};
     use super::*;

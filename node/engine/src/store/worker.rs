@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
-use decury_model::journal_record::{ExportRequest, SearchQuery};
-use decury_model::wake::LoopWaker;
+use decury_model::base::wake::LoopWaker;
+use decury_model::records::journal_record::{ExportRequest, SearchQuery};
 use decury_model::{Chat, JournalRecord, StoreReply, StoreTask};
 
 use super::database::Database;
@@ -270,9 +270,10 @@ pub(super) fn size(task: &StoreTask) -> usize {
 #[cfg(test)]
 mod tests {
     use crossbeam_channel::unbounded;
-    use decury_model::journal_record::HistoryQuery;
-    use decury_model::rows::{MessageRange, Receipt, SystemLine};
-    use decury_model::{Change, HistoryPart, sample};
+    use decury_model::messages::rows::{MessageRange, Receipt, SystemLine};
+    use decury_model::records::journal_record::HistoryQuery;
+    use decury_model::session::sample;
+    use decury_model::{Change, HistoryPart};
 
     use super::super::search_tests::{amended, haystack, search_for};
     use super::super::tests::{StoreDir, delivered, history, id, name, texts};

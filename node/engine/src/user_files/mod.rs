@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
-use decury_model::wake::LoopWaker;
+use decury_model::base::wake::LoopWaker;
 
 use crate::session::{FileReply, FileTask};
 pub use cache_dir::open_cache;

@@ -11,7 +11,7 @@ use super::words::{
     CommandError, bare, chats, group_name, is_keyword, is_quote, is_secret_option, name_and_order, on_or_off,
     path, shortened, split_word, user_name, without_margins,
 };
-use crate::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
+use crate::records::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::{
     Alerts, BadAlerts, BadFaultRule, BadGroupTitle, BadInvitation, BadPattern, BadShortText, Change, Chat,
     Command, DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management,

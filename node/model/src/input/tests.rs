@@ -565,7 +565,11 @@ fn a_path_stays_as_it_was_typed() {
         );
         assert_eq!(
             parsed(&format!("!export shiviz {path}")),
-            Command::Export { chat: None, format: crate::journal_record::ExportFormat::Shiviz, path: sent }
+            Command::Export {
+                chat: None,
+                format: crate::records::journal_record::ExportFormat::Shiviz,
+                path: sent
+            }
         );
     }
 }

@@ -10,8 +10,9 @@ use decury::order::Order;
 use decury_tracker::protocol::figures::{Figures, Percentiles, Tally};
 
 use super::*;
-use crate::roster::AwayMember;
-use crate::{ErrorCode, FileHash, FileOffer, Notice, Obstacle, Text, sample};
+use crate::groups::roster::AwayMember;
+use crate::session::sample;
+use crate::{ErrorCode, FileHash, FileOffer, Notice, Obstacle, Text};
 
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 

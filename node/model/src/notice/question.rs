@@ -7,7 +7,7 @@ use decury::base::id::UserName;
 use serde::Serialize;
 
 use super::Notice;
-use crate::screen_names::isolated;
+use crate::people::screen_names::isolated;
 use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Names, PeopleNotice, ScreenNames};
 
 /// Something that the user can do about a notice.

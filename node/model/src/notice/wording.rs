@@ -10,9 +10,9 @@ use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
 use crate::Chat;
-use crate::account_notice::name_taken;
-use crate::person::Names;
-use crate::sync::SyncProgress;
+use crate::notice::account_notice::name_taken;
+use crate::people::person::Names;
+use crate::records::sync::SyncProgress;
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
 use crate::PairingSecret;
-use crate::choice::DatedChoice;
-use crate::conversation::Conversation;
-use crate::person::PersonFact;
-use crate::rows::MessageRange;
-use crate::subscription::{SUBSCRIPTIONS_MAX, Subscription};
+use crate::groups::conversation::Conversation;
+use crate::groups::subscription::{SUBSCRIPTIONS_MAX, Subscription};
+use crate::messages::rows::MessageRange;
+use crate::people::choice::DatedChoice;
+use crate::people::person::PersonFact;
 
 /// The number of choices in one note.
 pub const CHOICES_MAX: usize = 128;

@@ -6,9 +6,9 @@
 use bytes::Bytes;
 use decury::base::id::MessageId;
 
-use crate::amendment::{Amendment, Change};
-use crate::short_text::Title;
-use crate::text::Text;
+use crate::base::short_text::Title;
+use crate::messages::amendment::{Amendment, Change};
+use crate::messages::text::Text;
 
 const SEPARATOR: u8 = 0x1d;
 /// The longest part behind the separator.

@@ -8,9 +8,9 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 use decury::chat;
 
 use super::extra::Extra;
-use crate::file_offer::{FileNote, FileOffer};
-use crate::subscription::Subscription;
-use crate::text::Text;
+use crate::groups::subscription::Subscription;
+use crate::messages::file_offer::{FileNote, FileOffer};
+use crate::messages::text::Text;
 
 /// The offer of a file. The kinds before it are those of [`chat`].
 const FILE: u8 = 2;

@@ -5,7 +5,7 @@ use decury::base::id::GroupName;
 use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
-use crate::rows::MessageRange;
+use crate::messages::rows::MessageRange;
 
 /// The first byte. No datagram about a file or an absent member begins with it.
 pub const HOLDING: u8 = 0xfe;

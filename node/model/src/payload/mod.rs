@@ -29,10 +29,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use thiserror::Error;
 
-use super::amendment::{Amendment, Change};
-use super::chat::Chat;
-use super::subscription::Ticket;
-use super::text::Text;
+use crate::base::chat::Chat;
+use crate::groups::subscription::Ticket;
+use crate::messages::amendment::{Amendment, Change};
+use crate::messages::text::Text;
 use device::DeviceNote;
 use extra::Extra;
 use note::Note;

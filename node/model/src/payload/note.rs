@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use super::holding::Holding;
 use super::kind::NOTE;
-use crate::charter::Charter;
-use crate::conversation::Continuation;
-use crate::group_facts::{Details, EARLIER_MAX, GroupFacts};
-use crate::handover::{Handover, Invited};
-use crate::presence::Presence;
-use crate::short_text::DisplayName;
+use crate::base::short_text::DisplayName;
+use crate::groups::charter::Charter;
+use crate::groups::conversation::Continuation;
+use crate::groups::group_facts::{Details, EARLIER_MAX, GroupFacts};
+use crate::groups::handover::{Handover, Invited};
+use crate::groups::presence::Presence;
 
 /// The present id of a group, and its earlier ones. The receiver may not know of the last keys.
 pub type GroupIds = List<GroupId, { EARLIER_MAX + 1 }>;
@@ -101,9 +101,9 @@ mod tests {
     use decury::identity::{UserKey, UserSecret};
 
     use super::*;
-    use crate::charter::{Charter, Decision, ROSTER_MAX, Removal};
+    use crate::groups::charter::{Charter, Decision, ROSTER_MAX, Removal};
     use crate::payload::stamp::Stamp;
-    use crate::visit::{HostTag, Visit};
+    use crate::people::visit::{HostTag, Visit};
 
     /// Returns the largest facts with this many removals.
     fn facts(removals: u8) -> Note {

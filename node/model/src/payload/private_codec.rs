@@ -9,8 +9,8 @@ use decury::base::limits::{MESSAGE_MAX, PAYLOAD_MAX};
 
 use super::extra::Extra;
 use super::kind::{GROUP_MAIL, MESSAGE};
-use crate::subscription::Ticket;
-use crate::text::Text;
+use crate::groups::subscription::Ticket;
+use crate::messages::text::Text;
 
 /// Messages before those of a group's letter, the last one of each sender.
 pub const BEFORE_MAX: usize = 16;

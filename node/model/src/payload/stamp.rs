@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 
-use crate::short_text::DisplayName;
+use crate::base::short_text::DisplayName;
 
 /// Ends the display name on a label, and announces a sort time.
 const SORT_TIME_FIELD: [u8; 2] = [0, b's'];

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use super::kind::SYNC;
 use super::{decode_kind, encode_kind};
-use crate::roster::{ROSTER_ENTRIES, RosterEntry};
-use crate::times;
+use crate::groups::roster::{ROSTER_ENTRIES, RosterEntry};
+use crate::messages::times;
 
 /// The number of parts in an answer.
 pub const PARTS_MAX: usize = 64;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use decury::base::id::UserName;
 
 use super::item::{Content, Flag, Item, Message};
-use crate::rows::Key;
+use crate::messages::rows::Key;
 
 /// The messages of one view so far.
 #[derive(Default)]

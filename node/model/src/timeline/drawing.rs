@@ -14,11 +14,11 @@ use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
     NearbyGroup, Person, Route, Scene, Transfer, Window, lines, mark_crossed, presence,
 };
-use crate::markup::{self, Style};
-use crate::mentions::Me;
-use crate::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::rows::{Key, Receipt, Unread};
-use crate::screen_names::{is_hashed_group, isolated};
+use crate::messages::markup::{self, Style};
+use crate::messages::rows::{Key, Receipt, Unread};
+use crate::people::screen_names::{is_hashed_group, isolated};
+use crate::session::mentions::Me;
+use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, Text, Title};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.

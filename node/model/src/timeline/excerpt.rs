@@ -4,8 +4,9 @@ use std::ops::Range;
 
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use crate::review::without_markup;
-use crate::{Text, fold, markup};
+use crate::messages::markup;
+use crate::records::review::without_markup;
+use crate::{Text, fold};
 
 /// The characters before the first word that was found. An excerpt begins with the text unless it has twice as many there.
 const LEAD: usize = 8;

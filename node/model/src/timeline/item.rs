@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use decury::base::id::UserName;
 use serde::Serialize;
 
-use crate::markup::Style;
-use crate::rows::{Key, Quote, Receipt};
+use crate::messages::markup::Style;
+use crate::messages::rows::{Key, Quote, Receipt};
 use crate::{Chat, Emoji, FileState};
 
 /// One entry of a conversation.

@@ -6,9 +6,9 @@ use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
 use super::presence;
-use crate::row_query::Row;
-use crate::rows::SystemLine;
-use crate::screen_names::isolated;
+use crate::messages::rows::SystemLine;
+use crate::people::screen_names::isolated;
+use crate::session::row_query::Row;
 use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, ScreenNames, SessionEvent};
 
 /// Returns the line to store for an event.

@@ -45,10 +45,10 @@ pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, 
 pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
-use crate::journal_record::StoreTrouble;
-use crate::mentions::Me;
-use crate::row_query::{Row, RowAnswer, RowQuery, Rows};
-use crate::rows::{Key, Position, SystemLine, Unread};
+use crate::messages::rows::{Key, Position, SystemLine, Unread};
+use crate::records::journal_record::StoreTrouble;
+use crate::session::mentions::Me;
+use crate::session::row_query::{Row, RowAnswer, RowQuery, Rows};
 use crate::{Chat, FileReport, JournalRecord, Notice, SessionEvent, Title};
 use drawing::Drawing;
 use reported::Reported;

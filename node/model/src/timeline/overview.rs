@@ -4,8 +4,9 @@ use decury::base::id::UserName;
 use decury::order::Order;
 use serde::Serialize;
 
-use crate::rows::{Quote, Unread};
-use crate::{Alerts, Chat, NoticeChoice, Title, as_text};
+use crate::base::as_text;
+use crate::messages::rows::{Quote, Unread};
+use crate::{Alerts, Chat, NoticeChoice, Title};
 
 /// A conversation in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

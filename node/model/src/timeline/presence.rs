@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
 
-use crate::row_query::Row;
-use crate::rows::SystemLine;
+use crate::messages::rows::SystemLine;
+use crate::session::row_query::Row;
 
 /// The longest time between two lines that become one, in microseconds. The line shows only the date of the first.
 const TOGETHER_WITHIN: u64 = 12 * 3_600 * 1_000_000;

@@ -6,8 +6,8 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::HeldMessage;
 
 use super::overview::Membership;
-use crate::roster::AwayMember;
-use crate::rows::Receipt;
+use crate::groups::roster::AwayMember;
+use crate::messages::rows::Receipt;
 use crate::{AlertRules, MemberSummary, Names, ScreenNames, Title};
 
 /// What the session knows at this moment.

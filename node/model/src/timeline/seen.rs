@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::MessageId;
 
 use crate::Chat;
-use crate::row_query::UnreadMessage;
-use crate::rows::{Key, Unread};
+use crate::messages::rows::{Key, Unread};
+use crate::session::row_query::UnreadMessage;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Seen(BTreeMap<Chat, BTreeSet<MessageId>>);

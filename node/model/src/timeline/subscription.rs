@@ -6,7 +6,7 @@ use super::diff::{self, Diff};
 use super::item::Item;
 use super::overview::{Conversation, NearbyGroup, Person, Standing};
 use crate::Alerts;
-use crate::rows::{Key, Position};
+use crate::messages::rows::{Key, Position};
 
 /// The number of a screen: 0 for the terminal, or that of a page or a local client.
 pub type ScreenId = u64;

@@ -3,7 +3,7 @@ use proptest::test_runner::RngSeed;
 use ts_rs::{Config, TS};
 
 use super::*;
-use crate::rows::{Quote, Receipt};
+use crate::messages::rows::{Quote, Receipt};
 use crate::{Alerts, FileState, NoticeChoice};
 
 proptest! {

@@ -9,9 +9,10 @@ use decury::endpoint::Cause;
 use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
 use decury::endpoint::{VectorClock, ViewInfo, ViewMember};
 use decury::identity::UserKey;
-use decury_model::journal_record::FoundMessage;
+use decury_model::records::journal_record::FoundMessage;
+use decury_model::session::sample;
 use decury_model::{Alerts, Notice, Program};
-use decury_model::{ErrorCode, Text, sample};
+use decury_model::{ErrorCode, Text};
 use decury_model::{GroupSummary, MemberSummary};
 
 use super::*;

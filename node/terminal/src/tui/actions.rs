@@ -3,7 +3,7 @@
 use decury::base::id::MessageId;
 use decury_model::input::suggest::meant;
 use decury_model::input::typed::{Typed, text_for};
-use decury_model::rows::Key;
+use decury_model::messages::rows::Key;
 use decury_model::timeline::Membership;
 use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response};
 

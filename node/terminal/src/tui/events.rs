@@ -1,7 +1,7 @@
 //! Shows what the timeline does not have: the answers to the user's commands, errors, and news.
 
 use decury::base::id::UserName;
-use decury_model::mentions::rings;
+use decury_model::session::mentions::rings;
 use decury_model::timeline::{lines, standing};
 use decury_model::{
     Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent, UpkeepNotice,

@@ -2,7 +2,7 @@
 
 use decury::base::id::UserName;
 use decury_model::Chat;
-use decury_model::rows::Key;
+use decury_model::messages::rows::Key;
 use decury_model::timeline::{Membership, Route};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Margin, Position, Rect};

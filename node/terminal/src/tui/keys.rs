@@ -1,6 +1,6 @@
 //! What each key, paste and click does.
 
-use decury_model::rows::Key;
+use decury_model::messages::rows::Key;
 use decury_model::sanitise;
 use decury_model::timeline::Conversation;
 use ratatui::layout::Position;

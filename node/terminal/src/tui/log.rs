@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use decury::base::id::MessageId;
-use decury_model::rows::{Key, Quote};
+use decury_model::messages::rows::{Key, Quote};
 use decury_model::timeline::{Content, Delivery, File, Flag, Item, Message, Transfer};
 use decury_model::{Chat, FileState, size};
 use jiff::civil::Date;

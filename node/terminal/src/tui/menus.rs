@@ -1,7 +1,7 @@
 //! What each menu offers. Most items stand for a command that the user could type.
 
 use decury::base::id::{GroupName, MessageId, UserName};
-use decury_model::journal_record::FoundMessage;
+use decury_model::records::journal_record::FoundMessage;
 use decury_model::timeline::{Delivery, Flag, Membership, Message, Standing};
 use decury_model::{Alerts, Chat, FileState, NoticeChoice, fold};
 

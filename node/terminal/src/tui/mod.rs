@@ -38,7 +38,7 @@ use std::path::{Path, PathBuf};
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
-use decury_model::rows::{Key, Position};
+use decury_model::messages::rows::{Key, Position};
 use decury_model::timeline::{Request, Scene, Update};
 use decury_model::{Chat, InputLine};
 use jiff::tz::TimeZone;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::rows::{Key, Receipt};
+use decury_model::messages::rows::{Key, Receipt};
 use decury_model::timeline::{Delivery, Group, Message};
 use ratatui::style::Stylize as _;
 use ratatui::text::{Line, Span};

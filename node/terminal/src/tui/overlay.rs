@@ -4,8 +4,8 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::qr_code;
-use decury_model::rows::Key;
+use decury_model::base::qr_code;
+use decury_model::messages::rows::Key;
 use decury_model::{Chat, PassPhrase};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Position, Rect};

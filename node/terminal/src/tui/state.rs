@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::rows::{UNREAD_MAX, Unread};
+use decury_model::messages::rows::{UNREAD_MAX, Unread};
 use decury_model::timeline::{Conversation, Group, Membership, Person, Scene, Standing};
 use decury_model::{Chat, ScreenNames};
 use jiff::tz::TimeZone;

@@ -2,7 +2,7 @@
 
 use decury::base::id::MessageId;
 use decury_model::Chat;
-use decury_model::rows::{Key, Position};
+use decury_model::messages::rows::{Key, Position};
 use decury_model::timeline::{Item, Message, Scene, Window};
 
 /// The items to ask for on each side of the user's place, and how few make the screen ask again.

@@ -1,7 +1,7 @@
 //! Fits styled text into rows of a terminal.
 
 use decury::base::id::UserName;
-use decury_model::markup;
+use decury_model::messages::markup;
 use decury_model::timeline::Message;
 use ratatui::buffer::{Buffer, CellWidth as _};
 use ratatui::layout::Rect;

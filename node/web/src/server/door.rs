@@ -2,7 +2,7 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
-use decury_model::line_number::LineNumber;
+use decury_model::base::line_number::LineNumber;
 use decury_model::{
     Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold,
 };

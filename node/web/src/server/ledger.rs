@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use decury_model::line_number::LineNumber;
+use decury_model::base::line_number::LineNumber;
 
 use super::PAGES_MAX;
 use crate::page_lines::LineId;

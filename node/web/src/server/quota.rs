@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use decury_model::line_number::LineNumber;
+use decury_model::base::line_number::LineNumber;
 use decury_model::{FileReport, FileState, SessionEvent};
 
 use crate::snapshot::Snapshot;

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::line_number::LineNumber;
+use decury_model::base::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId};
 use decury_model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
 use serde_json::Value;

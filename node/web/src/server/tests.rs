@@ -12,7 +12,8 @@ use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
 use decury::identity::UserSecret;
 use decury::order::Order;
-use decury_model::{Chat, Command, sample};
+use decury_model::session::sample;
+use decury_model::{Chat, Command};
 use serde_json::Value;
 use tungstenite::protocol::Role;
 

@@ -10,8 +10,8 @@ use decury::endpoint::StoredMessage;
 use decury::identity::{Author, MessageHash, UserSecret};
 use decury::order::Order;
 use decury_engine::store::{Database, STORE_FILE};
-use decury_model::roster::RosterEntry;
-use decury_model::times::Times;
+use decury_model::groups::roster::RosterEntry;
+use decury_model::messages::times::Times;
 use decury_model::{Accepted, Chat, JournalRecord, Origin, StoreTask};
 
 use super::Outcome;

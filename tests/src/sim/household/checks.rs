@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
 use decury_engine::rig::NodeDisk;
-use decury_model::journal_record::HistoryEntry;
-use decury_model::rows::Receipt;
+use decury_model::messages::rows::Receipt;
+use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{Chat, Restored};
 
 use super::diary::Diary;

@@ -7,8 +7,8 @@ use std::rc::Rc;
 use decury::base::id::{MessageId, UserName, ViewId};
 use decury::identity::UserKey;
 use decury_engine::rig::NodeDisk;
-use decury_model::journal_record::HistoryEntry;
 use decury_model::payload::{self, extra::Extra};
+use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{
     Accepted, Arrival, Change, Chat, FileState, KeyNotice, Names, Notice, Origin, PeopleNotice, SessionEvent,
     Text,

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use decury::base::rng::Rng;
 use decury_engine::rig::{NodeDisk, Rig};
 use decury_engine::session::{Session, SessionConfig};
-use decury_model::journal_record::LookedUp;
+use decury_model::records::journal_record::LookedUp;
 use decury_model::{
     Accepted, Arrival, Chat, JournalRecord, Notice, Origin, PeopleNotice, SessionEvent, StoreReply, StoreTask,
 };

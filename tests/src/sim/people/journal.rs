@@ -9,7 +9,7 @@ use decury::base::id::{Incarnation, MessageId, UserName, ViewId};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury_engine::rig::NodeDisk;
-use decury_model::charter::Charter;
+use decury_model::groups::charter::Charter;
 use decury_model::payload::extra::Extra;
 use decury_model::{Change, Chat, Invitation, Text};
 

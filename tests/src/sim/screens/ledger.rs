@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{MessageId, UserName};
-use decury_model::rows::{Key, Receipt};
+use decury_model::messages::rows::{Key, Receipt};
 use decury_model::timeline::{Content, Delivery, Scene};
 use decury_model::{Chat, JournalRecord, StoreTask};
 

@@ -15,7 +15,7 @@ use decury::base::time::Instant;
 use decury_engine::rig::Rig;
 use decury_engine::session::{Session, SessionConfig};
 use decury_model::StoreTask;
-use decury_model::rows::Position;
+use decury_model::messages::rows::Position;
 use decury_model::timeline::{Request, Scene, ScreenId};
 
 use super::checks::Violation;

@@ -8,7 +8,7 @@ use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury_engine::rig::Rig;
 use decury_engine::session::SessionConfig;
-use decury_model::rows::{Key, Position, Receipt, Unread};
+use decury_model::messages::rows::{Key, Position, Receipt, Unread};
 use decury_model::timeline::{Content, Item, Request, Scene, ScreenId, Transfer};
 use decury_model::{Chat, FileState, Restored};
 

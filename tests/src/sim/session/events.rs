@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId};
 use decury::endpoint::ViewInfo;
-use decury_model::journal_record::HistoryEntry;
+use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{Arrival, Chat, LiveDelivery, Notice, SessionEvent};
 
 use super::{SessionHost, TRY_AGAIN, TypedLine};

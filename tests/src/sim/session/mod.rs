@@ -20,7 +20,7 @@ use decury::order::Order;
 use decury_engine::rig::{NodeDisk, Rig};
 use decury_engine::session::{Ending, SessionConfig};
 use decury_model as model;
-use decury_model::journal_record::{SENDERS_MAX, StoredGroup};
+use decury_model::records::journal_record::{SENDERS_MAX, StoredGroup};
 use decury_model::{Chat, HostName, JournalRecord, Origin, StoreTask};
 use decury_tracker::stream_machine::StreamMachine;
 

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::time::Instant;
-use decury_model::account_notice::name_taken;
+use decury_model::notice::account_notice::name_taken;
 use decury_model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
 use decury_tracker::protocol::messages::TrackerRefusal;
 

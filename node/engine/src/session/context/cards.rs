@@ -6,7 +6,7 @@ use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
 use decury_model::ScreenNames;
 use decury_model::payload::stamp::Stamp;
-use decury_model::visit::HostTag;
+use decury_model::people::visit::HostTag;
 
 use super::Core;
 

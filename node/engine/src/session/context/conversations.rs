@@ -7,11 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName};
 use decury::endpoint::Former;
-use decury_model::charter::Charter;
-use decury_model::conversation::{Conversation, GroupIdentity};
-use decury_model::group_facts::{GroupFacts, StoredFacts};
-use decury_model::invitation::SECRET_NAME_MAX;
-use decury_model::screen_names::is_hashed_group;
+use decury_model::groups::charter::Charter;
+use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
+use decury_model::groups::invitation::SECRET_NAME_MAX;
+use decury_model::people::screen_names::is_hashed_group;
 use decury_model::{Chat, JournalRecord, MembershipNotice, ScreenNames};
 
 use super::Core;

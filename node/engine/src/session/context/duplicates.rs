@@ -2,7 +2,7 @@
 
 use decury::base::id::{MemberId, MessageId, UserName};
 use decury::base::recent::Recent;
-use decury_model::journal_record::SENDERS_MAX;
+use decury_model::records::journal_record::SENDERS_MAX;
 
 /// A user and one of the user's nodes.
 type SenderRun = (UserName, MemberId);

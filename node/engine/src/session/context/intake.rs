@@ -8,10 +8,10 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
-use decury_model::invitation_line;
-use decury_model::journal_record::HistoryEntry;
+use decury_model::groups::invitation_line;
+use decury_model::messages::times::Times;
 use decury_model::payload::{self, group_codec, private_codec};
-use decury_model::times::Times;
+use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{Accepted, Arrival, Chat, JournalRecord, Origin, Restored, SessionEvent};
 
 use super::Core;

@@ -11,9 +11,9 @@ use decury::base::id::{GroupName, MemberId, UserName};
 use decury::base::limits::{GROUPS_MAX, INSERTED_WITHIN, MEMBERS_MAX};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
+use decury_model::messages::times::{self, Times};
 use decury_model::payload::private_codec;
 use decury_model::payload::stamp::Stamp;
-use decury_model::times::{self, Times};
 use decury_model::{Chat, LiveDelivery, Notice, Origin, Restored};
 
 use super::Core;

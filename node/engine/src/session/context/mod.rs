@@ -38,11 +38,11 @@ use decury::endpoint::{
 };
 use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
-use decury_model::invitation::most_useful;
+use decury_model::groups::invitation::most_useful;
+use decury_model::messages::rows::{MessageRange, Receipt};
+use decury_model::messages::times::Times;
 use decury_model::payload::group_codec;
-use decury_model::rows::{MessageRange, Receipt};
 use decury_model::timeline::{Timeline, lines};
-use decury_model::times::Times;
 use decury_model::{
     Arrival, Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, Sentence, SessionEvent,
     Title,

@@ -6,12 +6,12 @@ use decury::endpoint::Correspondent;
 use decury::identity::{GroupKey, UserKey};
 use decury::machine::Wakeup;
 use decury::order::Order;
-use decury_model::obstacle::AbsenceCause;
+use decury_model::base::obstacle::AbsenceCause;
+use decury_model::groups::roster::Roster;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
-use decury_model::retirement::Retirement;
-use decury_model::roster::Roster;
+use decury_model::people::retirement::Retirement;
 use decury_model::{Chat, FileNote, FileOffer};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 

@@ -1,7 +1,7 @@
 //! Lets the events of replies wait for the messages that they answer, for a front end that only has events.
 
 use decury::base::id::MessageId;
-use decury_model::rows::{Key, Quote};
+use decury_model::messages::rows::{Key, Quote};
 use decury_model::{Arrival, Chat, Origin, SessionEvent, StoreTask};
 
 use super::Core;

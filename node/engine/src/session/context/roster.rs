@@ -10,9 +10,9 @@ use decury::base::time::Instant;
 use decury::endpoint::{Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
-use decury_model::journal_record::StoredGroup;
-use decury_model::retirement::Retirement;
-use decury_model::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
+use decury_model::groups::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
+use decury_model::people::retirement::Retirement;
+use decury_model::records::journal_record::StoredGroup;
 use decury_model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
 
 use super::sort_times::SortTimes;

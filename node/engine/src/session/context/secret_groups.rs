@@ -9,7 +9,7 @@ use decury::base::id::{GroupId, GroupName};
 use decury::endpoint::Protection;
 use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
-use decury_model::charter::Charter;
+use decury_model::groups::charter::Charter;
 use decury_model::payload::note::GroupIds;
 use decury_model::{JournalRecord, Subscription};
 

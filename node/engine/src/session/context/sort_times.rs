@@ -1,11 +1,12 @@
-//! Works out the sort times of messages as they are delivered (`model/src/times.rs`).
+//! Works out the sort times of messages as they are delivered (`model/src/messages/times.rs`).
 
 use std::collections::{BTreeMap, VecDeque};
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::UNDELIVERED_MAX;
 use decury::endpoint::StoredMessage;
-use decury_model::{Chat, times};
+use decury_model::Chat;
+use decury_model::messages::times;
 
 /// The number of each member's latest messages whose times are kept. An earlier cause counts as the first of them.
 const KEPT: usize = UNDELIVERED_MAX;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::roster::RosterEntry;
+use decury_model::groups::roster::RosterEntry;
 use decury_model::{AccountNotice, JournalRecord, Subscription, Ticket};
 
 use super::Core;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
-use decury_model::choice::{Choice, DatedChoice};
+use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::{JournalRecord, Person, Restored};
 
 use crate::session::context::Core;

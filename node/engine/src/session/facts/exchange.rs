@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
-use decury_model::charter::Charter;
-use decury_model::group_facts::{EARLIER_MAX, GroupFacts};
+use decury_model::groups::charter::Charter;
+use decury_model::groups::group_facts::{EARLIER_MAX, GroupFacts};
 use decury_model::payload::note::Note;
 use decury_tracker::client::QuestionFailure;
 

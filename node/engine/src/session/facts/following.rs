@@ -5,9 +5,9 @@ use std::time::Duration;
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::time::Instant;
 use decury::identity::{GroupKey, UserKey};
-use decury_model::charter::Charter;
-use decury_model::conversation::Continuation;
-use decury_model::handover::{Handover, Invited, Terms};
+use decury_model::groups::charter::Charter;
+use decury_model::groups::conversation::Continuation;
+use decury_model::groups::handover::{Handover, Invited, Terms};
 use decury_model::payload::note::Note;
 use decury_model::{ErrorCode, MembershipNotice, PeopleNotice, Sentence};
 

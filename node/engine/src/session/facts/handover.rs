@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::{GroupKey, UserKey};
-use decury_model::charter::{Charter, ROSTER_MAX};
-use decury_model::handover::Handover;
+use decury_model::groups::charter::{Charter, ROSTER_MAX};
+use decury_model::groups::handover::Handover;
 use decury_model::payload::note::Note;
 
 use super::{Facts, KnownGroup, Request};

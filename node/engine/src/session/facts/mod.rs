@@ -20,8 +20,8 @@ use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, ViewInfo};
 use decury::identity::{GroupKey, UserKey};
 use decury::machine::Wakeup;
-use decury_model::charter::Charter;
-use decury_model::group_facts::StoredFacts;
+use decury_model::groups::charter::Charter;
+use decury_model::groups::group_facts::StoredFacts;
 use decury_model::{JournalRecord, Restored, Title};
 
 use crate::session::context::{Core, Effect, Part};

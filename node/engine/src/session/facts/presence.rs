@@ -3,10 +3,10 @@
 use decury::base::id::{GroupId, GroupName, Incarnation};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
-use decury_model::group_facts::EARLIER_MAX;
+use decury_model::groups::group_facts::EARLIER_MAX;
+use decury_model::groups::presence::Presence;
+use decury_model::groups::roster::ROSTER_ENTRIES;
 use decury_model::payload::note::Note;
-use decury_model::presence::Presence;
-use decury_model::roster::ROSTER_ENTRIES;
 
 use super::{Facts, KnownGroup, reader};
 use crate::session::context::{Core, Effect};

@@ -5,7 +5,7 @@
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
 use decury_model::KeyNotice;
-use decury_model::charter::{Charter, Decision};
+use decury_model::groups::charter::{Charter, Decision};
 
 use super::{Facts, KnownGroup, Request};
 use crate::session::context::{Core, Effect};

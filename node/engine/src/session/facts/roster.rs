@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
-use decury_model::charter::{Charter, ROSTER_MAX};
-use decury_model::group_facts::GroupFacts;
-use decury_model::visit::{HostTag, Visit};
+use decury_model::groups::charter::{Charter, ROSTER_MAX};
+use decury_model::groups::group_facts::GroupFacts;
+use decury_model::people::visit::{HostTag, Visit};
 use decury_model::{MembershipNotice, PeopleNotice};
 
 use super::{Facts, KnownGroup};

@@ -10,12 +10,12 @@ use decury::endpoint::ViewInfo;
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
 use decury_model::Sentence;
-use decury_model::charter::{Charter, Decision, ROSTER_MAX};
-use decury_model::conversation::Continuation;
-use decury_model::handover::Founding;
-use decury_model::invitation::SECRET_NAME_MAX;
+use decury_model::groups::charter::{Charter, Decision, ROSTER_MAX};
+use decury_model::groups::conversation::Continuation;
+use decury_model::groups::handover::Founding;
+use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::payload::note::Note;
-use decury_model::visit::HostTag;
+use decury_model::people::visit::HostTag;
 use decury_model::{ErrorCode, PeopleNotice};
 
 use super::removal::invite;

@@ -7,7 +7,7 @@ use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, group_codec};
-use decury_model::screen_names::is_hashed_group;
+use decury_model::people::screen_names::is_hashed_group;
 use decury_model::{Chat, SessionEvent, Title};
 
 use super::{Facts, KnownGroup};

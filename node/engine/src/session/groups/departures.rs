@@ -8,10 +8,10 @@ use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
+use decury_model::groups::presence::Presence;
+use decury_model::groups::roster::RosterEntry;
+use decury_model::messages::times::Times;
 use decury_model::payload::note::{GroupIds, Note};
-use decury_model::presence::Presence;
-use decury_model::roster::RosterEntry;
-use decury_model::times::Times;
 use decury_model::{MembershipNotice, StoreTask};
 
 use crate::session::context::{Core, Effect, Part, select};

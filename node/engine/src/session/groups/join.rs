@@ -22,7 +22,7 @@ use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_dela
 use decury::order::Order;
 use decury::wire::membership;
 use decury_model::MembershipNotice;
-use decury_model::rows::SystemLine;
+use decury_model::messages::rows::SystemLine;
 use decury_model::timeline::lines;
 use decury_model::{ErrorCode, JournalRecord, SessionEvent};
 use decury_tracker::client::QuestionFailure;

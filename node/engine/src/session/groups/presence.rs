@@ -8,8 +8,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, ViewInfo};
 use decury::identity::UserKey;
 use decury_model::JournalRecord;
-use decury_model::roster::Roster;
-use decury_model::rows::SystemLine;
+use decury_model::groups::roster::Roster;
+use decury_model::messages::rows::SystemLine;
 
 use super::Groups;
 use crate::session::context::Core;

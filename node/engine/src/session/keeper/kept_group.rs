@@ -7,7 +7,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury_model::JournalRecord;
-use decury_model::rows::MessageRange;
+use decury_model::messages::rows::MessageRange;
 
 use super::absent::{AbsentMember, KeeperStage, KeptMessage};
 use super::latest::LatestMessages;

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::list::List;
 use decury_model::Subscription;
+use decury_model::messages::rows::MessageRange;
 use decury_model::payload::{decode_kind, encode_kind};
-use decury_model::rows::MessageRange;
 use serde::{Deserialize, Serialize};
 
 /// The first byte of a report. No datagram about a file begins with it.

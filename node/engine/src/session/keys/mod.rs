@@ -8,8 +8,8 @@ use decury::base::id::{Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury_model::payload::note::Note;
-use decury_model::retirement::Retirement;
-use decury_model::visit::HostTag;
+use decury_model::people::retirement::Retirement;
+use decury_model::people::visit::HostTag;
 
 use crate::session::context::{Core, Effect};
 pub(crate) use renewal::Renewal;

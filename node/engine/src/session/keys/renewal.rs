@@ -1,7 +1,7 @@
 //! `!newkey`: stores a new key for the user, and reads the state with which the session then starts afresh.
 
 use decury::identity::{KeyChange, UserSecret};
-use decury_model::retirement::Retirement;
+use decury_model::people::retirement::Retirement;
 use decury_model::{ErrorCode, JournalRecord, Person, StoreTask};
 
 use crate::session::context::{Core, Part};

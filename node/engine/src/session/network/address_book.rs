@@ -10,8 +10,8 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::journal_record::{KNOWN_PEERS_MAX, PeerAddress};
 use decury_model::payload::device::is_key_request;
+use decury_model::records::journal_record::{KNOWN_PEERS_MAX, PeerAddress};
 use decury_model::{JournalRecord, Restored};
 
 use crate::session::context::{Core, Part};

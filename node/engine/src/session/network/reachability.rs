@@ -18,7 +18,7 @@ use decury::base::limits::PEERS_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, Reached};
 use decury::machine::Wakeup;
-use decury_model::obstacle::AbsenceCause;
+use decury_model::base::obstacle::AbsenceCause;
 use decury_model::{MemberSummary, Notice, Obstacle};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
 use decury_tracker::protocol::messages::{FoundUser, TrackerContact};

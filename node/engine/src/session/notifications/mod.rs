@@ -12,9 +12,9 @@ use decury::base::id::{GroupName, MessageId};
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::journal_record::HistoryEntry;
-use decury_model::mentions::{Me, is_wanted};
-use decury_model::screen_names::isolated;
+use decury_model::people::screen_names::isolated;
+use decury_model::records::journal_record::HistoryEntry;
+use decury_model::session::mentions::{Me, is_wanted};
 use decury_model::{Arrival, Chat, DeviceNotice, Notice, Notification, ScreenNames, SessionEvent, StoreTask};
 
 use crate::session::context::{Core, Effect, Part};

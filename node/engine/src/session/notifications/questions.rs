@@ -1,7 +1,7 @@
 //! Decides which notices notify the user: those that wait for an answer while no screen shows them.
 
 use decury::base::time::Instant;
-use decury_model::screen_names::isolated;
+use decury_model::people::screen_names::isolated;
 use decury_model::{Alerts, Chat, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice};
 
 use super::{PAUSE, place};

@@ -18,9 +18,9 @@ use decury::base::id::UserName;
 use decury::base::recent::Recent;
 use decury::endpoint::Handles;
 use decury::identity::{KeyChange, UserKey};
-use decury_model::journal_record::KNOWN_USERS_MAX;
-use decury_model::person::{KnownUser, PersonFact};
-use decury_model::retirement::Retirement;
+use decury_model::people::person::{KnownUser, PersonFact};
+use decury_model::people::retirement::Retirement;
+use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::{JournalRecord, KeyNotice, PeopleNotice, SessionEvent};
 use thiserror::Error;
 

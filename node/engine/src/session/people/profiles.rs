@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
 use decury::identity::UserKey;
-use decury_model::journal_record::KNOWN_USERS_MAX;
-use decury_model::visit::HostTag;
+use decury_model::people::visit::HostTag;
+use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::{DisplayName, JournalRecord, Names, Person, SessionEvent, looks};
 
 use super::{Output, People};

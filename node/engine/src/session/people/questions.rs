@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::UserName;
 use decury::base::recent::Recent;
 use decury::identity::UserKey;
-use decury_model::journal_record::KNOWN_USERS_MAX;
-use decury_model::person::{KnownUser, PersonFact};
-use decury_model::retirement::Retirement;
+use decury_model::people::person::{KnownUser, PersonFact};
+use decury_model::people::retirement::Retirement;
+use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::{Claim, ErrorCode, KeyNotice, Notice, Sentence};
 
 use super::People;

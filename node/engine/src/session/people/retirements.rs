@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::identity::{KeyChange, UserKey};
-use decury_model::retirement::Retirement;
+use decury_model::people::retirement::Retirement;
 
 use super::STATEMENTS_MAX;
 

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
-use decury_model::screen_names::{is_hashed_login, is_word};
+use decury_model::people::screen_names::{is_hashed_login, is_word};
 use decury_model::{DisplayName, ScreenNames, looks};
 
 use super::People;

@@ -6,9 +6,9 @@
 
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserKey;
+use decury_model::messages::rows::Receipt;
 use decury_model::payload::note::Note;
 use decury_model::payload::private_codec;
-use decury_model::rows::Receipt;
 use decury_model::{AccountNotice, ErrorCode, KeyNotice, Notice, SessionEvent};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;

@@ -36,13 +36,13 @@ use decury::endpoint::{Correspondent, SendError, StoredMessage};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_model::Sentence;
-use decury_model::invitation_line;
-use decury_model::journal_record::{UnconfirmedMessage, UnsentLine};
-use decury_model::obstacle::AbsenceCause;
+use decury_model::base::obstacle::AbsenceCause;
+use decury_model::groups::invitation_line;
+use decury_model::messages::rows::Receipt;
+use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
-use decury_model::rows::Receipt;
-use decury_model::times::Times;
+use decury_model::records::journal_record::{UnconfirmedMessage, UnsentLine};
 use decury_model::{
     AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,
     SessionEvent,

@@ -14,7 +14,7 @@ use decury::base::id::{MemberId, MessageId, UserName};
 use decury::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::journal_record;
+use decury_model::records::journal_record;
 use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
 
 /// The number of users with unsent messages, and so of pending requests to the tracker.

@@ -3,7 +3,9 @@
 use std::collections::VecDeque;
 
 use decury_model::Sentence;
-use decury_model::journal_record::{Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble};
+use decury_model::records::journal_record::{
+    Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble,
+};
 use decury_model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
 
 use crate::session::context::{Core, Part};

@@ -7,7 +7,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::Spread;
 use decury::machine::Wakeup;
-use decury_model::rows::Receipt;
+use decury_model::messages::rows::Receipt;
 use decury_model::{Arrival, Chat, Notice, Origin, SessionEvent, StoreTask};
 
 use crate::session::context::{Core, Effect, Part};

@@ -3,8 +3,8 @@
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
 use decury_model::Sentence;
-use decury_model::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::payload::extra::Extra;
+use decury_model::records::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
 
 use super::history_query::unreadable;

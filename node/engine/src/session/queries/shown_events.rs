@@ -13,7 +13,7 @@ use std::time::Duration;
 use decury::base::id::MessageId;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::journal_record::{UNSHOWN_MAX, UnshownMessages};
+use decury_model::records::journal_record::{UNSHOWN_MAX, UnshownMessages};
 use decury_model::{Arrival, Chat, JournalRecord, Notice, SessionEvent};
 
 use crate::session::context::{Core, Part};

@@ -11,10 +11,10 @@ use decury::endpoint::{ReceivedDatagram, StoredMessage};
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury::wire::RECEIPTS;
+use decury_model::messages::rows::{ByAuthor, MessageRange, Receipt};
 use decury_model::payload::holding::{Holding, RANGES_MAX};
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::ParcelContent;
-use decury_model::rows::{ByAuthor, MessageRange, Receipt};
 use decury_model::{Chat, StoreTask};
 
 use crate::session::context::{Core, Effect, Part};

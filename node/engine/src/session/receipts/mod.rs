@@ -11,7 +11,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury::machine::Wakeup;
-use decury_model::rows::{MessageRange, Receipt};
+use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::{Chat, Notice};
 
 use crate::session::context::{Core, Effect, Part};

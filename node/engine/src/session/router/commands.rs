@@ -6,8 +6,8 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury_model::Sentence;
-use decury_model::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use decury_model::payload::group_codec;
+use decury_model::records::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use decury_model::{
     Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, PeopleCommand,
     Response, SessionEvent, StoreTask,

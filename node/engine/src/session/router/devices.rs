@@ -6,10 +6,10 @@ use decury::base::id::{GroupName, Incarnation};
 use decury::identity::GroupKey;
 use decury::order::Order;
 use decury_model::Chat;
-use decury_model::choice::{Choice, DatedChoice};
-use decury_model::conversation::{Conversation, GroupIdentity};
+use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::messages::rows::Receipt;
 use decury_model::payload::device::{DeviceNote, GroupChoice};
-use decury_model::rows::Receipt;
+use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;

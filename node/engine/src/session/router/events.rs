@@ -5,9 +5,9 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, Correspondent, Event, Message, StoredMessage, ViewInfo};
+use decury_model::messages::times::Times;
 use decury_model::payload::Payload;
 use decury_model::payload::device::DeviceNote;
-use decury_model::times::Times;
 use decury_model::{Chat, JournalRecord, LiveDelivery, Notice, Origin, SessionEvent};
 
 use crate::session::Session;

@@ -3,8 +3,8 @@
 use decury::base::id::GroupName;
 use decury::order::Order;
 use decury_model::SessionEvent;
-use decury_model::choice::Choice;
 use decury_model::payload::group_codec;
+use decury_model::people::choice::Choice;
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;

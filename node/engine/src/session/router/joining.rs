@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use decury::base::id::GroupName;
 use decury::order::Order;
-use decury_model::conversation::GroupIdentity;
-use decury_model::invitation::SECRET_NAME_MAX;
+use decury_model::groups::conversation::GroupIdentity;
+use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::{Chat, Command, ErrorCode, Invitation, PeopleNotice};
 
 use super::waiting_lines::GroupAction;

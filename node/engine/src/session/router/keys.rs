@@ -3,10 +3,10 @@
 use decury::base::id::UserName;
 use decury::endpoint::Protection;
 use decury::identity::{NodeKeys, UserKey};
-use decury_model::journal_record::StoreTrouble;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::parcel::ParcelContent;
-use decury_model::retirement::Retirement;
+use decury_model::people::retirement::Retirement;
+use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Restored};
 use decury_tracker::client::TrackerQuestion;
 

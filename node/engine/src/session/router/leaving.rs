@@ -4,11 +4,11 @@ use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
-use decury_model::choice::{Choice, DatedChoice};
+use decury_model::groups::presence::Presence;
+use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
-use decury_model::presence::Presence;
-use decury_model::times::Times;
+use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;

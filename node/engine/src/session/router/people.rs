@@ -3,9 +3,9 @@
 use decury::base::id::{GroupName, UserName};
 use decury::identity::{KeyChange, UserKey};
 use decury_model::Sentence;
-use decury_model::journal_record::Lookup;
 use decury_model::payload::note::Note;
 use decury_model::payload::stamp::Stamp;
+use decury_model::records::journal_record::Lookup;
 use decury_model::{
     Chat, Command, DisplayName, DoorRequest, ErrorCode, InvitationLine, JournalRecord, Management,
     MessageRef, Names, PeopleCommand, PeopleNotice, Response, Review, SessionEvent,

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::mentions::Me;
+use decury_model::messages::rows::{Key, Receipt};
 use decury_model::payload;
-use decury_model::rows::{Key, Receipt};
+use decury_model::session::mentions::Me;
 use decury_model::timeline::{Pending, Present, Request, ScreenId, Update};
 use decury_model::{Chat, Notification, ScreenNames, StoreTask};
 

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::SendError;
 use decury::order::Order;
-use decury_model::journal_record::UnsentLine;
 use decury_model::payload::group_codec;
+use decury_model::records::journal_record::UnsentLine;
 use decury_model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent};
 
 use crate::session::context::{Core, Part};

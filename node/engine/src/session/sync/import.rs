@@ -6,10 +6,10 @@ use std::sync::Arc;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
+use decury_model::messages::rows::Receipt;
+use decury_model::messages::times::{self, Times};
 use decury_model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
 use decury_model::payload::{self, group_codec, private_codec};
-use decury_model::rows::Receipt;
-use decury_model::times::{self, Times};
 use decury_model::{Chat, JournalRecord, Origin};
 
 use crate::session::context::Core;

@@ -15,9 +15,9 @@ use std::time::Duration;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::journal_record::KNOWN_USERS_MAX;
 use decury_model::payload::sync::{News, Query, Scope, SyncNote};
-use decury_model::sync::Difference;
+use decury_model::records::journal_record::KNOWN_USERS_MAX;
+use decury_model::records::sync::Difference;
 use decury_model::{Accepted, Chat, JournalRecord, Origin};
 
 use crate::session::context::{Core, Effect, Part, SessionPhase};

@@ -21,7 +21,7 @@ use decury::wire::WITHDRAWN_LISTS;
 use decury_model::payload::sync::{
     ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
 };
-use decury_model::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
+use decury_model::records::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use decury_model::{Chat, JournalRecord, StoreTask};
 use thiserror::Error;
 

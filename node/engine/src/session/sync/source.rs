@@ -9,7 +9,7 @@ use decury::identity::UserKey;
 use decury_model::payload::sync::{
     Answer, PAGE_BYTES, PART_SIZE_MAX, PIECE_BYTES, Query, Run, Scope, SyncNote,
 };
-use decury_model::sync::Serving;
+use decury_model::records::sync::Serving;
 use decury_model::{Chat, StoreTask};
 
 use super::peers::{chat_of, correspondent_key, scope_of};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
-use decury_model::sync::SyncProgress;
+use decury_model::records::sync::SyncProgress;
 use decury_model::{Chat, Notice};
 
 use crate::session::context::Core;

@@ -461,7 +461,7 @@ fn any_number_of_messages_survives_a_crash_of_both_nodes() {
 #[test]
 fn problems_of_the_store_are_reported() {
     use decury_model::StoreReply;
-    use decury_model::journal_record::StoreTrouble;
+    use decury_model::records::journal_record::StoreTrouble;
     let mut world = SessionWorld::with(&["ann"]);
     let now = world.now;
     let session = &mut world.nodes[0].session;

@@ -1,8 +1,8 @@
 //! Tests of users who are recognised by their keys.
 
 use decury::identity::UserKey;
-use decury_model::journal_record::KNOWN_USERS_MAX;
-use decury_model::person::KnownUser;
+use decury_model::people::person::KnownUser;
+use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::{ErrorCode, JournalRecord, Notice, SessionEvent};
 use decury_model::{in_group, in_private};
 

@@ -1,7 +1,7 @@
 //! What a member gives to someone whose joining he has missed, and how deletions reach those whom sync tells nothing else.
 
 use decury::group::HistoryBounds;
-use decury_model::journal_record::SENDERS_MAX;
+use decury_model::records::journal_record::SENDERS_MAX;
 
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, stop};

@@ -1,7 +1,7 @@
 //! Tests of removals, visitors and blocks in a secret group without a tracker, also once its tables are full.
 
 use decury::identity::GroupKey;
-use decury_model::charter::{CHARTER_MAX, ROSTER_MAX};
+use decury_model::groups::charter::{CHARTER_MAX, ROSTER_MAX};
 use decury_model::{Management, PeopleCommand, PeopleNotice};
 use decury_model::{in_group, in_private};
 

@@ -3,8 +3,8 @@
 use decury::base::id::MessageId;
 use decury::endpoint::StoredMessage;
 use decury_model::SessionEvent;
-use decury_model::journal_record::UNSHOWN_MAX;
-use decury_model::sample::accepted;
+use decury_model::records::journal_record::UNSHOWN_MAX;
+use decury_model::session::sample::accepted;
 use decury_model::{Arrival, Chat, Origin};
 use decury_model::{in_group, in_private};
 

@@ -2,9 +2,9 @@
 
 use decury::base::id::GroupId;
 use decury::base::version::Capabilities;
+use decury_model::groups::presence::Presence;
+use decury_model::messages::rows::Receipt;
 use decury_model::payload::note::Note;
-use decury_model::presence::Presence;
-use decury_model::rows::Receipt;
 
 use super::devices::second;
 use super::invitation::{accept, invite};

@@ -3,12 +3,12 @@
 use bytes::Bytes;
 use decury::base::id::MemberId;
 use decury_model::Chat;
-use decury_model::choice::{Choice, DatedChoice};
 use decury_model::payload::device::DeviceNote;
 use decury_model::payload::group_codec;
 use decury_model::payload::sync::{
     ANSWER_BYTES, Answer, Listed, News, PIECE_BYTES, Query, Run, RunRow, Scope, Span, SyncNote,
 };
+use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::synced;
 
 use super::people::{ANN, BOB, CID, boot, camp, come_back, enter, stop};

@@ -1,7 +1,7 @@
 //! Tests of what screens show.
 
 use decury_model::in_group;
-use decury_model::rows::{Key, Position, Receipt};
+use decury_model::messages::rows::{Key, Position, Receipt};
 use decury_model::timeline::{Content, Delivery, Flag, Item, Request, Scene};
 use decury_model::{Change, PeopleCommand, Response};
 

@@ -1,7 +1,7 @@
 //! What the everyday screens leave out, and where the user finds it.
 
 use decury::endpoint::Reached;
-use decury_model::roster::AwayMember;
+use decury_model::groups::roster::AwayMember;
 use decury_model::timeline::{Flag, excerpt};
 use decury_model::{HostName, MemberSummary, PeopleNotice};
 use ratatui::style::{Color, Modifier};

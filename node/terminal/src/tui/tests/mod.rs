@@ -10,12 +10,14 @@ use decury::base::id::{Incarnation, MemberId, ViewId};
 use decury::endpoint::{ViewInfo, ViewMember};
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
-use decury_model::journal_record::{FoundMessage, HistoryEntry};
-use decury_model::rows::{self, Key, Unread};
+use decury_model::messages::markup;
+use decury_model::messages::rows::{self, Key, Unread};
+use decury_model::records::journal_record::{FoundMessage, HistoryEntry};
+use decury_model::session::sample;
 use decury_model::timeline::{
     Content, Conversation, Delivery, Group, Item, Membership, Message, Person, Standing, Window,
 };
-use decury_model::{Command, Invitation, Notice, Program, SessionEvent, Text, markup, sample};
+use decury_model::{Command, Invitation, Notice, Program, SessionEvent, Text};
 use ratatui::layout::Position;
 use termina::event::{Event, KeyCode, KeyEvent, Modifiers};
 

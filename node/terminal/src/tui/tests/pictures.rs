@@ -1,7 +1,7 @@
 //! Whole screens.
 
 use decury_model::FileState;
-use decury_model::rows::{Quote, Receipt};
+use decury_model::messages::rows::{Quote, Receipt};
 use decury_model::timeline::{File, NearbyGroup, Route, Transfer};
 use expect_test::expect_file;
 use ratatui::style::Color;

@@ -109,7 +109,12 @@ fn a_page_learns_of_private_conversations_and_receipts() {
     test.happens(SessionEvent::PrivateSent { re: Some(1), to: name("bob"), id });
     test.happens(SessionEvent::Stored { id, to: name("bob"), text: text.clone(), carrier: None });
     test.happens(SessionEvent::Receipt { id, by: name("bob"), late: None });
-    test.happens(SessionEvent::Message(decury_model::sample::private(name("cid"), name("ann"), id, text)));
+    test.happens(SessionEvent::Message(decury_model::session::sample::private(
+        name("cid"),
+        name("ann"),
+        id,
+        text,
+    )));
     assert_eq!(begins_with(&mut test, "ready")[0]["users"], json!(["bob", "cid"]));
     let receipts = begins_with(&mut test, "receipt");
     assert_eq!((receipts.len(), &receipts[0]["state"]), (1, &json!("delivered")));

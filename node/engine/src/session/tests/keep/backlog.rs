@@ -1,6 +1,6 @@
 //! Tests of messages that a member could not store at once.
 
-use decury_model::rows::MessageRange;
+use decury_model::messages::rows::MessageRange;
 
 use super::super::world::address;
 use super::*;

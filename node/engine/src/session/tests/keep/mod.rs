@@ -9,9 +9,9 @@ use decury::base::id::{GroupId, MessageId};
 use decury::base::rng::Rng;
 use decury::endpoint::{ReceivedDatagram, Spread, StoredMessage};
 use decury::order::Order;
+use decury_model::groups::roster::ROSTER_ENTRIES;
 use decury_model::in_group;
 use decury_model::payload::{group_codec, private_codec};
-use decury_model::roster::ROSTER_ENTRIES;
 use decury_model::{Command, ErrorCode, JournalRecord, SessionEvent, Ticket};
 use decury_tracker::limits::MAILBOX_MESSAGES;
 

@@ -1,0 +1,256 @@
+//! The offer of a file: an ordinary message with the file's name, size and hash.
+//!
+//! A caption and the id of an answered message stand before the name, as `\x1e{id} {caption}/{name}`. Releases up to 0.3.0
+//! take that for a directory, which they drop.
+
+use std::fmt;
+
+use bytes::Bytes;
+use decury::base::id::MessageId;
+use serde::{Serialize, Serializer};
+
+use crate::base::sanitise::sanitise;
+
+/// The folder in a data directory with the copies of files that came from a browser or a pipe.
+pub const UPLOADS: &str = "uploads";
+/// The first byte of an offer. No typed text can begin with it.
+const FILE: u8 = 0x1c;
+/// The first character of a [`FileNote`]. No file's name has it.
+const NOTE: char = '\x1e';
+/// Bytes of a caption.
+pub const CAPTION_MAX: usize = 8 * 1024;
+/// Bytes of a file's name.
+const NAME_MAX: usize = 200;
+
+/// The SHA-256 hash of a file. Only people who have seen the offer know it, so it also proves that they may have the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FileHash(pub [u8; 32]);
+
+impl FileHash {
+    /// Returns the name of the file in its pieces.
+    pub fn short(self) -> u64 {
+        self.0.iter().take(8).fold(0, |name, &byte| name << 8 | u64::from(byte))
+    }
+}
+
+impl fmt::Display for FileHash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+impl Serialize for FileHash {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+/// A file that a user offers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileOffer {
+    /// The file's name, without a directory.
+    pub name: String,
+    /// The file's size.
+    pub bytes: u64,
+    /// The file's hash.
+    pub hash: FileHash,
+}
+
+/// What a user sends together with a file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FileNote {
+    /// The message that the file answers.
+    pub reply_to: Option<MessageId>,
+    /// The user's words: sanitised, and at most [`CAPTION_MAX`] bytes.
+    pub caption: String,
+}
+
+impl FileNote {
+    fn encode(&self) -> String {
+        if *self == FileNote::default() {
+            return String::new();
+        }
+        let id = self.reply_to.map(|id| id.to_string()).unwrap_or_default();
+        format!("{NOTE}{id} {}/", self.caption)
+    }
+
+    fn decode(path: &str) -> Option<FileNote> {
+        let (note, _name) = path.strip_prefix(NOTE)?.rsplit_once('/')?;
+        let (id, caption) = note.split_once(' ')?;
+        Some(FileNote { reply_to: id.parse().ok(), caption: caption.to_owned() })
+    }
+}
+
+impl FileOffer {
+    /// Encodes the offer as a message.
+    pub fn encode(&self, note: &FileNote) -> Bytes {
+        let path = note.encode() + &self.name;
+        [&[FILE][..], &self.hash.0, &self.bytes.to_le_bytes(), path.as_bytes()].concat().into()
+    }
+
+    /// Decodes a message, if it is an offer.
+    pub(crate) fn decode(message: &[u8]) -> Option<(FileOffer, FileNote)> {
+        let [FILE, rest @ ..] = message else { return None };
+        let (&hash, rest) = rest.split_first_chunk()?;
+        let (&bytes, path) = rest.split_first_chunk()?;
+        let path = String::from_utf8_lossy(path);
+        let offer =
+            FileOffer { name: file_name(&path), bytes: u64::from_le_bytes(bytes), hash: FileHash(hash) };
+        Some((offer, FileNote::decode(&path).unwrap_or_default()))
+    }
+
+    /// Returns the name for a further file of this name in one directory, as in `photos (2).tar.gz`.
+    pub fn numbered_name(&self, number: u32) -> String {
+        let (stem, ending) = split_ending(&self.name);
+        format!("{stem} ({number}){ending}")
+    }
+
+    /// Describes the file, as in `report.pdf (2.1 MB)`.
+    pub fn title(&self) -> String {
+        format!("{} ({})", self.name, size(self.bytes))
+    }
+}
+
+/// Returns a name without anything that could lead to another directory, hide the file or harm a terminal.
+///
+/// Others choose the names of their files, so this decides what a node writes.
+pub fn file_name(name: &str) -> String {
+    let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
+    let is_safe = |c: &char| !matches!(c, '\0' | ':' | '*' | '?' | '"' | '<' | '>' | '|' | '\t');
+    let name: String = sanitise(last).chars().filter(is_safe).collect();
+    match name.trim_start_matches(['.', '-', ' ']).trim_end() {
+        "" => "file".to_owned(),
+        name => {
+            // The beginning says what the file is, and the ending has its type.
+            let (stem, ending) = split_ending(name);
+            let fits = |&len: &usize| stem.is_char_boundary(len) && len + ending.len() <= NAME_MAX;
+            match (0..=stem.len()).rev().find(fits).unwrap_or_default() {
+                len if len == stem.len() => name.to_owned(),
+                len => format!("{}{ending}", stem[..len].trim_end()),
+            }
+        }
+    }
+}
+
+/// Splits a name before the ending that has the file's type, as in `.pdf`, `.tar.gz` or `.7z.001`.
+///
+/// The end of a version or a date, as in `notes 1.2`, is none.
+fn split_ending(name: &str) -> (&str, &str) {
+    /// Endings that follow the ending of the file within.
+    const WRAPPERS: [&str; 13] =
+        ["gz", "bz2", "xz", "zst", "lz", "lz4", "lzma", "br", "z", "gpg", "asc", "sig", "age"];
+    const PARTS_MAX: usize = 4;
+    const PART_MAX: usize = 12;
+    let (mut stem, mut rest) = (name, name);
+    for _ in 0..PARTS_MAX {
+        let Some((before, part)) = rest.rsplit_once('.').filter(|(before, _)| !before.is_empty()) else {
+            break;
+        };
+        let is_volume = part.len() == 3 && part.bytes().all(|byte| byte.is_ascii_digit());
+        let is_type = part.len() <= PART_MAX
+            && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
+            && part.bytes().any(|byte| byte.is_ascii_alphabetic());
+        if is_type {
+            stem = before;
+        }
+        if !is_volume && !WRAPPERS.iter().any(|wrapper| wrapper.eq_ignore_ascii_case(part)) {
+            break;
+        }
+        rest = before;
+    }
+    name.split_at(stem.len())
+}
+
+/// Formats a size, as in `2.1 MB`.
+pub fn size(bytes: u64) -> String {
+    let units = ["kB", "MB", "GB", "TB"];
+    let (mut value, mut unit) = (bytes as f64 / 1000.0, 0);
+    while value >= 999.95 && unit + 1 < units.len() {
+        (value, unit) = (value / 1000.0, unit + 1);
+    }
+    if bytes < 1000 { format!("{bytes} bytes") } else { format!("{value:.1} {}", units[unit]) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_offer_survives_and_texts_are_none() {
+        let offer = FileOffer { name: "grüße.pdf".to_owned(), bytes: 2_100_000, hash: FileHash([7; 32]) };
+        let plain = offer.encode(&FileNote::default());
+        assert_eq!(FileOffer::decode(&plain), Some((offer.clone(), FileNote::default())));
+        assert_eq!(offer.title(), "grüße.pdf (2.1 MB)");
+        for other in [&b""[..], b"hello", b"\x1cshort", &plain[1..]] {
+            assert_eq!(FileOffer::decode(other), None);
+        }
+    }
+
+    proptest::proptest! {
+        #![proptest_config(proptest::test_runner::Config {
+            rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+            ..Default::default()
+        })]
+
+        /// Earlier releases find the name with the same function.
+        #[test]
+        fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool) {
+            let offer = FileOffer { name: "cat.png".to_owned(), bytes: 5, hash: FileHash([7; 32]) };
+            let note = FileNote { reply_to: is_reply.then(|| "0123456789abcdef.7-99".parse().unwrap()), caption };
+            assert_eq!(FileOffer::decode(&offer.encode(&note)), Some((offer, note)));
+        }
+    }
+
+    #[test]
+    fn no_name_leaves_the_directory_or_hides_the_file() {
+        for (sent, kept) in [
+            ("report.pdf", "report.pdf"),
+            ("../../.ssh/authorized_keys", "authorized_keys"),
+            ("C:\\Windows\\system.ini", "system.ini"),
+            (".bashrc", "bashrc"),
+            ("..", "file"),
+            ("-rf", "rf"),
+            ("a/", "file"),
+            ("a\n\u{202e}b", "a\u{fffd}\u{fffd}b"),
+            ("x\0y", "x\u{fffd}y"),
+        ] {
+            assert_eq!(file_name(sent), kept);
+        }
+        let long = file_name(&format!("{}.pdf", "ü".repeat(300)));
+        assert!(long.len() <= NAME_MAX && long.ends_with("ü.pdf"));
+    }
+
+    #[test]
+    fn a_name_keeps_its_telling_parts() {
+        for (name, second) in [
+            ("a.png", "a (2).png"),
+            ("x.tar.gz", "x (2).tar.gz"),
+            ("decury-0.1.0.TAR.XZ", "decury-0.1.0 (2).TAR.XZ"),
+            ("dump.sql.gz.gpg", "dump (2).sql.gz.gpg"),
+            ("log.1.gz", "log.1 (2).gz"),
+            ("big.7z.001", "big (2).7z.001"),
+            ("v1.2.final.pdf", "v1.2.final (2).pdf"),
+            ("notes 1.2", "notes 1.2 (2)"),
+            ("Dr. Who", "Dr. Who (2)"),
+            ("README", "README (2)"),
+        ] {
+            let offer = FileOffer { name: name.to_owned(), bytes: 1, hash: FileHash([0; 32]) };
+            assert_eq!(offer.numbered_name(2), second);
+        }
+        let long = file_name(&format!("invoice {}.tar.gz", "日".repeat(80)));
+        assert!(
+            long.len() <= NAME_MAX && long.starts_with("invoice 日") && long.ends_with("日.tar.gz"),
+            "{long}"
+        );
+        assert_eq!(file_name(&long), long, "the receiver applies the rules again");
+    }
+
+    #[test]
+    fn sizes_are_short() {
+        for (bytes, text) in
+            [(0, "0 bytes"), (999, "999 bytes"), (1_000, "1.0 kB"), (999_999, "1.0 MB"), (5 << 40, "5.5 TB")]
+        {
+            assert_eq!(size(bytes), text);
+        }
+    }
+}

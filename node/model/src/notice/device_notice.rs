@@ -1,0 +1,69 @@
+//! Notices about the user's other computers.
+
+use std::net::IpAddr;
+
+use decury::base::id::{GroupName, UserName};
+
+use super::people_notice::listed;
+use crate::groups::invitation::DeviceCode;
+use crate::people::person::Names;
+
+/// A notice about another computer of the user.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DeviceNotice {
+    /// The code with which a new computer starts.
+    Code(Box<DeviceCode>),
+    /// A computer has shown that code.
+    Asking(Option<IpAddr>),
+    /// That computer gets the user's key.
+    Paired,
+    /// The user has withdrawn the code.
+    Withdrawn,
+    /// Another computer of the user has come into reach.
+    Met,
+    /// It has taken this one's place at the tracker.
+    SignedIn,
+    /// The last one has gone.
+    Gone,
+    /// The other computer has the user's place in a group, together with these users.
+    Following(GroupName, Vec<UserName>),
+}
+
+impl DeviceNotice {
+    pub(super) fn kind(&self) -> &'static str {
+        match self {
+            DeviceNotice::Code(_) => "device_code",
+            DeviceNotice::Asking(_) => "device_asks",
+            DeviceNotice::Paired => "device_paired",
+            DeviceNotice::Withdrawn => "device_off",
+            DeviceNotice::Met => "device_here",
+            DeviceNotice::SignedIn => "signed_in_elsewhere",
+            DeviceNotice::Gone => "device_gone",
+            DeviceNotice::Following(..) => "following",
+        }
+    }
+
+    pub(super) fn worded(&self, names: &Names) -> String {
+        match self {
+            DeviceNotice::Code(code) => format!(
+                "within ten minutes, start your other computer with this line. It gets your key, groups and messages \
+                 once you confirm here.\ndecury '{code}'"
+            ),
+            DeviceNotice::Asking(address) => format!(
+                "a computer{} asks for your key. If it is yours, type !device and the six digits that it shows; \
+                 otherwise type !device off",
+                address.map_or(String::new(), |address| format!(" at {address}"))
+            ),
+            DeviceNotice::Paired => {
+                "the new computer gets your key; keep this one running until it has your messages".to_owned()
+            }
+            DeviceNotice::Withdrawn => "no code of !device works any more".to_owned(),
+            DeviceNotice::Met => "your other computer is in reach, and both stay in step".to_owned(),
+            DeviceNotice::SignedIn => "your other computer now uses the tracker; private messages that you write here reach no mailbox until it quits".to_owned(),
+            DeviceNotice::Gone => "your other computer is out of reach".to_owned(),
+            DeviceNotice::Following(group, users) => {
+                format!("you are in #{group} through your other computer, with {}", listed(users, names))
+            }
+        }
+    }
+}

@@ -1,0 +1,608 @@
+//! The records that a session stores, and the state that a later session restores from them, as plain data.
+//!
+//! The store processes its tasks in order. Any prefix of the records is a valid
+//! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use bytes::Bytes;
+use decury::base::id::{GroupId, GroupName, MemberId, MessageId, UserName};
+use decury::endpoint::{Former, VectorClock};
+use decury::identity::{GroupKey, UserKey, UserSecret};
+use decury::order::Order;
+use decury_tracker::protocol::token::TrackerToken;
+use decury_tracker::protocol::tracker_key::TrackerKey;
+use thiserror::Error;
+
+use crate::base::chat::Chat;
+use crate::base::host_name::HostName;
+use crate::base::short_text::DisplayName;
+use crate::groups::conversation::Conversation;
+use crate::groups::group_facts::StoredFacts;
+use crate::groups::roster::{Roster, RosterEntry};
+use crate::messages::amendment::Original;
+use crate::messages::file_offer::size;
+use crate::messages::file_report::FileReport;
+use crate::messages::message_ref::MessageRef;
+use crate::messages::origin::{Accepted, Origin};
+use crate::messages::rows::{MessageRange, Receipt, SystemLine};
+use crate::messages::text::Text;
+use crate::messages::times::Times;
+use crate::payload::parcel::{Parcel, ParcelId};
+use crate::payload::sync::Listed;
+use crate::people::choice::DatedChoice;
+use crate::people::person::{KnownUser, Person, PersonFact};
+use crate::people::retirement::Retirement;
+use crate::people::screen_names::ScreenNames;
+
+/// The most messages that the answer to one history request contains.
+pub const HISTORY_QUERY_MAX: usize = 1_000;
+/// The default number of messages in the answer to a history request.
+pub const HISTORY_QUERY_DEFAULT: usize = 20;
+/// The number of remembered senders of private messages. Each run of a user's program is a separate sender.
+pub const SENDERS_MAX: usize = 4_096;
+/// The number of messages in one conversation that a new run shows because the former one may not have. Before a crash,
+/// fewer are between the disk and the output.
+pub const UNSHOWN_MAX: usize = 4_096;
+/// The number of users whose keys are remembered.
+pub const KNOWN_USERS_MAX: usize = 4_096;
+/// The number of users whose addresses are remembered: those met last.
+pub const KNOWN_PEERS_MAX: usize = 32;
+
+/// A record to store.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum JournalRecord {
+    /// This node is in a group, and returns to it after a restart.
+    Joined {
+        /// The group's name.
+        group: GroupName,
+        /// The group's order. Another order means another group.
+        order: Order,
+        /// The group's key, if the group is secret. Another key means another group.
+        key: Option<GroupKey>,
+    },
+    /// The members of a group know it by another name than its handle.
+    Named {
+        /// The handle.
+        group: GroupName,
+        /// The name.
+        name: GroupName,
+    },
+    /// The history of a group that this node is not in has another handle, which was free.
+    Renamed {
+        /// The former handle.
+        from: GroupName,
+        /// The new one.
+        to: GroupName,
+    },
+    /// What a user has written in a group under the first name now counts for the second.
+    Trusted(GroupName, UserName, UserName),
+    /// A user's key is retired.
+    Retired(Box<Retirement>),
+    /// The user's own key is retired, and the next session has this one.
+    NewKey(Box<(UserSecret, Retirement)>),
+    /// A secret group continues under a new key, with its history.
+    Rekeyed {
+        /// The group.
+        group: GroupName,
+        /// The new key.
+        key: GroupKey,
+    },
+    /// What is known about a group that this node is in.
+    Facts {
+        /// The group.
+        group: GroupName,
+        /// The facts.
+        facts: Box<StoredFacts>,
+    },
+    /// What is known about a person.
+    Person(Box<Person>),
+    /// The user's invitation to a group is pending, or no longer.
+    Invited {
+        /// The group.
+        group: GroupName,
+        /// The inviter's addresses, while no member has answered.
+        addresses: Option<Vec<SocketAddr>>,
+    },
+    /// This node no longer returns to a group.
+    Left {
+        /// The group.
+        group: GroupName,
+    },
+    /// The current group, which typed text goes to, has changed.
+    Current {
+        /// The new current group, if any.
+        group: Option<GroupName>,
+    },
+    /// A user is in contact for the first time or has a new address.
+    PeerSeen(PeerAddress),
+    /// A tracker has proved its key for the first time, or the user has accepted another one.
+    TrackerMet {
+        /// The tracker, as the user has named it.
+        tracker: HostName,
+        /// Its key.
+        key: TrackerKey,
+    },
+    /// A key has been in contact, or the user has decided about it.
+    UserKeyKnown(KnownUser),
+    /// The UDP socket's port.
+    Bound {
+        /// The port, never 0.
+        port: u16,
+    },
+    /// This node uses the tracker of an invitation, or no longer does.
+    TrackerAdopted(Option<SocketAddr>),
+    /// The closed tracker at this address, which an invitation has named, has this token.
+    TokenKnown(SocketAddr, TrackerToken),
+    /// Messages have come. A private one that the user has written is sent until it is settled.
+    ///
+    /// [`StoreReply::Added`](crate::StoreReply::Added) reports the new ones among those that sync has brought.
+    Accepted(Accepted),
+    /// Sync has found other times for these stored messages.
+    Moved(Chat, Vec<Listed>),
+    /// This node has all that another member of a group could give.
+    Synced {
+        /// The group.
+        group: GroupName,
+    },
+    /// The user wants no earlier messages of a conversation from other stores.
+    Horizon {
+        /// The conversation.
+        chat: Chat,
+        /// The lowest sort time that is wanted.
+        sort_time: u64,
+    },
+    /// The user has read a conversation on another computer.
+    ReadElsewhere {
+        /// The conversation.
+        chat: Chat,
+        /// The highest sort time that is read.
+        sort_time: u64,
+    },
+    /// The user has decided something, here or on another computer.
+    Chosen(Box<DatedChoice>),
+    /// This node carries a parcel.
+    ParcelTaken(Box<Parcel>),
+    /// A parcel is delivered, or has made room.
+    ParcelDropped(ParcelId),
+    /// What is known about a member of a group.
+    Roster {
+        /// The group.
+        group: GroupName,
+        /// The user.
+        key: UserKey,
+        /// The user's entry, or `None` if it is over.
+        entry: Option<RosterEntry>,
+    },
+    /// Something has happened in a group, after its latest message.
+    Line {
+        /// The group.
+        group: GroupName,
+        /// What has happened.
+        line: SystemLine,
+    },
+    /// Messages of this node's user have come further.
+    Receipt {
+        /// The conversation.
+        chat: Chat,
+        /// The receiver.
+        user: UserName,
+        /// The messages.
+        range: MessageRange,
+        /// Their state there.
+        receipt: Receipt,
+    },
+    /// Messages of a group that count as known although they were not delivered here, and all earlier ones of their
+    /// senders. Other members need not send them.
+    Known {
+        /// The group.
+        group: GroupName,
+        /// The last such message of each sender.
+        last: Vec<MessageId>,
+    },
+    /// The messages that wait for their groups or receivers have changed.
+    Unsent {
+        /// The number of stored ones that still wait, counted from the first.
+        kept: usize,
+        /// Those that follow.
+        added: Vec<UnsentLine>,
+    },
+    /// The user knows that a private message has arrived, or that it is given up. It must not be sent again.
+    Settled {
+        /// The message's id.
+        id: MessageId,
+    },
+    /// A group's messages wait to be stored for a member who is away, or no longer.
+    Backlog {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        user: UserName,
+        /// The first message that the member's mailbox may lack.
+        first: Option<MessageId>,
+    },
+    /// The user has been warned that this limit of the history deletes stored messages.
+    LimitAnnounced {
+        /// The limit in bytes.
+        limit: u64,
+    },
+    /// An offered file has this state.
+    File(Box<FileReport>),
+    /// An offered file is forgotten.
+    FileForgotten {
+        /// The file's number.
+        number: u32,
+    },
+    /// The user has read a conversation up to this message.
+    Read {
+        /// The conversation.
+        chat: Chat,
+        /// The message's id.
+        id: MessageId,
+    },
+    /// The front end has got a message that was delivered here, and all before it in its conversation.
+    Shown {
+        /// The conversation.
+        chat: Chat,
+        /// The message's id.
+        id: MessageId,
+    },
+}
+
+impl JournalRecord {
+    /// Returns the fact about people that this record stores.
+    pub fn person_fact(&self) -> Option<PersonFact> {
+        match self {
+            Self::UserKeyKnown(known) => Some(PersonFact::Known(*known)),
+            Self::Retired(retirement) => Some(PersonFact::Retired(retirement.clone())),
+            Self::Person(person) => Some(PersonFact::Profile((**person).clone())),
+            _ => None,
+        }
+    }
+
+    /// Returns the conversation that looks different after this record.
+    pub(crate) fn changed_chat(&self) -> Option<Chat> {
+        match *self {
+            Self::Line { group, .. }
+            | Self::Synced { group }
+            | Self::Renamed { from: group, .. }
+            | Self::Trusted(group, ..) => Some(Chat::Group(group)),
+            Self::Accepted(Accepted { chat, .. })
+            | Self::Moved(chat, _)
+            | Self::Receipt { chat, .. }
+            | Self::Read { chat, .. }
+            | Self::ReadElsewhere { chat, .. } => Some(chat),
+            _ => None,
+        }
+    }
+}
+
+/// A request for earlier messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HistoryQuery {
+    /// The conversations to search: the first one with stored messages counts.
+    pub chats: Vec<Chat>,
+    /// The largest number of messages, up to [`HISTORY_QUERY_MAX`].
+    pub last: usize,
+    /// The part of the history to read.
+    pub part: HistoryPart,
+    /// The users whose messages and reactions are left out.
+    pub hidden: Vec<UserName>,
+}
+
+/// A request for one message. A name means the latest one that is not withdrawn.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lookup {
+    /// The conversation. Without one, all are searched, and groups come first.
+    pub chat: Option<Chat>,
+    /// The message.
+    pub message: MessageRef,
+    /// The users whose messages do not count as the latest.
+    pub hidden: Vec<UserName>,
+    /// Whether the user may mean a private message, although the conversation is a group.
+    pub may_be_private: bool,
+}
+
+/// The result of a [`Lookup`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LookedUp {
+    /// The message, and the highest version among the user's own amendments of it.
+    Found(Original, u64),
+    /// There is no such message.
+    Missing,
+    /// The latest such message is a private one.
+    Private,
+}
+
+/// A part of a conversation's history. It exists only where its message is stored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HistoryPart {
+    /// The latest messages.
+    #[default]
+    Latest,
+    /// The last messages before this one.
+    Before(MessageId),
+    /// The first messages after this one.
+    After(MessageId),
+}
+
+/// An earlier message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HistoryEntry {
+    /// The message's id.
+    pub id: MessageId,
+    /// The author.
+    pub from: UserName,
+    /// When the message was delivered here, or sent if it is a private message from this node, in microseconds since
+    /// 1970.
+    pub at: u64,
+    /// Whether the message was sent before this node joined, or while it was disconnected.
+    pub caught_up: bool,
+    /// The number of messages from each member that the author had delivered, this one included. Empty in `fifo` and
+    /// for private messages.
+    pub clock: VectorClock,
+    /// Whether the sender itself has sent the message to this node, or has signed it.
+    pub proven: bool,
+    /// The message's text.
+    pub text: Text,
+}
+
+/// The format of an export.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExportFormat {
+    /// For people.
+    Text,
+    /// For programs.
+    Json,
+    /// For the tool ShiViz.
+    Shiviz,
+}
+
+/// A request to write a conversation's messages to a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExportRequest {
+    /// The conversation.
+    pub chat: Chat,
+    /// The file's format.
+    pub format: ExportFormat,
+    /// The display names of users.
+    pub names: BTreeMap<UserName, DisplayName>,
+    /// What a file for people calls them.
+    pub screen_names: Box<ScreenNames>,
+    /// The users whose messages and reactions are left out.
+    pub hidden: Vec<UserName>,
+    /// The file as the user has typed it. It must not exist yet.
+    pub path: PathBuf,
+}
+
+/// The result of an export.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Exported {
+    /// The number of messages in the file.
+    pub count: usize,
+    /// The number of earlier messages that are no longer stored.
+    pub missing: u64,
+}
+
+/// A search in all conversations.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchQuery {
+    /// The words that a message must contain, [folded](crate::fold()).
+    pub words: Vec<String>,
+    /// The largest number of messages.
+    pub last: usize,
+    /// The users whose messages and reactions are left out.
+    pub hidden: Vec<UserName>,
+}
+
+/// A message that a search has found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundMessage {
+    /// The conversation.
+    pub chat: Chat,
+    /// The message.
+    pub message: HistoryEntry,
+    /// The line that a screen shows of it, in pieces, each with whether it is marked.
+    pub excerpt: Vec<(String, bool)>,
+}
+
+/// Stored messages that exceed a limit which was set after they were stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct HistoryExcess {
+    /// The limit of one conversation in bytes.
+    pub limit: u64,
+    /// The smallest limit that keeps all messages.
+    pub needed: u64,
+    /// Whether the limit is in force, because an earlier run has announced it.
+    pub is_applied: bool,
+}
+
+impl fmt::Display for HistoryExcess {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (limit, needed) = (size(self.limit), self.needed.div_ceil(1 << 20));
+        let effect = match self.is_applied {
+            true => "the oldest are deleted as new ones come",
+            false => "this run keeps them, but the next one with this limit deletes the oldest",
+        };
+        write!(
+            f,
+            "the stored messages exceed --history ({limit}): {effect}. --history {needed}M has room for all"
+        )
+    }
+}
+
+/// The result of a [`HistoryQuery`].
+pub type HistoryResult = Result<Option<(Chat, Vec<HistoryEntry>)>, StoreTrouble>;
+
+/// The reason why the store cannot save records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum StoreTrouble {
+    /// The disk is full.
+    #[error("the disk is full")]
+    Full,
+    /// The stored data is damaged.
+    #[error("the file is damaged")]
+    Damaged,
+    /// The file is no longer where the next start would look for it.
+    #[error("the data directory or a file in it was deleted, moved or replaced while in use")]
+    Gone,
+    /// The database has any other error.
+    #[error("the file cannot be used, perhaps for its permissions or a fault of the disk")]
+    Unusable,
+}
+
+/// The state that a session starts with, restored from the records of former ones.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Restored {
+    /// The user's secret key.
+    pub user: UserSecret,
+    /// The keys of the trackers that this node has signed in at.
+    pub trackers: Vec<(HostName, TrackerKey)>,
+    /// The last tracker that came with an invitation.
+    pub adopted: Option<SocketAddr>,
+    /// The tokens of the closed trackers that came with invitations.
+    pub tracker_tokens: BTreeMap<SocketAddr, TrackerToken>,
+    /// The keys of other users.
+    pub known_users: Vec<KnownUser>,
+    /// The groups that this node had not left, in the order of joining.
+    pub groups: Vec<StoredGroup>,
+    /// The groups whose invitations no member has answered, with their inviters' addresses.
+    pub pending: BTreeMap<GroupName, Vec<SocketAddr>>,
+    /// The last current group.
+    pub current: Option<GroupName>,
+    /// The users met last and their addresses, the latest first: at most [`KNOWN_PEERS_MAX`].
+    pub known_peers: Vec<PeerAddress>,
+    /// The last port of the UDP socket.
+    pub port: Option<u16>,
+    /// The history of this node's former memberships in groups. For groups that it had not left, this includes the
+    /// last messages, which it can send to other members.
+    pub former: BTreeMap<GroupName, Former>,
+    /// The messages that waited for their groups or receivers, in the order of writing.
+    pub unsent: Vec<UnsentLine>,
+    /// The known senders of each of those groups, the oldest first.
+    pub senders: BTreeMap<GroupName, Vec<MemberId>>,
+    /// The unsettled private messages from this node, in the order of writing.
+    pub outbox: Vec<UnconfirmedMessage>,
+    /// The last private message from each sender, the one with the oldest last message first: at most
+    /// [`SENDERS_MAX`].
+    pub last_private: Vec<(UserName, MessageId)>,
+    /// The messages that the former run may not have shown, by conversation.
+    pub unshown: Vec<UnshownMessages>,
+    /// The last message that the user has read in each conversation.
+    pub read: BTreeMap<Chat, MessageId>,
+    /// The offered files, the oldest first.
+    pub files: Vec<FileReport>,
+    /// For members who were away, the messages that their mailboxes may lack.
+    pub backlogs: BTreeMap<(GroupName, UserName), StoredBacklog>,
+    /// What is known about people.
+    pub people: Vec<Person>,
+    /// What is known about each group. Of one that the user has left, only the title and the founder remain.
+    pub facts: BTreeMap<GroupName, StoredFacts>,
+    /// The times of the messages in `former`.
+    pub times: BTreeMap<MessageId, Times>,
+    /// The highest sort time in each conversation.
+    pub highest: BTreeMap<Chat, u64>,
+    /// The groups whose histories have gaps.
+    pub with_gaps: BTreeSet<GroupName>,
+    /// The members of the groups that this node had not left.
+    pub rosters: BTreeMap<GroupName, Roster>,
+    /// The group to which each history belongs, also after the user has left it.
+    pub conversations: BTreeMap<GroupName, Conversation>,
+    /// The retired keys, in the order in which this node has heard of them.
+    pub retirements: Vec<Retirement>,
+    /// The user's decisions.
+    pub choices: Vec<DatedChoice>,
+    /// The parcels that this node carries, the oldest first.
+    pub parcels: Vec<Parcel>,
+    /// Whether more messages are stored than the limit of this run allows.
+    pub excess: Option<HistoryExcess>,
+}
+
+/// The messages of one conversation that the former run may not have shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnshownMessages {
+    /// The conversation.
+    pub chat: Chat,
+    /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
+    pub messages: Vec<(HistoryEntry, Origin)>,
+}
+
+/// Messages in the order of arrival. Those that sync has brought have their sort times.
+pub type StoredBacklog = Vec<(MessageId, Option<u64>)>;
+
+/// A group that this node had not left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StoredGroup {
+    /// The group's name.
+    pub group: GroupName,
+    /// The group's order.
+    pub order: Order,
+    /// The group's key, if the group is secret.
+    pub key: Option<GroupKey>,
+}
+
+impl StoredGroup {
+    /// Returns the group's identity.
+    pub fn id(&self) -> GroupId {
+        self.key.map_or_else(|| GroupId::of(self.group, self.order), |key| key.group(self.order))
+    }
+}
+
+/// A user that was in contact.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PeerAddress {
+    /// The user.
+    pub user: UserName,
+    /// The last known address.
+    pub address: SocketAddr,
+}
+
+/// A message that waits for this node to enter its group, or to find its receiver.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnsentLine {
+    /// The conversation.
+    pub chat: Chat,
+    /// A group's order, if it is known.
+    pub order: Option<Order>,
+    /// The key of a secret group, so that the message never reaches an open one of that name.
+    pub key: Option<GroupKey>,
+    /// The encoded message.
+    pub payload: Bytes,
+}
+
+/// An unsettled private message from this node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnconfirmedMessage {
+    /// The receiver.
+    pub to: UserName,
+    /// The message's id.
+    pub id: MessageId,
+    /// The text as it was typed.
+    pub text: Bytes,
+}
+
+impl Restored {
+    /// Returns the users with whom there may be a private conversation. A user may come more than once.
+    pub fn correspondents(&self) -> impl Iterator<Item = UserName> {
+        let senders = self.last_private.iter().map(|(user, _)| *user);
+        let receivers = self.outbox.iter().map(|message| message.to);
+        senders.chain(receivers).chain(self.known_users.iter().map(|known| known.user))
+    }
+
+    /// Returns the tracker that came with an invitation, unless the user has left all groups.
+    pub fn adopted_tracker(&self) -> Option<SocketAddr> {
+        self.adopted.filter(|_| !self.groups.is_empty())
+    }
+}
+
+impl Restored {
+    /// Returns all that is stored about people.
+    pub fn person_facts(&self) -> impl Iterator<Item = PersonFact> {
+        let known = self.known_users.iter().copied().map(PersonFact::Known);
+        let retired = self.retirements.iter().copied().map(PersonFact::from);
+        known.chain(retired).chain(self.people.iter().cloned().map(PersonFact::Profile))
+    }
+}

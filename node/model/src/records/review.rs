@@ -1,0 +1,139 @@
+//! What follows for a stored message from its amendments.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+use decury::base::id::{MessageId, UserName};
+use unicode_segmentation::UnicodeSegmentation as _;
+
+use super::journal_record::HistoryEntry;
+use crate::base::chat::Chat;
+use crate::base::sanitise::sanitise;
+use crate::messages::amendment::{Amending, Change, Original};
+use crate::messages::file_offer::FileHash;
+use crate::messages::markup;
+use crate::messages::rows::{Key, Quote};
+use crate::messages::text::Text;
+use crate::payload::extra::Extra;
+use crate::payload::group_codec;
+
+/// The number of bytes after which a quote ends.
+const QUOTE_BYTES: usize = 240;
+/// The number of characters after which a preview ends.
+const PREVIEW_CHARS: usize = 160;
+
+/// The consequences of a new amendment, or of a message that arrives after its amendments.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Review {
+    /// The message concerned.
+    pub original: Original,
+    /// The message before these changes, unless it is withdrawn.
+    pub quote: Quote,
+    /// The changes that have taken effect.
+    pub changes: Vec<(UserName, Change)>,
+    /// The messages whose texts must be gone, each with the content that takes its place.
+    pub erased: Vec<(MessageId, Bytes)>,
+    /// The amendments that no longer matter.
+    pub void: Vec<MessageId>,
+    /// The file whose offer is withdrawn.
+    pub file: Option<FileHash>,
+}
+
+impl HistoryEntry {
+    /// Returns the beginning of the message, for a reply to show.
+    pub fn quote(&self) -> Quote {
+        let text = self.text.gist();
+        let (start, rest) = text.split_at(border_before(&text, QUOTE_BYTES));
+        let plain = if markup::applies_to(&self.text) { without_markup(start) } else { start.to_owned() };
+        let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
+        Quote { key: Key::Message(self.id), said: Some((self.from, said)) }
+    }
+
+    /// Returns what an amendment needs to know of the message.
+    pub fn original(&self, chat: Chat) -> Original {
+        let (is_text, is_withdrawn) = (self.text.offer().is_none(), self.text.is_withdrawn());
+        Original { chat, id: self.id, from: self.from, proven: self.proven, is_text, is_withdrawn }
+    }
+
+    /// Applies a message's amendments, without the reactions of `hidden` users.
+    pub fn revised(mut self, chat: Chat, all: Vec<Amending>, hidden: &[UserName]) -> HistoryEntry {
+        for one in self.original(chat).sort(all).0.into_iter().filter(|one| !hidden.contains(&one.from)) {
+            self.text.apply(one.from, one.amendment.change);
+        }
+        self
+    }
+
+    /// Decides what follows now that the message `new` is stored, which is this one or one of its amendments.
+    pub fn review(&self, chat: Chat, all: Vec<Amending>, new: MessageId) -> Review {
+        let original = self.original(chat);
+        let earlier = all.iter().filter(|one| new != self.id && new != one.id).cloned().collect();
+        let before = self.clone().revised(chat, earlier, &[]);
+        let (standing, mut void) = original.sort(all.clone());
+        // Sync may still bring the proof of an edit, but it restores nothing that is erased.
+        let kept = original.standing_once_proven(all);
+        void.retain(|one| kept.iter().all(|other| other.id != one.id));
+        let content = |extra: Extra| match chat {
+            Chat::Group(_) => group_codec::encode_extra(&extra),
+            Chat::User(_) => extra.encode(),
+        };
+        let is_edit =
+            |one: &&Amending| one.from == self.from && matches!(one.amendment.change, Change::Edit(_));
+        let mut erased: Vec<_> =
+            void.iter().filter(is_edit).map(|one| (one.id, content(Extra::Void))).collect();
+        let is_unsent = standing.iter().any(|one| one.amendment.change == Change::Unsend);
+        erased.extend((is_unsent && !original.is_withdrawn).then(|| (self.id, content(Extra::Withdrawn))));
+        let news = standing.into_iter().filter(|one| new == self.id || new == one.id);
+        Review {
+            original,
+            quote: if is_unsent { Quote::missing(self.id) } else { before.quote() },
+            changes: news.map(|one| (one.from, one.amendment.change)).collect(),
+            erased,
+            void: void.iter().map(|one| one.id).collect(),
+            file: self.text.file().filter(|_| is_unsent),
+        }
+    }
+}
+
+impl Text {
+    /// Returns the words that stand for the message elsewhere. A list or a notification is no place for a group's key.
+    pub(crate) fn gist(&self) -> Cow<'_, str> {
+        if let Some(line) = self.invitation() {
+            return format!("Invitation to {}", line.screen_name()).into();
+        }
+        let Some(name) = self.file_name() else { return self.safe() };
+        let caption = self.caption();
+        if !caption.is_empty() {
+            without_markup(&caption).into()
+        } else if is_picture(name) {
+            "Photo".into()
+        } else {
+            sanitise(name)
+        }
+    }
+
+    /// Returns the beginning of these words without the delimiters of markup, for a notification.
+    pub fn preview(&self) -> String {
+        let gist = self.gist();
+        let mut text = if markup::applies_to(self) { without_markup(&gist) } else { gist.into_owned() };
+        if let Some((limit, _)) = text.char_indices().nth(PREVIEW_CHARS) {
+            text.replace_range(border_before(&text, limit).., "…");
+        }
+        text
+    }
+}
+
+pub(crate) fn without_markup(text: &str) -> String {
+    markup::parts(text).into_iter().map(|part| &text[part.range]).collect()
+}
+
+/// Returns the last place up to `limit` at which a text can be cut without splitting a character from its accents.
+fn border_before(text: &str, limit: usize) -> usize {
+    let borders = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
+    borders.take_while(|at| *at <= limit).last().unwrap_or(0)
+}
+
+/// Whether the page shows a file of this name as a picture.
+fn is_picture(name: &str) -> bool {
+    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
+    matches!(ending.as_deref(), Some("png" | "jpg" | "jpeg" | "gif" | "webp" | "avif"))
+}

@@ -1,0 +1,411 @@
+//! The input of a session, as plain data.
+
+use std::path::PathBuf;
+
+use bytes::Bytes;
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::order::Order;
+
+use super::api::{DoorRequest, Encryption, SessionEvent};
+use crate::base::chat::Chat;
+use crate::base::error_code::ErrorCode;
+use crate::base::fault_rule::FaultRule;
+use crate::base::host_name::HostName;
+use crate::base::short_text::{DisplayName, Title};
+use crate::groups::invitation::Invitation;
+use crate::messages::alerts::Alerts;
+use crate::messages::amendment::Change;
+use crate::messages::file_offer::FileNote;
+use crate::messages::message_ref::MessageRef;
+use crate::notice::upkeep::Upkeep;
+use crate::people::name_pattern::Pattern;
+use crate::records::journal_record::{ExportFormat, HistoryPart};
+
+/// One line of input.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InputLine {
+    /// The line's number, starting at 1, which its answers carry. `None` if no user typed it.
+    pub re: Option<u64>,
+    /// The command on the line.
+    pub command: Command,
+}
+
+/// A user's command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Command {
+    /// Join a group and make it current.
+    Join {
+        /// The group.
+        group: GroupName,
+        /// The order for a new group. `None` means the default.
+        order: Option<Order>,
+    },
+    /// Create a secret group and make it current. Only people with an invitation can join it.
+    CreateSecret {
+        /// The group.
+        group: GroupName,
+        /// The group's order. `None` means the default.
+        order: Option<Order>,
+    },
+    /// Join or create a group with this command, and give it a title unless it has one.
+    Titled(Title, Box<Command>),
+    /// Write an invitation to a group.
+    Invite {
+        /// The group. `None` means the current one.
+        group: Option<GroupName>,
+    },
+    /// Join the group of an invitation through the node that wrote it, and make the group current.
+    Accept {
+        /// The invitation.
+        invitation: Box<Invitation>,
+    },
+    /// Make a group current.
+    Switch {
+        /// The group.
+        group: GroupName,
+    },
+    /// Make a private conversation current.
+    TalkTo {
+        /// The other user.
+        user: UserName,
+    },
+    /// Note that the user has read a conversation up to a message.
+    Read {
+        /// The conversation.
+        chat: Chat,
+        /// The message.
+        id: MessageId,
+    },
+    /// Something about people.
+    People(PeopleCommand),
+    /// Report an event that has happened outside of the session, so that it keeps its place among the others.
+    Report(Box<SessionEvent>),
+    /// Send text to a group.
+    Send {
+        /// The group. `None` means the current conversation.
+        group: Option<GroupName>,
+        /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
+        text: Bytes,
+    },
+    /// Send text to one user only.
+    Private {
+        /// The receiver.
+        to: UserName,
+        /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
+        text: Bytes,
+    },
+    /// List all groups.
+    Groups,
+    /// List a group's members.
+    Members {
+        /// The group. `None` means the current one.
+        group: Option<GroupName>,
+    },
+    /// Show which messages a group holds back, and what each is waiting for.
+    Why {
+        /// The group. `None` means the current one.
+        group: Option<GroupName>,
+    },
+    /// Show how far a message has come at each member.
+    Info {
+        /// The message.
+        message: MessageRef,
+    },
+    /// Report how far each message comes, or stop reporting it.
+    Progress {
+        /// Whether to report it.
+        is_on: bool,
+    },
+    /// Answer a message in a group.
+    Reply {
+        /// The group. `None` means the current one.
+        group: Option<GroupName>,
+        /// The message to answer.
+        to: MessageRef,
+        /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
+        text: Bytes,
+    },
+    /// Ring the terminal's bell for these messages.
+    Notify {
+        /// The messages.
+        of: Alerts,
+        /// The conversation. `None` means all that have no choice of their own.
+        chat: Option<Chat>,
+    },
+    /// List the choices of [`Command::Notify`].
+    NotifyChoices,
+    /// Offer a file.
+    SendFile {
+        /// The conversations that the user may mean: a group that this node is in counts before a user.
+        chats: Vec<Chat>,
+        /// The file.
+        path: PathBuf,
+        /// What goes with it.
+        note: FileNote,
+    },
+    /// List the known files.
+    Files,
+    /// Accept a file that another user has offered.
+    AcceptFile {
+        /// The file's number. `None` means the last one.
+        number: Option<u32>,
+        /// The directory or the new file to write to. `None` means the current directory.
+        path: Option<PathBuf>,
+    },
+    /// Stop the transfer of a file, or withdraw an offer.
+    CancelFile {
+        /// The file's number.
+        number: u32,
+    },
+    /// Write the messages of a conversation to a file.
+    Export {
+        /// The conversation. `None` means the current one.
+        chat: Option<Chat>,
+        /// The file's format.
+        format: ExportFormat,
+        /// The file, which must not exist yet.
+        path: PathBuf,
+    },
+    /// Show earlier messages.
+    History {
+        /// The conversations to search: the first one with stored messages counts. Empty means the current group.
+        chats: Vec<Chat>,
+        /// The largest number of messages.
+        last: usize,
+        /// The part of the history.
+        part: HistoryPart,
+    },
+    /// Search all conversations.
+    Find {
+        /// The words that a message must contain, [folded](crate::fold).
+        words: Vec<String>,
+    },
+    /// Let the others store a group's messages for this node's user while away, or no longer.
+    Keep {
+        /// The group.
+        group: GroupName,
+        /// Whether to store them from now on.
+        is_on: bool,
+    },
+    /// Leave a group.
+    Leave {
+        /// The group. `None` means the current one.
+        group: Option<GroupName>,
+    },
+    /// List users.
+    Users {
+        /// The pattern that names must match. `None` means all users.
+        pattern: Option<Pattern>,
+        /// List only names after this one, because an earlier list was too long.
+        after: Option<UserName>,
+    },
+    /// Delete the user's account at the tracker.
+    DeleteAccount {
+        /// The user's name.
+        name: UserName,
+        /// Whether the user has confirmed it.
+        is_confirmed: bool,
+    },
+    /// Look for a peer at an address.
+    Peer {
+        /// The peer's address.
+        host: HostName,
+    },
+    /// Show the code to compare with another user, or check that user's code.
+    Verify {
+        /// The other user.
+        user: UserName,
+        /// The code that the other user sees.
+        code: Option<String>,
+    },
+    /// Accept a user's new key. Without one, this is the same as [`Command::Verify`].
+    Trust {
+        /// The user, with a mark if that is needed to tell which key is meant.
+        user: UserName,
+        /// The code that the other user sees.
+        code: Option<String>,
+    },
+    /// Say that a user with a marked name is not the known one of that name.
+    TellApart {
+        /// The user.
+        user: UserName,
+        /// The code that this user sees.
+        code: Option<String>,
+    },
+    /// Replace the user's key.
+    NewKey,
+    /// Add another computer of the user.
+    Device(DeviceCommand),
+    /// Look after the user's data or the program. The session only keeps it in its place among the lines.
+    Upkeep(Upkeep),
+    /// Show the statistics of this run.
+    Figures,
+    /// Show the injected faults, after applying a change if there is one.
+    Fault {
+        /// The change.
+        change: Option<FaultChange>,
+    },
+    /// Leave all groups and end.
+    Quit,
+    /// Return help. The front end has already produced the text; the event only keeps the answers in order.
+    Help {
+        /// The command that the help is about.
+        topic: Option<&'static str>,
+        /// The help text.
+        text: String,
+    },
+    /// Report an invalid line. The front end has already produced the error; the event only keeps the answers in
+    /// order.
+    Refuse {
+        /// The error's code.
+        code: ErrorCode,
+        /// The error as a sentence for the user.
+        text: crate::Sentence,
+    },
+    /// The same for a line that may be meant to make another group current. No group is current afterwards.
+    RefuseJoin {
+        /// The error's code.
+        code: ErrorCode,
+        /// The error as a sentence for the user.
+        text: crate::Sentence,
+    },
+}
+
+/// A step in adding another computer of the user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DeviceCommand {
+    /// Show a new code.
+    Code,
+    /// Give the key to the computer that shows this number.
+    Confirm(u32),
+    /// Withdraw the code.
+    Off,
+}
+
+/// A change of the injected faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultChange {
+    /// Add a rule.
+    Add(FaultRule),
+    /// Remove all rules.
+    Clear,
+}
+
+/// A command about people, or about a message of theirs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PeopleCommand {
+    /// Set the user's display name, or have none.
+    Nick(Option<DisplayName>),
+    /// Block a user, or no longer.
+    Block(UserName, bool),
+    /// Respond to a stored message.
+    Respond {
+        /// The conversation. `None` means any for an id, and otherwise the current one.
+        chat: Option<Chat>,
+        /// The message. `None` means the user's own latest one.
+        message: Option<MessageRef>,
+        /// The response.
+        response: Response,
+    },
+    /// Manage a group. `None` means the current one.
+    Manage(Option<GroupName>, Management),
+    /// Let browsers in, or no longer. The session only keeps it in its place among the lines.
+    Door(DoorRequest),
+}
+
+/// A response to a stored message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Response {
+    /// A reaction, an edit or a withdrawal.
+    Amend(Change),
+    /// An answer in a private conversation.
+    Reply(Bytes),
+    /// An answer in a group.
+    GroupReply {
+        /// The text.
+        text: Bytes,
+        /// Whether the user has named the group. Otherwise a later private message may be meant.
+        names_group: bool,
+    },
+    /// The question how far the message has come.
+    Info,
+}
+
+/// A change of a group itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Management {
+    /// Set its title, or have none.
+    Title(Option<Title>),
+    /// Take a user out, until a new invitation.
+    Remove(UserName),
+    /// Let a user remove others.
+    Admin(UserName),
+    /// Continue it as a secret group of this user, and invite all members but these.
+    Secure(Vec<UserName>),
+    /// Move to the group with which a member continues it. The member matters only if there are several.
+    Follow(Option<UserName>),
+    /// Let browsers ask to join it, or no longer.
+    Visitors(Option<Encryption>),
+    /// Send this user an invitation in private.
+    Invite(UserName),
+}
+
+impl Command {
+    /// Returns the conversation to which the command leads, if it is a join or a switch.
+    pub fn destination(&self) -> Option<Chat> {
+        match self {
+            Command::Join { group, .. } | Command::CreateSecret { group, .. } | Command::Switch { group } => {
+                Some(Chat::Group(*group))
+            }
+            Command::Accept { invitation } => Some(Chat::Group(invitation.group)),
+            Command::Titled(_, command) => command.destination(),
+            Command::TalkTo { user } => Some(Chat::User(*user)),
+            _ => None,
+        }
+    }
+
+    /// Whether the lines after this one are meant for another group than those before it.
+    pub fn changes_group(&self) -> bool {
+        self.destination().is_some() || matches!(self, Command::RefuseJoin { .. })
+    }
+
+    /// Returns the group whose key this command sets. That must wait until a group of the same name is left.
+    pub fn keyed_group(&self) -> Option<GroupName> {
+        match self {
+            Command::CreateSecret { group, .. } => Some(*group),
+            Command::Accept { invitation } => Some(invitation.group),
+            Command::Titled(_, command) => command.keyed_group(),
+            _ => None,
+        }
+    }
+
+    /// Whether the command may lead to another group than the one whose handle it names.
+    pub fn may_mean_namesake(&self) -> bool {
+        match self {
+            Command::Titled(_, command) => command.may_mean_namesake(),
+            _ => matches!(self, Command::CreateSecret { .. } | Command::Accept { .. }),
+        }
+    }
+
+    /// Returns the group of a command that is about the current one unless it names another.
+    pub fn group_mut(&mut self) -> Option<&mut Option<GroupName>> {
+        match self {
+            Command::Send { group, .. }
+            | Command::Reply { group, .. }
+            | Command::Invite { group }
+            | Command::Members { group }
+            | Command::Why { group }
+            | Command::Leave { group }
+            | Command::People(PeopleCommand::Manage(group, _)) => Some(group),
+            _ => None,
+        }
+    }
+
+    /// Returns why the line is refused, if it is.
+    pub fn refusal(&self) -> Option<ErrorCode> {
+        match self {
+            Command::Refuse { code, .. } | Command::RefuseJoin { code, .. } => Some(*code),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! Finds the user's name in messages, for the terminal and the page.
+
+use caseless::Caseless as _;
+use decury::base::id::UserName;
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::is_combining_mark;
+
+use crate::messages::markup::words::{is_latin, is_unspaced};
+use crate::messages::markup::{self, Style};
+use crate::{AlertRules, Alerts, Arrival, DisplayName, Names, Origin, SessionEvent, Text};
+
+/// This node's user, under the names by which others address them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Me {
+    login: Option<UserName>,
+    display: Option<DisplayName>,
+}
+
+impl Me {
+    /// Looks the user's display name up. There is no login name before the node is ready.
+    pub fn new(login: Option<UserName>, names: &Names) -> Me {
+        Me { login, display: login.and_then(|login| names.shown().get(&login)).map(DisplayName::chosen) }
+    }
+
+    /// Whether this is that user.
+    pub fn is(&self, user: UserName) -> bool {
+        self.login == Some(user)
+    }
+
+    /// Whether another user's message names this one.
+    pub fn is_mentioned(&self, from: UserName, text: &Text) -> bool {
+        let mut names =
+            self.login.iter().map(UserName::as_str).chain(self.display.iter().map(DisplayName::as_str));
+        if self.is(from) {
+            return false;
+        }
+        let words = if markup::applies_to(text) { text.safe() } else { text.caption().into() };
+        names.any(|name| mentions(&words, name))
+    }
+}
+
+/// Whether the user wants to hear of a message.
+pub fn is_wanted(rules: &AlertRules, me: &Me, Arrival { chat, message, .. }: &Arrival) -> bool {
+    match rules.of(*chat) {
+        Alerts::Off => false,
+        Alerts::Mentions if chat.group().is_some() => me.is_mentioned(message.from, &message.text),
+        Alerts::Mentions | Alerts::All => !me.is(message.from),
+    }
+}
+
+/// Whether a terminal's bell rings for an event. History comes in batches, for which only the desktop has a summary.
+pub fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
+    let SessionEvent::Message(arrival) = event else { return false };
+    !matches!(arrival.origin, Origin::CaughtUp | Origin::Synced { is_fresh: false })
+        && is_wanted(rules, me, arrival)
+}
+
+/// Whether a text has this name as a word of its own, outside of links.
+///
+/// A letter of another script begins another word. Many languages put no space there.
+fn mentions(text: &str, name: &str) -> bool {
+    // Input methods type wide Latin letters, and some systems store an accent apart from its letter.
+    let folded = |text: &str| match text.is_ascii() {
+        true => text.to_ascii_lowercase(),
+        false => text.nfkc().default_case_fold().collect(),
+    };
+    let name: &str = &folded(name);
+    let Some((first, last)) = name.chars().next().zip(name.chars().next_back()) else { return false };
+    // A single Chinese character is a part of many words.
+    let is_short = name.len() == first.len_utf8() && is_unspaced(first);
+    let has_name = |text: &str| {
+        let text = folded(text);
+        text.match_indices(name).any(|(at, _)| {
+            let (before, after) = (&text[..at], &text[at + name.len()..]);
+            // `ann~7f3a91c2` is another user.
+            let is_marked = after.strip_prefix('~').is_some_and(|mark| mark.starts_with(is_latin));
+            let continues =
+                after.starts_with(is_combining_mark) || is_joined(last, after.chars()) || is_marked;
+            let is_inside = is_short
+                && !before.ends_with('@')
+                && (before.ends_with(is_unspaced) || after.starts_with(is_unspaced));
+            !continues && !is_inside && !is_joined(first, before.chars().rev())
+        })
+    };
+    let is_meant =
+        |part: markup::StyledPart| !part.styles.contains(&Style::Link) && has_name(&text[part.range]);
+    folded(text).contains(name) && markup::parts(text).into_iter().any(is_meant)
+}
+
+/// Whether the neighbours of the character at a name's edge make the name a part of a longer word.
+fn is_joined(edge: char, mut neighbours: impl Iterator<Item = char>) -> bool {
+    let is_latin_name = edge.is_ascii() || is_latin(edge);
+    let continues = |c: char| {
+        c.is_alphanumeric() && !is_unspaced(c) && !is_unspaced(edge) && is_latin(c) == is_latin_name
+    };
+    match neighbours.next() {
+        Some('-') => neighbours.next().is_some_and(continues),
+        next => next.is_some_and(|c| c == '_' || continues(c)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_counts_only_as_a_whole_word() {
+        for text in ["ann", "Ann, are you there?", "ask @ann!", "anna and ann", "_ann_", "ann- look", "Ann's"]
+        {
+            assert!(mentions(text, "ann"), "{text}");
+        }
+        for text in
+            ["", "anna", "joann", "ann_2", "mary-ann", "\u{e4}ann", "ann~7f3a91c2", "http://a.org/ann"]
+        {
+            assert!(!mentions(text, "ann"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_name_is_found_in_all_scripts() {
+        for text in ["annさん、元気?", "你好ann你在吗", "ann님", "สวัสดีannครับ", "תודה ל-ann", "وann", "ＡＮＮ"]
+        {
+            assert!(mentions(text, "ann"), "{text}");
+        }
+        for text in ["a\u{308}ann", "ann\u{303}", "ann\u{332}", "année", "ｊｏａｎｎ"] {
+            assert!(!mentions(text, "ann"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_display_name_is_a_mention_in_any_script() {
+        for (name, text, is_mention) in [
+            ("José", "José, dinner", true),
+            ("José", "JOSE\u{301}!", true),
+            ("José", "u1, dinner", true),
+            ("José", "Josée", false),
+            ("李明", "@李明", true),
+            ("李明", "请李明来", true),
+            ("明", "明天见", false),
+            ("明", "@明你好", true),
+            ("Mary Ann", "ask mary ann", true),
+            ("Mary Ann", "Mary Anne", false),
+            ("Ян", "ян, привет", true),
+            ("Ян", "январь", false),
+            ("Νίκος", "ΝΊΚΟΣ", true),
+        ] {
+            let me = Me { login: "u1".parse().ok(), display: name.parse().ok() };
+            assert_eq!(
+                me.is_mentioned("bob".parse().unwrap(), &Text::plain(text.into())),
+                is_mention,
+                "{text}"
+            );
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! What a session exchanges with its front ends and its store.
+
+pub(crate) mod answer;
+pub(crate) mod api;
+pub(crate) mod command;
+pub(crate) mod front_end;
+pub mod mentions;
+pub mod row_query;
+#[doc(hidden)]
+pub mod sample;
+pub(crate) mod store_task;

@@ -1,0 +1,95 @@
+//! What the timeline asks the store, and the answer.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{MessageId, UserName};
+
+use super::mentions::Me;
+use crate::base::chat::Chat;
+use crate::messages::rows::{Placement, Position, Quote, Receipt, SystemLine};
+use crate::records::journal_record::HistoryEntry;
+
+/// A stored item.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Row {
+    /// A message.
+    Message(Box<MessageRow>),
+    /// Something that has happened in the conversation.
+    Line {
+        /// Its number in the store.
+        number: i64,
+        /// When it happened, in microseconds since 1970.
+        at: Option<u64>,
+        /// What happened.
+        line: SystemLine,
+    },
+}
+
+/// A stored message, with what screens show beside it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MessageRow {
+    /// The message.
+    pub entry: HistoryEntry,
+    /// How it has come into the conversation.
+    pub placement: Placement,
+    /// Empty unless the message is the user's. In a group, the user's own entry shows that receipts were kept.
+    pub receipts: BTreeMap<UserName, Receipt>,
+}
+
+/// The rows at a position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rows {
+    /// The rows in the order of reading.
+    pub rows: Vec<Row>,
+    /// Whether no row comes before them.
+    pub has_start: bool,
+    /// Whether no row comes after them.
+    pub has_end: bool,
+    /// The conversation's message that has arrived last.
+    pub latest: Option<MessageId>,
+}
+
+impl Rows {
+    /// The rows of an empty conversation.
+    pub const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
+
+    /// Returns the ids of the messages.
+    pub fn ids(&self) -> impl DoubleEndedIterator<Item = MessageId> {
+        self.rows.iter().filter_map(|row| if let Row::Message(row) = row { Some(row.entry.id) } else { None })
+    }
+}
+
+/// A request for all that has changed on the screens.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RowQuery {
+    /// The positions whose rows to read.
+    pub positions: Vec<Position>,
+    /// The conversations whose unread messages to count. `None` means all.
+    pub counted: Option<Vec<Chat>>,
+    /// The user, for finding mentions.
+    pub me: Me,
+    /// The users whose messages are left out.
+    pub hidden: Vec<UserName>,
+}
+
+/// The answer to a [`RowQuery`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RowAnswer {
+    /// The rows at each position.
+    pub windows: BTreeMap<Position, Rows>,
+    /// The messages behind each conversation's read mark, in the order of their arrival.
+    pub unread: BTreeMap<Chat, Vec<UnreadMessage>>,
+    /// The last message of each conversation, and its time of writing.
+    pub latest: BTreeMap<Chat, (Quote, u64)>,
+}
+
+/// A message that the user has not read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UnreadMessage {
+    /// Its id.
+    pub id: MessageId,
+    /// Its place among the unread messages on a screen. A late message stands above those that have arrived before it.
+    pub rank: usize,
+    /// Whether it names the user.
+    pub is_mention: bool,
+}
