@@ -45,7 +45,8 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn is_poor(&self) -> bool {
-        self.probation > 0
+        // Without a handshake, an older peer is not known as one. It numbers no rounds, so its probation would never end.
+        self.probation > 0 && self.newest.is_some()
     }
 
     pub(super) fn is_late(&self) -> bool {
