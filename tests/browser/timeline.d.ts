@@ -213,6 +213,10 @@ kind: string,
  */
 text: string,
 /**
+ * How serious it is.
+ */
+severity: Severity,
+/**
  * The group concerned.
  */
 chat: Chat | null,
@@ -245,6 +249,7 @@ label: string,
  * The line that does it. If that ends with a space, the user must complete it.
  */
 command: string, };
+export type Severity = "quiet" | "plain" | "warning";
 export type Item = {
 /**
  * Unique in its conversation.

@@ -16,6 +16,9 @@ mod sentence;
 pub mod session;
 pub mod timeline;
 
+#[doc(hidden)]
+pub use decury_macros::captures;
+
 pub use base::chat::Chat;
 pub use base::error_code::ErrorCode;
 pub use base::fault_rule::{BadFaultRule, FaultRule, FaultSource};
@@ -46,14 +49,14 @@ pub use notice::key_notice::{Claim, KeyNotice};
 pub use notice::membership_notice::MembershipNotice;
 pub use notice::people_notice::PeopleNotice;
 pub use notice::upkeep::{BACKUP_MAX, PassPhrase, Upkeep, UpkeepNotice};
-pub use notice::{Notice, NoticeChoice};
+pub use notice::{Lifetime, Notice, NoticeChoice, Severity};
 pub use people::name_pattern::{BadPattern, Pattern};
 pub use people::person::{Names, Person};
 pub use people::screen_names::ScreenNames;
 pub use records::arrival::Arrival;
 pub use records::journal_record::{HistoryPart, JournalRecord, Restored};
 pub use records::review::Review;
-pub use sentence::Sentence;
+pub use sentence::{Argument, Naming, Sentence};
 pub use session::api::{DoorRequest, Encryption, GroupSummary, MemberSummary, SessionEvent, UserSummary};
 pub use session::command::{
     Command, DeviceCommand, FaultChange, InputLine, Management, PeopleCommand, Response,

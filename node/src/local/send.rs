@@ -43,7 +43,7 @@ pub(super) fn run(
     // The parser drops this line break, and so keeps the text's own.
     let message = text.map(|text| input::as_text(&format!("{text}\n"), Some(chat)));
     if let Some(Command::Refuse { text, .. }) = message {
-        return Err(Stop::Refused(text.into()));
+        return Err(Stop::Refused(text.to_string()));
     }
     let deadline = Instant::now() + wait;
     let mut posting = Posting::default();
@@ -132,18 +132,18 @@ impl Posting {
             SessionEvent::Info { id, members, .. } if members.iter().any(has_it) => self.confirm(id),
             SessionEvent::File { re, file } => self.handle_file(re, &file),
             SessionEvent::Error { re: Some(_), code: ErrorCode::NotAMember, text, .. } => {
-                let Chat::Group(group) = chat else { return Err(Stop::Refused(text.into())) };
+                let Chat::Group(group) = chat else { return Err(Stop::Refused(text.to_string())) };
                 let scene = connection.scene()?;
                 return Err(Stop::Refused(connection.surroundings.outside(group, &scene)));
             }
             SessionEvent::Error { re: Some(_), code: ErrorCode::NoSuchUser, text, .. } => {
-                return Err(Stop::Refused(text.into()));
+                return Err(Stop::Refused(text.to_string()));
             }
             // A message to a group that the node's end interrupts stays in the store.
             SessionEvent::Error { code: ErrorCode::Abandoned, .. } if chat.group().is_some() => {}
             // A message with an id stays in the outbox.
             SessionEvent::Error { re: Some(_), id: None, text, .. } => {
-                return Err(Stop::Refused(text.into()));
+                return Err(Stop::Refused(text.to_string()));
             }
             _ => {}
         }

@@ -149,7 +149,7 @@ impl Tail<'_, '_> {
                 Arrival::Event(_, event) if event.re() == Some(line) => match *event {
                     SessionEvent::History { messages, .. } => return Ok(messages),
                     SessionEvent::Error { code: ErrorCode::NoSuchGroup, .. } => return Ok(Vec::new()),
-                    SessionEvent::Error { text, .. } => return Err(Stop::Refused(text.into())),
+                    SessionEvent::Error { text, .. } => return Err(Stop::Refused(text.to_string())),
                     _ => {}
                 },
                 arrival => self.note(arrival),

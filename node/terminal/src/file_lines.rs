@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
-use decury_model::{Chat, FileReport, FileState, Names, size};
+use decury_model::{Argument, Chat, FileReport, FileState, Names, Sentence, sentence, size};
 
 /// Interval between two lines about the progress of one transfer, in microseconds.
 const LINE_EVERY: u64 = 5_000_000;
@@ -14,63 +14,65 @@ pub(super) struct FileLines(BTreeMap<(u32, Option<UserName>), u64>);
 
 impl FileLines {
     /// Returns the line about a file at this time, if there is anything new to say. `me` is this node's user.
-    pub(super) fn line(
-        &mut self,
-        at: u64,
-        me: Option<UserName>,
-        names: &Names,
-        file: &FileReport,
-    ) -> Option<String> {
+    pub(super) fn line(&mut self, at: u64, me: Option<UserName>, file: &FileReport) -> Option<Sentence> {
         let FileReport { number, from, offer, by, .. } = file;
         let (name, is_mine) = (&offer.name, me.is_some_and(|me| file.is_sent_by(me)));
         let transfer = (*number, *by);
-        let (from, by) = (names.of(*from), by.map(|by| names.of(by)));
-        let line = match (file.state, &by) {
+        let line = match (file.state, by) {
             (FileState::Running, None) if file.lacks_source => {
                 self.0.insert(transfer, at);
-                return Some(format!("{name}: {}; it continues by itself", waiting_for(&from)));
+                return Some(sentence!("{name}: {why}; it continues by itself", why = waiting_for(from)));
             }
             (FileState::Running, _) => {
                 let last = self.0.insert(transfer, at);
                 if last.is_none() && by.is_none() {
-                    return Some(format!("getting {name} from {from} (!cancel {number} stops it)"));
+                    return Some(sentence!("getting {name} from {from} (!cancel {number} stops it)"));
                 }
                 if let Some(last) = last.filter(|last| at < *last + LINE_EVERY) {
                     self.0.insert(transfer, last);
                     return None;
                 }
-                let who = by.map_or(String::new(), |by| format!(" for {by}"));
-                return Some(format!(
-                    "{name}{who}: {}",
-                    progress(file.done, file.offer.bytes, file.bytes_per_s)
+                let who = by.map_or(Sentence::default(), |by| sentence!(" for {by}"));
+                return Some(sentence!(
+                    "{name}{who}: {progress}",
+                    progress = progress(file.done, file.offer.bytes, file.bytes_per_s)
                 ));
             }
             (FileState::Offered, _) if is_mine => {
                 // A group and a user may have the same name.
                 let to = match file.to {
-                    Chat::Group(group) => format!("#{group}"),
-                    Chat::User(user) => names.of(user),
+                    Chat::Group(group) => sentence!("{group}"),
+                    Chat::User(user) => sentence!("{user}"),
                 };
-                format!("{name} can be fetched by {to} while this node runs (!cancel {number} withdraws it)")
+                sentence!(
+                    "{name} can be fetched by {to} while this node runs (!cancel {number} withdraws it)"
+                )
             }
-            (FileState::Offered, _) => format!("to get {name} from {from}, type !accept {number}"),
-            (FileState::Complete, Some(by)) => format!("{by} has {name}"),
+            (FileState::Offered, _) => {
+                sentence!("to get {name} from {from}, type !accept {number}")
+            }
+            (FileState::Complete, Some(by)) => sentence!("{by} has {name}"),
             (FileState::Complete, None) => {
                 let path = file.path.as_ref().map(|path| path.display().to_string());
-                format!("{name} is here: {}", path.unwrap_or_default())
+                sentence!("{name} is here: {path}", path = path.unwrap_or_default())
             }
             (FileState::Cancelled, _) if is_mine || file.is_forgotten => {
-                format!("{name} is no longer offered")
+                sentence!("{name} is no longer offered")
             }
             (FileState::Cancelled, _) if file.done == offer.bytes => {
-                format!("the others no longer get {name} from you; a copy that you have saved stays")
+                sentence!("the others no longer get {name} from you; a copy that you have saved stays")
             }
             (FileState::Failed, _) if is_mine => {
-                format!("{name} is no longer offered: {}", file.why.as_deref().unwrap_or("unknown reason"))
+                sentence!(
+                    "{name} is no longer offered: {why}",
+                    why = file.why.as_deref().unwrap_or("unknown reason")
+                )
             }
-            (FileState::Cancelled, _) => format!("{name} is cancelled; !accept {number} starts again"),
+            (FileState::Cancelled, _) => {
+                sentence!("{name} is cancelled; !accept {number} starts again")
+            }
             (FileState::Failed, _) => {
-                format!("cannot get {name}: {}", file.why.as_deref().unwrap_or("unknown reason"))
+                sentence!("cannot get {name}: {why}", why = file.why.as_deref().unwrap_or("unknown reason"))
             }
         };
         self.0.remove(&transfer);
@@ -87,7 +89,7 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
         let from = if me == Some(file.from) { "you".to_owned() } else { names.of(file.from) };
         let state = match (file.state, &file.path) {
             (FileState::Offered, _) => "offered".to_owned(),
-            (FileState::Running, _) if file.lacks_source => waiting_for(&from),
+            (FileState::Running, _) if file.lacks_source => waiting_for(&from).to_string(),
             (FileState::Running, _) => progress(file.done, file.offer.bytes, file.bytes_per_s),
             (FileState::Complete, Some(path)) => path.display().to_string(),
             (FileState::Complete, None) => "complete".to_owned(),
@@ -100,8 +102,8 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
 }
 
 /// Says why a download does not move.
-pub(super) fn waiting_for(author: &str) -> String {
-    format!("waiting for {author}, since no one in reach has it")
+pub(super) fn waiting_for(author: &impl Argument) -> Sentence {
+    sentence!("waiting for {author}, since no one in reach has it")
 }
 
 /// Formats how far a file has come, as in `45 % (12.3 MB/s, 3 s left)`.
@@ -135,7 +137,7 @@ mod tests {
         let offer = FileOffer { name: "a.pdf".to_owned(), bytes: 100_000_000, hash: FileHash([0; 32]) };
         let mut file = FileReport::new(3, bob, Chat::User(me), offer);
         let mut lines = FileLines::default();
-        let mut line = |at, file: &FileReport| lines.line(at, Some(me), &Names::default(), file);
+        let mut line = |at, file: &FileReport| lines.line(at, Some(me), file).map(|it| it.to_string());
         assert_eq!(line(0, &file).unwrap(), "to get a.pdf from bob, type !accept 3");
         (file.state, file.done, file.bytes_per_s) = (FileState::Running, 45_000_000, Some(5_000_000));
         assert_eq!(line(0, &file).unwrap(), "getting a.pdf from bob (!cancel 3 stops it)");
@@ -161,7 +163,7 @@ mod tests {
                 modified_us: Some(1),
                 ..FileReport::new(1, me, to, offer.clone())
             };
-            let line = FileLines::default().line(0, Some(me), &Names::default(), &file).unwrap();
+            let line = FileLines::default().line(0, Some(me), &file).unwrap().to_string();
             assert!(line.contains(named), "{line}");
         }
     }

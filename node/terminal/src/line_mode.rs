@@ -17,7 +17,7 @@ use unicode_bidi::Direction;
 use super::colour;
 use super::model::{Model, SharedModel};
 pub use super::status_lines::LineSettings;
-use super::status_lines::{StatusLines, marks, place};
+use super::status_lines::{StatusLines, is_about_presence, marks, place};
 
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]
@@ -40,7 +40,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
     }
 
     fn place(&self, chat: Chat) -> String {
-        self.model.read(|model| place(model, chat))
+        self.model.read(|model| place(chat).worded(model.names()))
     }
 
     /// Formats the sender's name before a message.
@@ -165,7 +165,11 @@ impl<M: Write, T: Write> LineMode<M, T> {
 impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
     fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
         let (summary, words) = self.model.update(|model| self.lines.apply(model, at, event));
-        summary.iter().chain(&words).try_for_each(|line| self.write_status(line))?;
+        for sentence in summary.iter().chain(&words) {
+            let line = self.model.read(|model| sentence.worded(model.names()));
+            let dims = self.lines.settings.dims && is_about_presence(event);
+            self.write_status(&if dims { colour::dimmed(&line) } else { line })?;
+        }
         let message = self.message(at, event);
         match event {
             SessionEvent::Sent { re: None, id, .. } => _ = self.typed_elsewhere.insert(*id),

@@ -4,7 +4,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{HeldMessage, OrderState, Reached, Spread, VectorClock};
 use decury_model::messages::rows::Receipt;
 use decury_model::timeline::lines;
-use decury_model::{FaultRule, GroupSummary, MemberSummary};
+use decury_model::{FaultRule, GroupSummary, MemberSummary, Sentence, sentence};
 
 use super::model::Model;
 
@@ -63,16 +63,16 @@ pub(super) fn held_listed(
     waiting: &[HeldMessage],
     state: &OrderState,
     model: &Model,
-) -> String {
+) -> Sentence {
     if waiting.is_empty() {
-        return format!("no messages are waiting in #{group}");
+        return sentence!("no messages are waiting in {group}");
     }
     let mut listed = Vec::new();
     for run in waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)) {
-        listed.push(lines::held(run, model.names()));
-        listed.extend(numbers(&run[0], state, model));
+        listed.push(lines::held(run));
+        listed.extend(numbers(&run[0], state, model).map(Sentence::from));
     }
-    listed.join("\n")
+    Sentence::list(listed, "\n")
 }
 
 /// Formats the priority or the vector clock by which a message waits. One that is not in the queue yet has neither.

@@ -9,7 +9,7 @@ use decury::base::recent::Recent;
 use decury::order::Order;
 use decury_model::input::naming;
 use decury_model::session::mentions::Me;
-use decury_model::{Arrival, Chat, Names, Notice, Restored, SessionEvent};
+use decury_model::{Arrival, Chat, Names, Naming as _, Notice, Restored, SessionEvent};
 
 /// The number of remembered names of each kind.
 const NAMES_MAX: usize = 4_096;
@@ -149,7 +149,7 @@ impl Model {
 
     /// Returns a user's name as people read it.
     pub fn name(&self, user: UserName) -> String {
-        self.names.shown().get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
+        self.names.person_in_full(user)
     }
 
     /// Returns a user's display name, or else the login name. No two users have the same one.

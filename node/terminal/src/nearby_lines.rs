@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::GroupSummary;
+use decury_model::{GroupSummary, Sentence, sentence};
 
 use super::model::Model;
 
@@ -21,24 +21,25 @@ impl NearbyLines {
         model: &Model,
         users: &[UserName],
         groups: &[GroupSummary],
-    ) -> Option<String> {
+    ) -> Option<Sentence> {
         let now = (users.iter().copied().collect(), groups.iter().map(|group| group.name).collect());
         let before = self.0.replace(now);
         if before.is_none() && users.is_empty() {
-            return Some(NO_ONE_NEARBY.to_owned());
+            return Some(NO_ONE_NEARBY.into());
         }
         let (had_users, had_groups) = before.unwrap_or_default();
         let is_member = |user: &UserName| model.groups().any(|(_, group)| group.members.contains(user));
         let users = users.iter().filter(|user| !had_users.contains(user) && !is_member(user));
-        let users: Vec<String> = users.map(|user| model.short_name(*user)).collect();
+        let users = Vec::from_iter(users);
         let is_joined = |name| model.group(name).is_some() || model.current() == Some(name);
         let groups =
             groups.iter().filter(|group| !had_groups.contains(&group.name) && !is_joined(group.name));
         let groups = groups.map(|GroupSummary { name, members, .. }| {
-            format!("open group nearby: #{name} ({members} here); !j {name} joins it")
+            sentence!("open group nearby: {name} ({members} here); !j {name:#} joins it")
         });
-        let users = (!users.is_empty()).then(|| format!("nearby: {}", users.join(", ")));
-        users.into_iter().chain(groups).reduce(|lines, line| format!("{lines}\n{line}"))
+        let users =
+            (!users.is_empty()).then(|| sentence!("nearby: {users}", users = Sentence::list(users, ", ")));
+        users.into_iter().chain(groups).reduce(|lines, line| sentence!("{lines}\n{line}"))
     }
 }
 
@@ -53,11 +54,11 @@ mod tests {
         let (mut lines, model) = (NearbyLines::default(), Model::default());
         let [bob, cid] = ["bob", "cid"].map(|name| name.parse().unwrap());
         let camp = |members| [GroupSummary::open("camp".parse().unwrap(), Order::Causal, members)];
-        assert!(lines.line(&model, &[], &[]).unwrap().starts_with("no one else is in sight yet"));
+        assert!(lines.line(&model, &[], &[]).unwrap().to_string().starts_with("no one else is in sight yet"));
         let both = "nearby: bob\nopen group nearby: #camp (1 here); !j camp joins it";
-        assert_eq!(lines.line(&model, &[bob], &camp(1)).unwrap(), both);
-        assert_eq!(lines.line(&model, &[bob, cid], &camp(2)).unwrap(), "nearby: cid");
+        assert_eq!(lines.line(&model, &[bob], &camp(1)).unwrap().to_string(), both);
+        assert_eq!(lines.line(&model, &[bob, cid], &camp(2)).unwrap().to_string(), "nearby: cid");
         assert_eq!(lines.line(&model, &[], &[]), None);
-        assert_eq!(lines.line(&model, &[bob], &camp(1)).unwrap(), both);
+        assert_eq!(lines.line(&model, &[bob], &camp(1)).unwrap().to_string(), both);
     }
 }

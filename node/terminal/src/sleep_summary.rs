@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
-use decury_model::{Notice, SessionEvent};
+use decury_model::{Notice, Sentence, SessionEvent, sentence};
 
 use super::model::Model;
 
@@ -49,31 +49,30 @@ impl AbsenceSummary {
     }
 
     /// Returns the summary, based on the groups as they are now, or nothing if the pause had no consequence.
-    pub(super) fn summary(&self, model: &Model) -> Option<String> {
+    pub(super) fn summary(&self, model: &Model) -> Option<Sentence> {
         if !self.has_effect {
             return None;
         }
-        let mut text = Notice::Away { slept: self.slept }.to_string();
+        let mut clauses = vec![Notice::Away { slept: self.slept }.sentence()];
         let now = members(model);
         let mut together = BTreeSet::new();
-        let mut changes = String::new();
         for (group, before) in &self.before {
             let Some(now) = now.get(group) else { continue };
-            together.extend(before.intersection(now));
-            for (names, what) in [(before - now, "missing from"), (now - before, "joined")] {
-                if !names.is_empty() {
-                    changes += &format!("; {} {what} #{group}", listed(model, &names));
+            together.extend(before.intersection(now).copied());
+            for (users, what) in [(before - now, "missing from"), (now - before, "joined")] {
+                if !users.is_empty() {
+                    let users = Sentence::list(users, ", ");
+                    clauses.push(sentence!("{users} {what} {group}"));
                 }
             }
         }
         if !together.is_empty() {
-            text += &format!("; reconnected with {}", listed(model, &together));
+            clauses.insert(1, sentence!("reconnected with {users}", users = Sentence::list(together, ", ")));
         }
-        text += &changes;
         if self.lacks_tracker {
-            text += "; the tracker does not answer";
+            clauses.push("the tracker does not answer".into());
         }
-        Some(text)
+        Some(Sentence::list(clauses, "; "))
     }
 }
 
@@ -82,8 +81,4 @@ fn members(model: &Model) -> BTreeMap<GroupName, BTreeSet<UserName>> {
     let others =
         |members: &[UserName]| members.iter().copied().filter(|name| model.me() != Some(*name)).collect();
     model.groups().map(|(name, group)| (name, others(&group.members))).collect()
-}
-
-fn listed(model: &Model, names: &BTreeSet<UserName>) -> String {
-    names.iter().map(|user| model.short_name(*user)).collect::<Vec<_>>().join(", ")
 }

@@ -6,20 +6,21 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, Reached};
 use decury_model::base::qr_code;
 use decury_model::groups::roster::AwayMember;
+use decury_model::messages::rows::GroupChange;
 use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
     AlertRules, Arrival, Chat, HostName, Invitation, MemberSummary, MembershipNotice, Notice, Origin,
-    Program, SessionEvent, UserSummary,
+    Program, Sentence, SessionEvent, UserSummary, sentence,
 };
 use decury_tracker::protocol::figures::Figures;
 
+use super::figures;
 use super::file_lines::{self, FileLines};
 use super::lists::{faults_listed, groups_listed, held_listed, members_listed, spread_listed};
 use super::model::Model;
 use super::nearby_lines::NearbyLines;
 use super::sleep_summary::AbsenceSummary;
-use super::{colour, figures};
 
 /// The settings of a front end for people.
 #[derive(Clone, Debug)]
@@ -79,7 +80,7 @@ impl StatusLines {
         model: &mut Model,
         at: u64,
         event: &SessionEvent,
-    ) -> (Option<String>, Option<String>) {
+    ) -> (Option<Sentence>, Option<Sentence>) {
         if self.absence.is_none() {
             self.absence = AbsenceSummary::begin(event, model);
         }
@@ -115,8 +116,7 @@ impl StatusLines {
                 | SessionEvent::Bye { .. }
         );
         let summary = self.absence.take_if(|_| is_awake).and_then(|it| it.summary(model));
-        let dims = self.settings.dims && is_about_presence(event);
-        (summary, self.words(model, at, event).map(|words| if dims { colour::dimmed(&words) } else { words }))
+        (summary, self.words(model, at, event))
     }
 
     /// Whether an event, which is not applied yet, shows that members have followed a group to its new key.
@@ -158,14 +158,16 @@ impl StatusLines {
     }
 
     /// Formats an event that is not a message.
-    fn words(&mut self, model: &Model, at: u64, event: &SessionEvent) -> Option<String> {
+    fn words(&mut self, model: &Model, at: u64, event: &SessionEvent) -> Option<Sentence> {
         Some(match event {
             SessionEvent::Ready { user, udp, tracker, .. } => match tracker {
-                Some(tracker) => format!("you are {user}, at {udp}, signed in at {tracker}"),
-                None => format!("you are {user}, at {udp}; {}", self.without_tracker()),
+                Some(tracker) => {
+                    sentence!("you are {user}, at {udp}, signed in at {tracker}")
+                }
+                None => sentence!("you are {user}, at {udp}; {advice}", advice = self.without_tracker()),
             },
             SessionEvent::Current { group: Some(group), .. } if here(model, *group) == 0 => {
-                format!("joining #{group}; what you type is sent when you are in")
+                sentence!("joining {group}; what you type is sent when you are in")
             }
             SessionEvent::Current { group: Some(group), .. } => talking_to(model, *group),
             SessionEvent::Joined { group, current, is_open, .. } => joined(model, *group, *current, *is_open),
@@ -176,48 +178,50 @@ impl StatusLines {
             SessionEvent::Left { re: None, group }
                 if !model.me().is_some_and(|me| self.leaving.contains(&(*group, me))) =>
             {
-                format!("you are no longer connected to #{group}")
+                sentence!("you are no longer connected to {group}")
             }
-            SessionEvent::Left { group, .. } => format!("you have left #{group}"),
+            SessionEvent::Left { group, .. } => sentence!("you have left {group}"),
             SessionEvent::Current { group: None, .. } => {
-                "no current group; use !j GROUP to join one, or !w GROUP to switch".to_owned()
+                "no current group; use !j GROUP to join one, or !w GROUP to switch".into()
             }
-            SessionEvent::Files { files, .. } => file_lines::listed(model.me(), model.names(), files),
-            SessionEvent::Groups { groups, .. } => groups_listed(groups),
-            SessionEvent::Users { users, more_after, .. } => self.users(model, users, *more_after),
-            SessionEvent::Members { group, members, away, .. } => self.members(model, *group, members, away),
+            SessionEvent::Files { files, .. } => file_lines::listed(model.me(), model.names(), files).into(),
+            SessionEvent::Groups { groups, .. } => groups_listed(groups).into(),
+            SessionEvent::Users { users, more_after, .. } => self.users(model, users, *more_after).into(),
+            SessionEvent::Members { group, members, away, .. } => {
+                self.members(model, *group, members, away).into()
+            }
             SessionEvent::Held { group, waiting, state, .. } => held_listed(*group, waiting, state, model),
-            SessionEvent::Info { members, .. } => spread_listed(members, model),
+            SessionEvent::Info { members, .. } => spread_listed(members, model).into(),
             SessionEvent::Invite { group, text, .. } => {
-                self.with_code(text, format!("{}\n{text}", self.invitation(*group, text)))
+                self.with_code(text, sentence!("{words}\n{text}", words = self.invitation(*group, text)))
             }
             SessionEvent::History { re: Some(_), chat, messages } if messages.is_empty() => {
-                format!("{}: no earlier messages", place(model, *chat))
+                sentence!("{place}: no earlier messages", place = place(*chat))
             }
             SessionEvent::Found { messages, .. } if messages.is_empty() => {
-                "no stored message contains that".to_owned()
+                "no stored message contains that".into()
             }
             SessionEvent::Figures { figures, traffic, .. } => {
-                format!("{}\n{}", figures::table(figures), figures::traffic(*traffic))
+                format!("{}\n{}", figures::table(figures), figures::traffic(*traffic)).into()
             }
-            SessionEvent::Faults { rules, .. } => faults_listed(rules),
-            SessionEvent::Help { text, .. } => text.clone(),
+            SessionEvent::Faults { rules, .. } => faults_listed(rules).into(),
+            SessionEvent::Help { text, .. } => text.as_str().into(),
             SessionEvent::Notice { notice, .. } => notice_line(notice, model)?,
             // An error names the input line, unless a user has just typed that.
             SessionEvent::Error { re: Some(re), text, .. } if !self.settings.interactive => {
-                format!("line {re}: {text}")
+                sentence!("line {re}: {text}")
             }
-            SessionEvent::Error { text, .. } => text.to_string(),
+            SessionEvent::Error { text, .. } => text.clone(),
             SessionEvent::Bye { figures, why } => {
-                model.me().map(|_| self.farewell(figures, why.as_deref()))?
+                model.me().map(|_| self.farewell(figures, why.as_deref()))?.into()
             }
             // A refusal ends the program, which reports it itself.
             SessionEvent::Refused { .. } => return None,
             SessionEvent::Stored { to, text, carrier: None, .. } => {
-                format!("{} is away, and will receive {} when back", model.short_name(*to), text.excerpt())
+                sentence!("{to} is away, and will receive {text} when back", text = text.excerpt())
             }
             SessionEvent::Receipt { by, late: Some(text), .. } => {
-                format!("{} has received {}", model.short_name(*by), text.excerpt())
+                sentence!("{by} has received {text}", text = text.excerpt())
             }
             SessionEvent::Sent { .. }
             | SessionEvent::Progress { .. }
@@ -225,20 +229,22 @@ impl StatusLines {
             | SessionEvent::Stored { .. }
             | SessionEvent::Receipt { late: None, .. } => return None,
             SessionEvent::Talking { user, .. } => {
-                format!("you are talking to {} in private - !help", model.name(*user))
+                sentence!("you are talking to {user} in private - !help", user = Sentence::in_full(*user))
             }
             SessionEvent::Titled { group, from: None, title: Some(title) } => {
-                format!("the title of #{group} is: {title}")
+                sentence!("the title of {group} is: {title}")
             }
             SessionEvent::Titled { group, from: Some(from), title: Some(title) } => {
-                format!("{} has set the title of #{group}: {title}", model.name(*from))
+                sentence!("{from} has set the title of {group}: {title}", from = Sentence::in_full(*from))
             }
-            SessionEvent::Titled { group, title: None, .. } => format!("#{group} has no title"),
+            SessionEvent::Titled { group, title: None, .. } => sentence!("{group} has no title"),
             SessionEvent::Entrance { group: Some(group), url: None, .. } => {
-                format!("no one new can ask to join #{group} from a browser; !deny NAME sends a visitor away")
+                sentence!(
+                    "no one new can ask to join {group} from a browser; !deny NAME sends a visitor away"
+                )
             }
             SessionEvent::Entrance { group: None, url: None, .. } => {
-                "the link to your page no longer works".to_owned()
+                "the link to your page no longer works".into()
             }
             SessionEvent::Entrance { group, url: Some(url), .. } => {
                 self.with_code(url, entrance(*group, url))
@@ -251,7 +257,7 @@ impl StatusLines {
             | SessionEvent::Named { .. }
             | SessionEvent::Upkeep { .. }
             | SessionEvent::Door { .. } => return None,
-            SessionEvent::File { file, .. } => self.files.line(at, model.me(), model.names(), file)?,
+            SessionEvent::File { file, .. } => self.files.line(at, model.me(), file)?,
             SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups)?,
         })
     }
@@ -264,7 +270,7 @@ impl StatusLines {
         joined: &[UserName],
         left: &[UserName],
         cause: Cause,
-    ) -> Option<String> {
+    ) -> Option<Sentence> {
         let (gone, mut away): (Vec<UserName>, Vec<UserName>) =
             left.iter().partition(|user| self.leaving.remove(&(group, **user)));
         // A restarted node takes the place of the former one in a single view.
@@ -283,14 +289,18 @@ impl StatusLines {
             [(&followed[..], "got the new key of"), (&back, "rejoined"), (&new, "joined"), (&away, went)]
         {
             if !names.is_empty() {
-                let names = names.iter().map(|name| model.name(*name)).collect::<Vec<_>>();
-                parts.push(format!("{} {what} #{group}", listed(&names)));
+                let names = Sentence::list(names.iter().copied().map(Sentence::in_full), ", ");
+                parts.push(sentence!("{names} {what} {group}"));
             }
         }
         if parts.is_empty() {
-            parts.push(format!("#{group} has a new view"));
+            parts.push(sentence!("{group} has a new view"));
         }
-        Some(format!("{} ({} here)", parts.join(", "), here(model, group)))
+        Some(sentence!(
+            "{parts} ({here} here)",
+            parts = Sentence::list(parts, ", "),
+            here = here(model, group)
+        ))
     }
 
     /// Formats a group's members, one per line, and then those who are away.
@@ -338,41 +348,41 @@ impl StatusLines {
     }
 
     /// Says who can use an invitation, and how.
-    pub(super) fn invitation(&self, group: GroupName, text: &str) -> String {
+    pub(super) fn invitation(&self, group: GroupName, text: &str) -> Sentence {
         let who = match text.parse::<Invitation>() {
             Ok(invitation) if invitation.is_local() => {
                 "this node has no address in a network, so only users of this computer"
             }
             _ => "anyone who has this invitation",
         };
-        let program = self.settings.program;
-        format!("{who} can join #{group}, with {program} 'decury:...' or with !j decury:...")
+        let program = self.settings.program.to_string();
+        sentence!("{who} can join {group}, with {program} 'decury:...' or with !j decury:...")
     }
 
     /// At a terminal, puts the QR code of an invitation or an address before the words about it.
-    fn with_code(&self, text: &str, words: String) -> String {
+    fn with_code(&self, text: &str, words: Sentence) -> Sentence {
         match qr_code::draw(text, self.settings.dims).filter(|_| self.settings.interactive) {
             // The code would push a text before it off a small screen.
-            Some(code) => format!("{code}\n{words}"),
+            Some(code) => sentence!("{code}\n{words}"),
             None => words,
         }
     }
 }
 
 /// Returns the line for a notice, unless other lines say the same.
-fn notice_line(notice: &Notice, model: &Model) -> Option<String> {
+fn notice_line(notice: &Notice, model: &Model) -> Option<Sentence> {
     let was_silent = |group, user| model.group(group).is_some_and(|group| group.silent.contains(user));
     match notice {
         // The summary of the pause has already covered this.
         Notice::Settled => None,
         // The next view, or the last one, shows that the member is back.
         Notice::PeerBack { group, user } if !was_silent(*group, user) => None,
-        _ => Some(notice.worded(model.names())),
+        _ => Some(notice.sentence()),
     }
 }
 
 /// Whether an event only reports that members come or go.
-fn is_about_presence(event: &SessionEvent) -> bool {
+pub(super) fn is_about_presence(event: &SessionEvent) -> bool {
     use Notice::{PeerBack, PeerSuspected};
     matches!(
         event,
@@ -381,12 +391,12 @@ fn is_about_presence(event: &SessionEvent) -> bool {
     )
 }
 
-pub(super) fn entrance(group: Option<GroupName>, url: &str) -> String {
+pub(super) fn entrance(group: Option<GroupName>, url: &str) -> Sentence {
     let (what, own) = match group {
         Some(group) => {
-            (format!("to ask to join #{group}"), "this computer can read all that its visitors write")
+            (sentence!("to ask to join {group}"), "this computer can read all that its visitors write")
         }
-        None => ("to talk as you".to_owned(), "whoever has this address acts as you, until !link off"),
+        None => ("to talk as you".into(), "whoever has this address acts as you, until !link off"),
     };
     let network = if url.starts_with("https:") {
         "\nthe connection is encrypted. If the browser warns of the certificate, go on: that stops listeners, but no attacker \
@@ -394,13 +404,13 @@ pub(super) fn entrance(group: Option<GroupName>, url: &str) -> String {
     } else {
         "\nthe connection is not encrypted, so the network can read all members' messages; --https prevents that"
     };
-    format!("scan the code or open this address {what}: {url}\n{own}{network}")
+    sentence!("scan the code or open this address {what}: {url}\n{own}{network}")
 }
 
-pub(super) fn place(model: &Model, chat: Chat) -> String {
+pub(super) fn place(chat: Chat) -> Sentence {
     match chat {
-        Chat::Group(group) => format!("#{group}"),
-        Chat::User(user) => format!("[private with {}]", model.name(user)),
+        Chat::Group(group) => sentence!("{group}"),
+        Chat::User(user) => sentence!("[private with {user}]", user = Sentence::in_full(user)),
     }
 }
 
@@ -422,20 +432,24 @@ pub(super) fn marks(is_earlier: bool, may_be_lacking: bool, is_proven: bool) -> 
     if marks.is_empty() { String::new() } else { format!(" ({})", marks.join(", ")) }
 }
 
-fn talking_to(model: &Model, group: GroupName) -> String {
+fn talking_to(model: &Model, group: GroupName) -> Sentence {
     match model.is_pending(group) {
-        true => format!("what you type waits in #{group} until a member answers - !help"),
-        false => format!("you are talking to #{group} ({} here) - !help", here(model, group)),
+        true => sentence!("what you type waits in {group} until a member answers - !help"),
+        false => {
+            sentence!("you are talking to {group} ({here} here) - !help", here = here(model, group))
+        }
     }
 }
 
 /// Says where the user is, and who can come there.
-fn joined(model: &Model, group: GroupName, is_current: bool, is_open: bool) -> String {
-    let access = lines::access(group, is_open);
+fn joined(model: &Model, group: GroupName, is_current: bool, is_open: bool) -> Sentence {
+    let access = lines::change(group, GroupChange::Entered { is_open });
     match is_current {
-        true => format!("{access}\n{}", talking_to(model, group)),
+        true => Sentence::list([access, talking_to(model, group)], "\n"),
         false if model.is_pending(group) => access,
-        false => format!("{access}\nyou are in #{group} ({} here)", here(model, group)),
+        false => {
+            sentence!("{access}\nyou are in {group} ({here} here)", here = here(model, group))
+        }
     }
 }
 

@@ -158,7 +158,7 @@ fn size(queued: &Queued) -> usize {
     let text = match command {
         Command::Send { text, .. } | Command::Private { text, .. } => text.len(),
         Command::Help { text, .. } => text.len(),
-        Command::Refuse { text, .. } | Command::RefuseJoin { text, .. } => text.len(),
+        Command::Refuse { text, .. } | Command::RefuseJoin { text, .. } => text.to_string().len(),
         _ => 0,
     };
     size_of::<Queued>() + text + queued.source.as_ref().map_or(0, Vec::len)

@@ -12,9 +12,10 @@ use decury_model::messages::markup::{self, Style, StyledPart};
 use decury_model::messages::rows::Key;
 use decury_model::records::journal_record::{FoundMessage, HistoryEntry};
 use decury_model::session::mentions::Me;
-use decury_model::timeline::{Update, lines};
+use decury_model::timeline::Update;
 use decury_model::{
-    Arrival, Change, Chat, DeviceNotice, Notice, NoticeChoice, PeopleNotice, SessionEvent, Text, UpkeepNotice,
+    Arrival, Change, Chat, DeviceNotice, Lifetime, Notice, NoticeChoice, PeopleNotice, Sentence,
+    SessionEvent, Text, UpkeepNotice,
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -60,12 +61,15 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u
             about_message(snapshot, *id, *from, &Text::plain(text.clone()))
         }
         SessionEvent::Notice { notice, .. } => {
-            line = with_choices(line, &notice.buttons(snapshot.names(), &snapshot.screen_names));
-            about_notice(snapshot, event, notice)
+            line = with_choices(line, &notice.choices(&snapshot.screen_names));
+            about_notice(snapshot, notice)
         }
         SessionEvent::Error { text, .. } => {
-            let text = snapshot.screen_names.reword_isolated(text.fact());
-            PageFields::from_iter([("page_text".to_owned(), json!(text))])
+            let shown = |sentence: Sentence| json!(sentence.capitalised().isolated(&snapshot.screen_names));
+            PageFields::from_iter([
+                ("page_text".to_owned(), shown(text.fact())),
+                ("typed_text".to_owned(), shown(text.clone())),
+            ])
         }
         SessionEvent::Help { topic: None, .. } => {
             PageFields::from_iter([("commands".to_owned(), json!(command_table::listed()))])
@@ -126,16 +130,19 @@ pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
     }
 }
 
-fn about_notice(snapshot: &Snapshot, event: &SessionEvent, notice: &Notice) -> PageFields {
+fn about_notice(snapshot: &Snapshot, notice: &Notice) -> PageFields {
     let mut fields = PageFields::new();
     if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
-    let text = notice.for_page(snapshot.names(), &snapshot.screen_names);
+    let text = notice.for_page(&snapshot.screen_names);
     fields.insert("page_text".to_owned(), json!(text));
-    if lines::of(event, snapshot.names()).is_some() || lines::is_in_details(notice) {
-        fields.insert("logged".to_owned(), json!(true));
-    }
+    fields.insert("severity".to_owned(), json!(notice.severity()));
+    match notice.lifetime() {
+        Lifetime::Kept | Lifetime::InDetails => fields.insert("logged".to_owned(), json!(true)),
+        Lifetime::UntilDismissed => fields.insert("stays".to_owned(), json!(true)),
+        Lifetime::Passing | Lifetime::Standing => None,
+    };
     if let Notice::People(PeopleNotice::Knock(.., name) | PeopleNotice::KnockAgain(.., name, _)) = notice {
         fields.insert("display_name".to_owned(), json!(name));
     }

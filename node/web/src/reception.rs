@@ -14,8 +14,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::identity::SecretRng;
-use decury_model::Sentence;
 use decury_model::{DisplayName, ErrorCode, fold};
+use decury_model::{Sentence, sentence};
 use serde::{Deserialize, Serialize};
 
 use super::access::is_same;
@@ -29,7 +29,7 @@ const KNOCKS_MAX: usize = 30;
 /// Time after which a knock is forgotten.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(600);
 
-pub(super) type Refusal = (ErrorCode, String);
+pub(super) type Refusal = (ErrorCode, Sentence);
 
 /// What must survive a restart.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -199,10 +199,11 @@ impl Reception {
         seat: Option<UserName>,
         is_taken: impl Fn(UserName) -> bool,
     ) -> Result<Visitor, Refusal> {
-        let display_name: DisplayName = name.parse().map_err(|bad| (ErrorCode::BadName, format!("{bad}")))?;
+        let display_name: DisplayName =
+            name.parse().map_err(|bad| (ErrorCode::BadName, format!("{bad}").into()))?;
         self.knocks.retain(|at| now.since(*at) < ANSWER_WITHIN);
         if self.waiting.len() >= WAITING_MAX || self.knocks.len() >= KNOCKS_MAX {
-            return Err((ErrorCode::Busy, "too many people have asked to join; try again later".to_owned()));
+            return Err((ErrorCode::Busy, "too many people have asked to join; try again later".into()));
         }
         let login = display_name
             .login()
@@ -211,8 +212,8 @@ impl Reception {
             std::iter::once(login.clone()).chain((2..10_000).map(|number| format!("{login}{number}")));
         let is_free = |name: &UserName| !is_taken(*name) && self.everyone().all(|other| other.name != *name);
         let name = names.filter_map(|name| name.parse().ok()).find(is_free);
-        let name = name
-            .ok_or((ErrorCode::NameTaken, "too many people have this name; choose another one".to_owned()))?;
+        let name =
+            name.ok_or((ErrorCode::NameTaken, "too many people have this name; choose another one".into()))?;
         let visitor = Visitor { name, display_name, group, secret: self.secret() };
         self.knocks.push_back(now);
         self.waiting.push(Waiting { visitor: visitor.clone(), seat, until: now + ANSWER_WITHIN });
@@ -241,11 +242,14 @@ impl Reception {
             [] => {
                 let waiting = self.callers().map(|it| format!("; {} waits", it.display_name));
                 let text = format!("{typed} has not asked to join, and is no visitor of yours");
-                Err((ErrorCode::NoSuchUser, [text].into_iter().chain(waiting).collect()))
+                Err((ErrorCode::NoSuchUser, String::from_iter([text].into_iter().chain(waiting)).into()))
             }
             several => {
                 let logins = joined(several, " or ");
-                Err((ErrorCode::BadCommand, format!("several people are called {typed}; type {logins}")))
+                Err((
+                    ErrorCode::BadCommand,
+                    format!("several people are called {typed}; type {logins}").into(),
+                ))
             }
         }
     }
@@ -270,14 +274,16 @@ impl Reception {
             let logins = joined(&concerned, " and ");
             return Err((
                 ErrorCode::BadCommand,
-                Sentence::advising(format!("{logins} ask for the seat of {name}"), "!deny all but one first")
-                    .into(),
+                Sentence::advising(
+                    sentence!("{logins} ask for the seat of {name}"),
+                    "!deny all but one first",
+                ),
             ));
         };
         let groups = self.register.groups_of(name);
         let Some(place) = self.callers().position(|it| it.name == knocked_as) else {
             let group =
-                *groups.last().ok_or((ErrorCode::NoSuchUser, format!("{name} has not asked to join")))?;
+                *groups.last().ok_or((ErrorCode::NoSuchUser, sentence!("{name} has not asked to join")))?;
             return Ok(Admission { group, name, knocked_as, replaces_browser: false });
         };
         let group = self.waiting[place].visitor.group;
@@ -310,20 +316,18 @@ impl Reception {
         let mut absent = absent.to_vec();
         let (code, fact) = if members.len() + coming >= MEMBERS_MAX {
             absent.retain(|name| own.contains(name));
-            (ErrorCode::GroupFull, format!("#{group} is full (limit: ten members); {name} keeps waiting"))
+            (ErrorCode::GroupFull, sentence!("{group} is full (limit: ten members); {name} keeps waiting"))
         } else if visitors.len() >= VISITORS_MAX {
-            (ErrorCode::Busy, format!("a node has at most {VISITORS_MAX} visitors; {name} keeps waiting"))
+            (ErrorCode::Busy, sentence!("a node has at most {VISITORS_MAX} visitors; {name} keeps waiting"))
         } else {
             return Ok(());
         };
-        let mut text = Sentence::from(fact);
-        if code == ErrorCode::Busy || !own.is_empty() {
-            text = text.with_advice(". !deny NAME sends a visitor away");
-        }
+        let mut advice = "!deny NAME sends a visitor away".to_owned();
         if !absent.is_empty() {
-            text = text.with_advice(&format!(" (not connected: {})", joined(&absent, ", ")));
+            advice += &format!(" (not connected: {})", joined(&absent, ", "));
         }
-        Err((code, text.into()))
+        let can_make_room = code == ErrorCode::Busy || !own.is_empty();
+        Err((code, if can_make_room { Sentence::advising(fact, advice) } else { fact }))
     }
 
     /// Removes the matching people. `matches` learns whether each is admitted, and when its wait ends if not.

@@ -7,7 +7,8 @@ use std::path::Path;
 
 use decury::base::id::GroupName;
 use decury_model::{
-    AccountNotice, Arrival, Chat, Command, ErrorCode, Management, Notice, Origin, PeopleCommand, SessionEvent,
+    AccountNotice, Arrival, Chat, Command, ErrorCode, Management, Notice, Origin, PeopleCommand, Sentence,
+    SessionEvent, sentence,
 };
 
 /// Returns the command if a visitor of these groups may give it, and otherwise its refusal.
@@ -45,9 +46,9 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
     if is_allowed {
         return command;
     }
-    let groups = Vec::from_iter(own.iter().map(GroupName::as_str)).join(", #");
-    let text = format!("a visitor cannot do this; you can talk in #{groups} and with the members");
-    Command::Refuse { code: ErrorCode::NotAllowed, text: text.into() }
+    let groups = Sentence::list(own, ", ");
+    let text = sentence!("a visitor cannot do this; you can talk in {groups} and with the members");
+    Command::Refuse { code: ErrorCode::NotAllowed, text }
 }
 
 /// Returns an event as a visitor of these groups may see it, if at all. `home` is the visitor's directory at the host.
@@ -60,7 +61,7 @@ pub(super) fn event(own: &[GroupName], home: &Path, mut event: SessionEvent) -> 
     match &mut event {
         SessionEvent::File { file, .. } => hide_file(file),
         SessionEvent::Files { files, .. } => files.iter_mut().for_each(hide_file),
-        SessionEvent::Error { text, .. } => text.replace_all(&home.to_string_lossy(), "..."),
+        SessionEvent::Error { text, .. } => text.hide(&home.to_string_lossy()),
         SessionEvent::Members { members, .. } => members.iter_mut().for_each(|member| member.obstacle = None),
         // The session takes a moment to leave a group that the visitor has lost.
         SessionEvent::Message(Arrival { chat: Chat::Group(group), .. }) if !own.contains(group) => {

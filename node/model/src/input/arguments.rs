@@ -103,7 +103,7 @@ impl<'a> Arguments<'a> {
 
     pub(super) fn user(&mut self) -> Result<UserName, CommandError> {
         let user = self.word().ok_or_else(|| self.wrong("no user given"))?;
-        user_name(user).map_err(|(_, why)| self.wrong(&why))
+        user_name(user).map_err(|(_, why)| self.wrong(&why.to_string()))
     }
 
     /// Parses a user, a code that may have blanks between its digits, and `--other`.
@@ -141,7 +141,8 @@ impl<'a> Arguments<'a> {
             return Ok(MessageRef::Last);
         }
         let id = bare(word).parse().map(MessageRef::Id);
-        id.or_else(|_| user_name(word).map(MessageRef::LatestOf)).map_err(|(_, why)| self.wrong(&why))
+        id.or_else(|_| user_name(word).map(MessageRef::LatestOf))
+            .map_err(|(_, why)| self.wrong(&why.to_string()))
     }
 
     /// Parses the message to answer, perhaps behind its group, and the whole text after the following blank.

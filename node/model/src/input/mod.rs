@@ -206,7 +206,7 @@ fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
 
 /// Refuses a line. If it may be meant to change the group, the next lines must not go to the current one.
 fn refusal(line: &str, (code, text): CommandError) -> Command {
-    let text = sanitise(&text).into_owned();
+    let text = sanitise(&text.to_string()).into_owned();
     let is_secret = line.split_whitespace().any(is_secret_option);
     match is_secret || line_kind::may_change_group(line) || Invitation::find_all(line).next().is_some() {
         true => Command::RefuseJoin { code, text: text.into() },

@@ -41,7 +41,7 @@ fn only_the_zeros_of_utf16_are_blamed_on_it() {
 
 fn refused(line: &[u8]) -> (ErrorCode, String) {
     match parse(InputText::Whole(line)) {
-        Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text.into()),
+        Some(Command::Refuse { code, text } | Command::RefuseJoin { code, text }) => (code, text.to_string()),
         other => panic!("not refused: {other:?}"),
     }
 }
@@ -501,7 +501,7 @@ fn a_command_with_stray_characters_is_neither_run_nor_sent() {
         ("hello\r!p bob psst", "line break"),
     ] {
         let Command::Refuse { code, text } = parsed(line) else { panic!("{line:?}") };
-        assert!(code == ErrorCode::LooksLikeCommand && text.contains(cause), "{line:?}: {text}");
+        assert!(code == ErrorCode::LooksLikeCommand && text.to_string().contains(cause), "{line:?}: {text}");
     }
 }
 
@@ -598,7 +598,7 @@ proptest! {
     #[test]
     fn any_line_gets_a_message_that_is_safe_or_an_error_of_one_line(line in "(?s)([!/]|>>)?[a-z]{0,6} ?.{0,40}") {
         match parse(InputText::Whole(line.as_bytes())) {
-            Some(Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) => prop_assert_eq!(sanitise(&text), &*text),
+            Some(Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) => prop_assert_eq!(sanitise(&text.to_string()).into_owned(), text.to_string()),
             Some(Command::Send { text, .. } | Command::Private { text, .. }) => {
                 prop_assert!(str::from_utf8(&text).unwrap().split('\n').all(|line| sanitise(line) == line));
             }

@@ -197,13 +197,13 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             if let Notice::Device(DeviceNotice::Code(code)) = notice {
                 object.field("code", code.to_string());
             }
-            object.optional("count", notice.count()).field("text", notice.worded(names));
+            object.optional("count", notice.count()).field("text", notice.sentence().worded(names));
             let choices = notice.choices(names);
             object.optional("choices", (!choices.is_empty()).then_some(choices));
         }
         SessionEvent::Error { code, id, text, .. } => {
             object.field("code", code);
-            object.optional("id", id.map(|id| id.to_string())).string("text", text);
+            object.optional("id", id.map(|id| id.to_string())).field("text", text.worded(names));
         }
         SessionEvent::Refused { code, text } => _ = object.field("code", code).field("text", text),
         SessionEvent::Figures { figures, traffic, .. } => {

@@ -71,8 +71,41 @@ pub enum SystemLine {
     Titled(#[serde(with = "as_text")] UserName, Option<Title>),
     /// Messages are missing.
     Gap,
-    /// A notice, in the words of its time.
+    /// Finished words. Releases up to 0.5.0 have stored these in the place of a change.
     Notice(String),
+    /// The group's key, its admins or the user's access have changed.
+    Change(GroupChange),
+}
+
+/// What a conversation keeps of a notice. The variants have the names of those notices.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum GroupChange {
+    /// The user has entered the group.
+    Entered {
+        /// Whether anyone may.
+        is_open: bool,
+    },
+    /// A member has become an admin.
+    Admin(#[serde(with = "as_text")] UserName),
+    /// This node's user has been removed.
+    Expelled(#[serde(with = "as_text")] UserName),
+    /// Another member has been removed.
+    Removed(#[serde(with = "as_text")] UserName),
+    /// A removed user is back.
+    InvitedAgain(#[serde(with = "as_text")] UserName),
+    /// A member's old key has been shut out.
+    Rekeyed(#[serde(with = "as_text")] UserName),
+    /// These members have the group's new key.
+    NewKey(#[serde(with = "as_text::list")] Vec<UserName>),
+    /// The user continues the group, and has invited these members.
+    Secured(#[serde(with = "as_text::list")] Vec<UserName>),
+    /// The user has followed a new founder.
+    Followed(#[serde(with = "as_text")] UserName),
+    /// Another invitation has replaced a pending one.
+    NotCarriedOver,
+    /// The user has left before the others confirmed it.
+    LeftUnheard,
 }
 
 /// How far a message has come at one receiver. A later state replaces an earlier one.

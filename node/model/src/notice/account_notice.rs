@@ -3,7 +3,8 @@
 use decury::base::id::{GroupName, UserName};
 use strum::IntoStaticStr;
 
-use crate::people::person::Names;
+use super::presentation::{Presentation, plain, quiet};
+use crate::sentence;
 
 /// A notice about the user's account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -90,51 +91,47 @@ impl AccountNotice {
         }
     }
 
-    pub(super) fn worded(&self, names: &Names) -> String {
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
-            AccountNotice::NotStored { user } => format!(
-                "the tracker cannot save your account now, so the name {user} is yours only while you are \
+            AccountNotice::NotStored { user } => plain(sentence!(
+                "the tracker cannot save your account now, so the name {user:#} is yours only while you are \
                  signed in"
-            ),
-            AccountNotice::DeletionAsked { user } => format!(
+            )),
+            AccountNotice::DeletionAsked { user } => plain(sentence!(
                 "this deletes your account at the tracker and ends the program; what is on this computer \
-                 stays. To go ahead, type !delete {user} {user}"
-            ),
-            AccountNotice::Mailbox { .. } => "messages came while you were away".to_owned(),
-            AccountNotice::LetterMissing { user } => format!(
-                "a message from {who} is missing or damaged in your mailbox; it comes with the later ones when {who} is back",
-                who = names.of(*user)
-            ),
-            AccountNotice::LetterDelayed { user } => format!(
-                "the tracker cannot save your message to {} now; it waits on this computer and will be \
-                 sent later",
-                names.of(*user)
-            ),
-            AccountNotice::MessageWaits { user } => format!(
-                "{who} is out of reach; your message waits on this computer until {who} is back",
-                who = names.of(*user)
-            ),
-            AccountNotice::GroupLettersWait => {
+                 stays. To go ahead, type !delete {user:#} {user:#}"
+            )),
+            AccountNotice::Mailbox { .. } => plain("messages came while you were away"),
+            AccountNotice::LetterMissing { user } => plain(sentence!(
+                "a message from {user} is missing or damaged in your mailbox; it comes with the later ones \
+                 when {user} is back"
+            )),
+            AccountNotice::LetterDelayed { user } => plain(sentence!(
+                "the tracker cannot save your message to {user} now; it waits on this computer and will be \
+                 sent later"
+            )),
+            AccountNotice::MessageWaits { user } => quiet(sentence!(
+                "{user} is out of reach; your message waits on this computer until {user} is back"
+            )),
+            AccountNotice::GroupLettersWait => plain(
                 "your mailbox has messages of a group that you joined on another computer; join it here to \
-                 read them"
-                    .to_owned()
-            }
-            AccountNotice::Keep { group, is_on: true } => format!(
-                "members who use your tracker store what is said in #{group} for you while you are away; \
+                 read them",
+            ),
+            AccountNotice::Keep { group, is_on: true } => plain(sentence!(
+                "members who use your tracker store what is said in {group} for you while you are away; \
                  only you can read it"
-            ),
+            )),
             AccountNotice::Keep { group, is_on: false } => {
-                format!("what is said in #{group} is no longer stored for you while you are away")
+                plain(sentence!("what is said in {group} is no longer stored for you while you are away"))
             }
-            AccountNotice::KeepFull { group, user } => format!(
-                "too many members of #{group} use !keep; nothing more is stored for {who}, who has been \
-                 away longest, until {who} is back",
-                who = names.of(*user)
-            ),
-            AccountNotice::Deleted { user } => format!(
-                "your account is deleted; the name {user} stays reserved for you for 30 days, and the next \
-                 start creates the account again"
-            ),
+            AccountNotice::KeepFull { group, user } => plain(sentence!(
+                "too many members of {group} use !keep; nothing more is stored for {user}, who has been \
+                 away longest, until {user} is back"
+            )),
+            AccountNotice::Deleted { user } => plain(sentence!(
+                "your account is deleted; the name {user:#} stays reserved for you for 30 days, and the \
+                 next start creates the account again"
+            )),
         }
     }
 }
@@ -142,7 +139,8 @@ impl AccountNotice {
 /// Explains that the tracker knows this user's name under another key, and the ways out.
 pub fn name_taken(user: UserName) -> String {
     format!(
-        "the name {user} belongs to another user at the tracker, or to a key that you have lost; restore your key with \
-         `identity import FILE`, ask the operator to run `tracker forget {user}`, or choose another --name"
+        "the name {user} belongs to another user at the tracker, or to a key that you have lost; restore \
+         your key with `identity import FILE`, ask the operator to run `tracker forget {user}`, or choose \
+         another --name"
     )
 }

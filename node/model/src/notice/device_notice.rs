@@ -5,8 +5,10 @@ use std::net::IpAddr;
 use decury::base::id::{GroupName, UserName};
 
 use super::people_notice::listed;
+use super::presentation::Lifetime::Standing;
+use super::presentation::{Presentation, quiet, warning};
 use crate::groups::invitation::DeviceCode;
-use crate::people::person::Names;
+use crate::sentence;
 
 /// A notice about another computer of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,27 +45,35 @@ impl DeviceNotice {
         }
     }
 
-    pub(super) fn worded(&self, names: &Names) -> String {
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
-            DeviceNotice::Code(code) => format!(
-                "within ten minutes, start your other computer with this line. It gets your key, groups and messages \
-                 once you confirm here.\ndecury '{code}'"
-            ),
-            DeviceNotice::Asking(address) => format!(
-                "a computer{} asks for your key. If it is yours, type !device and the six digits that it shows; \
-                 otherwise type !device off",
-                address.map_or(String::new(), |address| format!(" at {address}"))
-            ),
+            DeviceNotice::Code(code) => quiet(format!(
+                "within ten minutes, start your other computer with this line. It gets your key, groups and \
+                 messages once you confirm here.\ndecury '{code}'"
+            )),
+            DeviceNotice::Asking(address) => {
+                let place = address.map_or(String::new(), |address| format!(" at {address}"));
+                warning(sentence!("a computer{place} asks for your key and your messages"))
+                    .typing(
+                        "If it is yours, type !device and the six digits that it shows; otherwise type \
+                         !device off",
+                    )
+                    .lasts(Standing)
+            }
             DeviceNotice::Paired => {
-                "the new computer gets your key; keep this one running until it has your messages".to_owned()
+                quiet("the new computer gets your key; keep this one running until it has your messages")
             }
-            DeviceNotice::Withdrawn => "no code of !device works any more".to_owned(),
-            DeviceNotice::Met => "your other computer is in reach, and both stay in step".to_owned(),
-            DeviceNotice::SignedIn => "your other computer now uses the tracker; private messages that you write here reach no mailbox until it quits".to_owned(),
-            DeviceNotice::Gone => "your other computer is out of reach".to_owned(),
-            DeviceNotice::Following(group, users) => {
-                format!("you are in #{group} through your other computer, with {}", listed(users, names))
-            }
+            DeviceNotice::Withdrawn => quiet("no code of !device works any more"),
+            DeviceNotice::Met => quiet("your other computer is in reach, and both stay in step"),
+            DeviceNotice::SignedIn => quiet(
+                "your other computer now uses the tracker; private messages that you write here reach no \
+                 mailbox until it quits",
+            ),
+            DeviceNotice::Gone => quiet("your other computer is out of reach"),
+            DeviceNotice::Following(group, users) => quiet(sentence!(
+                "you are in {group} through your other computer, with {users}",
+                users = listed(users)
+            )),
         }
     }
 }

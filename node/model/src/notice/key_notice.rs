@@ -5,7 +5,9 @@ use decury::identity::UserKey;
 use strum::IntoStaticStr;
 
 use super::people_notice::listed;
-use crate::people::person::Names;
+use super::presentation::Lifetime::{Kept, Standing, UntilDismissed};
+use super::presentation::{Presentation, plain, warning};
+use crate::{Sentence, sentence};
 
 /// A key that says that it is a known person's.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,69 +71,100 @@ impl KeyNotice {
         }
     }
 
-    pub(super) fn worded(&self, names: &Names) -> String {
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
-            Self::KeyReplaced(_) => "you have a new key, and whoever hears of it sends nothing to the old one. Call your \
-                friends, whose screens ask about it; !verify USER shows the code that you read to each. Add your other \
-                computers again with !device. Earlier links to your page, and visits, have ended. Check who is in your groups"
-                .to_owned(),
-            Self::OwnKeyRetired => "your key was replaced on another computer, so this one gets no more messages. If you \
-                did that, type !device there, and start this one again with the code. If not, type !newkey and warn your friends"
-                .to_owned(),
-            Self::OwnKeyRefused(user) => format!(
-                "{who} has accepted another key as yours, and no longer exchanges messages with this computer. If you have \
-                 started afresh, use the other computer. If not, someone may be posing as you: type !newkey and call {who}",
-                who = names.of(*user)
-            ),
-            Self::KeyRetired(user, Claim { user: marked, code }) => format!(
-                "is this your {who} with a new key, or someone else? The old key gets nothing more, but a thief could have \
-                 replaced it too. Call {who}, who must see this code with !verify: {code}. If so, type !trust {user}; if not, \
-                 !verify {marked} --other",
-                who = names.of(*user)
-            ),
+            Self::KeyReplaced(_) => plain(
+                "you have a new key. Call your friends, and read each of them your code. Then check who is \
+                 in your groups, and add your other computers, phones and visitors again",
+            )
+            .typing("!verify USER shows the code, and !device adds a computer")
+            .clicking("The code is under “Compare codes” at their name")
+            .lasts(UntilDismissed),
+            Self::OwnKeyRetired => warning(
+                "your key was replaced on another computer, so this one gets no more messages",
+            )
+            .typing(
+                "If you did that, type !device there, and start this one again with the code. If not, type \
+                 !newkey and warn your friends",
+            )
+            .clicking(
+                "If you did that, choose “Connect to my other computer” in Settings, under Devices. If not, \
+                 choose “Replace my key” under Security, and warn your friends",
+            )
+            .lasts(Standing),
+            Self::OwnKeyRefused(user) => warning(sentence!(
+                "{user} has accepted another key as yours, and no longer exchanges messages with this \
+                 computer. If you have started afresh, use the other computer. If not, someone may be posing \
+                 as you"
+            ))
+            .typing(sentence!("type !newkey and call {user}"))
+            .clicking(sentence!("choose “Replace my key” in Settings, under Security, and call {user}"))
+            .lasts(Standing),
+            Self::KeyRetired(user, Claim { user: marked, code }) => warning(sentence!(
+                "is this your {user} with a new key, or someone else? The old key gets nothing more, but a \
+                 thief could have replaced it too"
+            ))
+            .typing(sentence!(
+                "Call {user}, who must see this code with !verify: {code}. If so, type !trust {user:#}; if \
+                 not, !verify {marked:#} --other"
+            ))
+            .lasts(Standing),
             Self::KeyConflict(user, claims) => {
-                let claims = claims.iter().map(|Claim { user, code }| format!("!trust {user} {code}"));
-                format!(
-                    "several keys claim to be {who}, so one may be a thief's. Call {who}, ask for the code that !verify shows \
-                     there, and type the line that has it: {}",
-                    claims.collect::<Vec<_>>().join(", or "),
-                    who = names.of(*user)
-                )
+                let lines = claims.iter().map(|Claim { user, code }| format!("!trust {user} {code}"));
+                let lines = Sentence::list(lines, ", or ");
+                warning(sentence!("several keys claim to be {user}, so one may be a thief's"))
+                    .typing(sentence!(
+                        "Call {user}, ask for the code that !verify shows there, and type the line that has \
+                         it: {lines}"
+                    ))
+                    .clicking(
+                        "Call them, and choose the code that they see under “Compare codes” at your name",
+                    )
+                    .lasts(Standing)
             }
-            Self::OtherPerson(user) => format!(
-                "{} is not the {} you know, and has a conversation of their own",
-                names.of(*user),
-                names.of(user.unmarked())
-            ),
+            Self::OtherPerson(user) => {
+                plain(sentence!("{user} is someone else, and has a conversation of their own"))
+            }
             Self::TrustNeeded(user) => {
-                format!("{} has a new key; your message waits here until you have compared codes with !verify {user}", names.of(*user))
+                plain(sentence!("{user} has a new key. Your message waits until you have compared codes"))
+                    .typing(sentence!("type !verify {user:#}"))
             }
             Self::AdminAwaited(group, admins) if admins.is_empty() => {
-                format!("no one in #{group} can accept your new key; !secret continues the group with you as its founder")
+                plain(sentence!("no one in {group} can accept your new key"))
+                    .typing("!secret continues the group with you as its founder")
+                    .clicking("Continue it as your group, under Advanced in its details")
+                    .lasts(Standing)
             }
-            Self::AdminAwaited(group, admins) => format!(
-                "you are back in #{group} once one of its admins has accepted your new key with !trust: {}",
-                listed(admins, names)
-            ),
-            Self::RekeyAwaited(group, user) => format!(
-                "the old key of {} may still get into #{group}, until an admin has accepted the new one too. \
-                 Tell an admin. If none comes, !secret continues the group",
-                names.of(*user)
-            ),
-            Self::Rekeyed(group, user) => format!(
-                "#{group} has a new key, because {} has replaced theirs; earlier invitations no longer work",
-                names.of(*user)
-            ),
+            Self::AdminAwaited(group, admins) => {
+                let admins = listed(admins);
+                plain(sentence!("you are back in {group} once an admin has accepted your new key: {admins}"))
+                    .typing("they do that with !trust")
+                    .lasts(Standing)
+            }
+            Self::RekeyAwaited(group, user) => warning(sentence!(
+                "the old key of {user} may still get into {group}, until an admin has accepted the new one \
+                 too. Tell an admin"
+            ))
+            .typing("If none comes, !secret continues the group")
+            .lasts(Standing),
+            Self::Rekeyed(group, user) => plain(sentence!(
+                "{group} has a new key, because {user} has replaced theirs; earlier invitations no longer \
+                 work"
+            ))
+            .lasts(Kept),
             Self::Recalled { user, count, carriers, in_mailbox } => {
-                let messages = if *count == 1 { "message that waited for" } else { "messages that waited for" };
-                let mut text = format!("deleted {count} {messages} {}", names.of(*user));
+                let messages = if *count == 1 { "message" } else { "messages" };
+
+                let mut clauses = vec![sentence!("deleted {count} {messages} that waited for {user}")];
+
                 if !carriers.is_empty() {
-                    text += &format!("; a member who is away may still deliver a copy: {}", listed(carriers, names));
+                    let carriers = listed(carriers);
+                    clauses.push(sentence!("a member who is away may still deliver a copy: {carriers}"));
                 }
-                if *in_mailbox {
-                    text += "; a copy in the tracker's mailbox could not be recalled";
-                }
-                text
+                clauses.extend(
+                    in_mailbox.then(|| "a copy in the tracker's mailbox could not be recalled".into()),
+                );
+                plain(Sentence::list(clauses, "; ")).lasts(UntilDismissed)
             }
         }
     }

@@ -4,7 +4,9 @@ use decury::base::id::{GroupName, UserName};
 use strum::IntoStaticStr;
 
 use super::people_notice::listed;
-use crate::people::person::Names;
+use super::presentation::Lifetime::{Kept, Standing, UntilDismissed};
+use super::presentation::{Presentation, plain, warning};
+use crate::{Sentence, sentence};
 
 /// A notice about the user's place in a group.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -57,57 +59,68 @@ impl MembershipNotice {
         }
     }
 
-    pub(super) fn worded(&self, names: &Names) -> String {
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
-            Self::Namesake(group, name) => {
-                format!(
-                    "you are in two different groups called {name}; on this computer, the second one is #{group}"
-                )
-            }
+            Self::Namesake(group, name) => plain(sentence!(
+                "you are in two different groups of the same name; on this computer, the second one is \
+                 {group}"
+            ))
+            .typing(sentence!("the first one stays #{name:#}"))
+            .lasts(UntilDismissed),
             Self::HistoryRenamed(group, name) => {
-                format!(
-                    "this #{name} is another group than the one you have left; !h {group} shows that one's messages"
-                )
+                plain(sentence!("this {name} is another group than the one you have left"))
+                    .typing(sentence!("!h {group:#} shows that one's messages"))
+                    .lasts(UntilDismissed)
             }
-            Self::SuccessorAsked { group, heir, others } => format!(
-                "only you can remove members from #{group}, so who takes over? Choose with !admin {heir}, or {}. Otherwise it \
-                 is {}, who joined first, and you leave in 20 seconds, or at once with !e {group}",
-                Vec::from_iter(others.iter().map(|other| format!("!admin {other}"))).join(", or "),
-                names.of(*heir)
-            ),
-            Self::Farewell(group, absent, is_whole) => format!(
-                "{} your last messages in #{group} go to those who are away, once this computer meets one of them or reaches \
-                 their mailboxes: {}",
-                if *is_whole {
-                    "your departure and"
-                } else {
-                    "your departure and, as they are long, only some of"
-                },
-                listed(absent, names)
-            ),
-            Self::Continued(group, user) => format!(
-                "{} continues #{group} as its new founder; !follow {group} moves you over, and shares your history with its members",
-                names.of(*user)
-            ),
+            Self::SuccessorAsked { group, heir, others } => {
+                let others = Sentence::list(others.iter().map(|other| format!("!admin {other}")), ", or ");
+                plain(sentence!(
+                    "only you can remove members from {group}, so who takes over? In 20 seconds it is \
+                     {heir}, who joined first"
+                ))
+                .typing(sentence!(
+                    "Choose with !admin {heir:#}, or {others}. To leave at once, type !e {group:#}"
+                ))
+                .lasts(UntilDismissed)
+            }
+            Self::Farewell(group, absent, is_whole) => {
+                let limit = if *is_whole { "" } else { ", as they are long, only some of" };
+                let absent = listed(absent);
+                plain(sentence!(
+                    "your departure and{limit} your last messages in {group} go to those who are away, once \
+                     this computer meets one of them or reaches their mailboxes: {absent}"
+                ))
+                .lasts(UntilDismissed)
+            }
+            Self::Continued(group, user) => plain(sentence!(
+                "{user} continues {group} as its new founder. If you follow, its members get your history \
+                 of the group"
+            ))
+            .typing(sentence!("!follow {group:#} moves you over"))
+            .lasts(Standing),
             Self::Followed(group, user) => {
-                format!("you have followed {} to the new #{group}", names.of(*user))
+                plain(sentence!("you have followed {user} to the new {group}")).lasts(Kept)
             }
-            Self::FollowWaits(group, user) => format!(
-                "{who} has invited someone who was removed from #{group}; you follow as soon as {who}'s computer has heard of that",
-                who = names.of(*user)
-            ),
-            Self::LeftBehind(group, user) => format!(
-                "{} has moved on to a new #{group}, and no invitation has reached you yet; if none comes, ask its founder",
-                names.of(*user)
-            ),
-            Self::PlaceTaken(group) => format!(
-                "#{group} does not let this computer in. Probably another one of yours is there, and out of reach; messages wait \
-                 until that one is off, or in reach"
-            ),
-            Self::InvitedAgain(group, user) => format!(
-                "{} was removed from #{group}, and someone has invited them again; you can remove them once more",
-                names.of(*user)
-            ),
+            Self::FollowWaits(group, user) => plain(sentence!(
+                "{user} has invited someone who was removed from {group}; you follow as soon as {user}'s \
+                 computer has heard of that"
+            ))
+            .lasts(Standing),
+            Self::LeftBehind(group, user) => plain(sentence!(
+                "{user} has moved on to a new {group}, and no invitation has reached you yet; if none \
+                 comes, ask its founder"
+            ))
+            .lasts(Standing),
+            Self::PlaceTaken(group) => plain(sentence!(
+                "{group} does not let this computer in. Probably another one of yours is there, and out of \
+                 reach; messages wait until that one is off, or in reach"
+            ))
+            .lasts(Standing),
+            Self::InvitedAgain(group, user) => warning(sentence!(
+                "{user} was removed from {group}, and someone has invited them again; you can remove them \
+                 once more"
+            ))
+            .lasts(Kept),
         }
     }
 }

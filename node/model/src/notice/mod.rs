@@ -5,6 +5,7 @@ pub(crate) mod device_notice;
 pub(crate) mod key_notice;
 pub(crate) mod membership_notice;
 pub(crate) mod people_notice;
+mod presentation;
 mod question;
 pub(crate) mod upkeep;
 mod wording;
@@ -31,6 +32,7 @@ use device_notice::DeviceNotice;
 use key_notice::KeyNotice;
 use membership_notice::MembershipNotice;
 use people_notice::PeopleNotice;
+pub use presentation::{Lifetime, Severity};
 pub use question::NoticeChoice;
 use upkeep::UpkeepNotice;
 

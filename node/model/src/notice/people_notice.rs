@@ -5,9 +5,11 @@ use std::net::IpAddr;
 use decury::base::id::{GroupName, UserName};
 use strum::IntoStaticStr;
 
+use super::presentation::Lifetime::{InDetails, Kept, Standing, UntilDismissed};
+use super::presentation::{Presentation, plain, quiet, warning};
 use crate::base::short_text::DisplayName;
 use crate::groups::charter::ROSTER_MAX;
-use crate::people::person::Names;
+use crate::{Sentence, sentence};
 
 /// A notice about a person.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -101,95 +103,108 @@ impl PeopleNotice {
     }
 }
 
-pub(super) fn listed(users: &[UserName], names: &Names) -> String {
+pub(super) fn listed(users: &[UserName]) -> Sentence {
     match users {
-        [] => "no one else".to_owned(),
-        _ => users.iter().map(|user| names.of(*user)).collect::<Vec<_>>().join(", "),
+        [] => "no one else".into(),
+        _ => Sentence::list(users, ", "),
     }
 }
 
 impl PeopleNotice {
-    pub(super) fn worded(&self, names: &Names) -> String {
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
-            PeopleNotice::Nick(None, _) => "others now see your login name".to_owned(),
-            PeopleNotice::Nick(Some(name), false) => format!("others now see you as {name}"),
-            PeopleNotice::Nick(Some(name), true) => {
-                format!("{name} looks like another user's name, so your login name is shown beside it")
+            PeopleNotice::Nick(None, _) => plain("others now see your login name"),
+            PeopleNotice::Nick(Some(name), false) => plain(sentence!("others now see you as {name}")),
+            PeopleNotice::Nick(Some(name), true) => plain(sentence!(
+                "{name} looks like another user's name, so it is shown with an addition in brackets"
+            )),
+            PeopleNotice::Blocked(user, true) => {
+                plain(sentence!("{user} is blocked: you see no messages or files from this person"))
+                    .typing(sentence!("!unblock {user:#} ends that"))
             }
-            PeopleNotice::Blocked(user, true) => format!(
-                "{} is blocked: you see no messages or files from this user until !unblock {user}",
-                names.of(*user)
-            ),
-            PeopleNotice::Blocked(user, false) => format!("{} is no longer blocked", names.of(*user)),
-            PeopleNotice::Removed(group, user) => format!(
-                "{} has been removed from #{group}; earlier invitations no longer work",
-                names.of(*user)
-            ),
-            PeopleNotice::Expelled(group, _) => format!("you have been removed from #{group}"),
+            PeopleNotice::Blocked(user, false) => plain(sentence!("{user} is no longer blocked")),
+            PeopleNotice::Removed(group, user) => {
+                plain(sentence!("{user} has been removed from {group}; earlier invitations no longer work"))
+                    .lasts(Kept)
+            }
+            PeopleNotice::Expelled(group, _) => {
+                plain(sentence!("you have been removed from {group}")).lasts(Kept)
+            }
             PeopleNotice::NewKey(group, users) => {
-                format!("#{group} goes on with you and {}", listed(users, names))
+                quiet(sentence!("{group} goes on with you and {users}", users = listed(users))).lasts(Kept)
             }
             PeopleNotice::Admin(group, user) => {
-                format!("{} is an admin of #{group}, and may remove members", names.of(*user))
+                plain(sentence!("{user} is an admin of {group}, and may remove members")).lasts(Kept)
             }
-            PeopleNotice::Secured(group, users) => format!(
-                "#{group} continues as your secret group; a private invitation goes to {}",
-                listed(users, names)
-            ),
-            PeopleNotice::Knock(group, user, name) => {
-                format!("{name} wants to join #{group}; answer with !admit {user} or !deny {user}")
+            PeopleNotice::Secured(group, users) => plain(sentence!(
+                "{group} continues as your secret group; a private invitation goes to {users}",
+                users = listed(users)
+            ))
+            .lasts(Kept),
+            PeopleNotice::Knock(group, user, name) => plain(sentence!("{name} wants to join {group}"))
+                .typing(sentence!("answer with !admit {user:#} or !deny {user:#}"))
+                .lasts(Standing),
+            PeopleNotice::KnockAgain(group, user, name, seat) => plain(sentence!(
+                "{name} wants to join {group}, and has the name of one of your visitors"
+            ))
+            .typing(sentence!(
+                "If it is the same person, !admit {seat:#} gives the seat back, with its groups and private \
+                 messages; otherwise answer with !admit {user:#} or !deny {user:#}"
+            ))
+            .clicking(
+                "Admit makes this person that visitor, with the groups and private messages. Someone else \
+                 joins as a new visitor",
+            )
+            .lasts(Standing),
+            PeopleNotice::PageAddress(Some(ip)) => {
+                plain(format!("phones now reach this computer at {ip}, and must scan a new code"))
+                    .typing("!visitors on or !link shows it")
+                    .lasts(UntilDismissed)
             }
-            PeopleNotice::KnockAgain(group, user, name, seat) => format!(
-                "{name} wants to join #{group}, and has the name of your visitor {seat}. If it is the same \
-                 person, !admit {seat} gives the seat back, with its groups and private messages; otherwise \
-                 answer with !admit {user} or !deny {user}"
-            ),
-            PeopleNotice::PageAddress(Some(ip)) => format!(
-                "phones now reach this computer at {ip}, and must scan a new code; !visitors on or !link \
-                 shows it"
-            ),
             PeopleNotice::PageAddress(None) => {
-                "this computer has no network address for phones; probably it is in no network".to_owned()
+                plain("this computer has no network address for phones; probably it is in no network")
+                    .lasts(UntilDismissed)
             }
-            PeopleNotice::FilesDeleted(count) => format!(
+            PeopleNotice::FilesDeleted(count) => plain(format!(
                 "your files have filled their 1 GiB at the host, so the oldest were deleted there \
                  ({count}); members who have them keep them"
-            ),
-            PeopleNotice::Admitted(group, user) => format!("{} is your visitor in #{group}", names.of(*user)),
+            )),
+            PeopleNotice::Admitted(group, user) => quiet(sentence!("{user} is your visitor in {group}")),
             PeopleNotice::Denied(group, user) => {
-                format!("{} has no access to #{group} through you", names.of(*user))
+                quiet(sentence!("{user} has no access to {group} through you"))
             }
-            PeopleNotice::Visitor { group, user, host } => format!(
-                "{who} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can \
-                 read #{group}",
-                who = names.of(*user),
-                host = names.of(*host)
-            ),
-            PeopleNotice::NotCarriedOver(group) => format!(
-                "this invitation may lead to other people, so they do not get what you wrote in #{group} \
+            PeopleNotice::Visitor { group, user, host } => plain(sentence!(
+                "{user} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can \
+                 read {group}"
+            ))
+            .lasts(InDetails),
+            PeopleNotice::NotCarriedOver(group) => plain(sentence!(
+                "this invitation may lead to other people, so they do not get what you wrote in {group} \
                  while you waited; send it again if it is for them"
-            ),
-            PeopleNotice::LeftOut(group, user) => format!(
-                "{} has joined #{group} without the knowledge of whoever changed its key, and lacks the new one. Make sure \
-                 that you know this person, who could be a removed user under another name; then answer with !admit {user} or !deny {user}",
-                names.of(*user)
-            ),
+            ))
+            .lasts(Kept),
+            PeopleNotice::LeftOut(group, user) => warning(sentence!(
+                "{user} joined {group} unnoticed, and lacks its new key. Make sure that you know this \
+                 person, who could be a removed one under another name"
+            ))
+            .typing(sentence!("then answer with !admit {user:#} or !deny {user:#}"))
+            .lasts(Standing),
             PeopleNotice::LetIn(group, user) => {
-                format!("{} is back in #{group} as soon as a member reaches them", names.of(*user))
+                plain(sentence!("{user} is back in {group} as soon as a member reaches them"))
             }
-            PeopleNotice::KeysFull(user) => format!(
-                "you know too many users for the key of {user} to be remembered, so another could take \
-                 that name unnoticed; !verify {user} keeps it"
-            ),
-            PeopleNotice::RosterFull(group, user) => format!(
-                "#{group} remembers {ROSTER_MAX} users, and {who} has been away longest; after the next \
-                 removal, {who} may need a new invitation",
-                who = names.of(*user)
-            ),
-            PeopleNotice::CharterFull(group) => format!(
-                "#{group} has no room for all removals that its admins have made, so some do not count \
-                 here; its founder can renew it with !secret"
-            ),
+            PeopleNotice::KeysFull(user) => plain(sentence!(
+                "you know too many people for the key of {user} to be remembered, so another could take \
+                 that name unnoticed"
+            ))
+            .typing(sentence!("!verify {user:#} keeps it")),
+            PeopleNotice::RosterFull(group, user) => plain(sentence!(
+                "{group} remembers {ROSTER_MAX} users, and {user} has been away longest; after the next \
+                 removal, {user} may need a new invitation"
+            )),
+            PeopleNotice::CharterFull(group) => plain(sentence!(
+                "{group} has no room for all removals that its admins have made, so some do not count here"
+            ))
+            .typing("its founder can renew it with !secret"),
         }
     }
 }

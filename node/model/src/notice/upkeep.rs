@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
+use super::presentation::{Presentation, plain, quiet};
 use crate::DeviceCode;
 
 /// The size of a backup that a screen restores, both as a file and unpacked.
@@ -60,16 +61,18 @@ impl UpkeepNotice {
         }
     }
 
-    pub(super) fn worded(&self) -> String {
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
             UpkeepNotice::BackedUp(file) => {
-                format!("your backup is in {}; keep a copy away from this computer", file.display())
+                quiet(format!("your backup is in {}; keep a copy away from this computer", file.display()))
             }
-            UpkeepNotice::Restoring => "Decury restarts with the data of the backup".to_owned(),
-            UpkeepNotice::Digits(digits) => format!("on your other computer, type these digits: {digits}"),
-            UpkeepNotice::Paired => "Decury restarts with the key of your other computer".to_owned(),
-            UpkeepNotice::StartsAtLogin(true) => "Decury starts in the background when you log in".to_owned(),
-            UpkeepNotice::StartsAtLogin(false) => "Decury does not start when you log in".to_owned(),
+            UpkeepNotice::Restoring => quiet("Decury restarts with the data of the backup"),
+            UpkeepNotice::Digits(digits) => {
+                plain(format!("on your other computer, type these digits: {digits}"))
+            }
+            UpkeepNotice::Paired => quiet("Decury restarts with the key of your other computer"),
+            UpkeepNotice::StartsAtLogin(true) => quiet("Decury starts in the background when you log in"),
+            UpkeepNotice::StartsAtLogin(false) => quiet("Decury does not start when you log in"),
         }
     }
 }

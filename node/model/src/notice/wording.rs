@@ -9,220 +9,267 @@ use decury::membership::Exclusion;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
-use crate::Chat;
+use super::presentation::Lifetime::{Kept, Standing};
+use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warning};
 use crate::notice::account_notice::name_taken;
-use crate::people::person::Names;
 use crate::records::sync::SyncProgress;
+use crate::{Chat, ScreenNames, Sentence, sentence};
+
+const CODE_IS_THERE: &str = "They find it under “Compare codes” at your name";
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.worded(&Names::default()))
+        self.sentence().fmt(f)
     }
 }
 
 impl Notice {
-    /// Returns the notice with display names. The commands in it keep the login names.
-    pub fn worded(&self, names: &Names) -> String {
+    /// Returns the notice for a person who types commands.
+    pub fn sentence(&self) -> Sentence {
+        self.presentation().sentence
+    }
+
+    /// Returns the notice for a person who has buttons.
+    pub fn for_page(&self, names: &ScreenNames) -> String {
+        let Presentation { sentence, clicks, .. } = self.presentation();
+        let sentence = match clicks {
+            Some(advice) => Sentence::advising(sentence.fact(), advice),
+            None => sentence.fact(),
+        };
+        sentence.capitalised().with_full_stop().isolated(names)
+    }
+
+    /// Returns how serious the notice is.
+    pub fn severity(&self) -> Severity {
+        self.presentation().severity
+    }
+
+    /// Returns how long a screen shows the notice.
+    pub fn lifetime(&self) -> Lifetime {
+        self.presentation().lifetime
+    }
+
+    pub(super) fn presentation(&self) -> Presentation {
         match self {
-            Notice::PeerSuspected { group, user } => {
-                format!(
-                    "{} is not responding in #{group}; if that lasts, the group goes on without them",
-                    names.of(*user)
-                )
-            }
-            Notice::PeerBack { group, user } => {
-                format!("{} is responding again in #{group}", names.of(*user))
-            }
-            Notice::Alone { group } => {
-                format!("no other member of #{group} is reachable; they rejoin when the connection is back")
-            }
+            Notice::PeerSuspected { group, user } => plain(sentence!(
+                "{user} is not responding in {group}; if that lasts, the group goes on without them"
+            ))
+            .lasts(Standing),
+            Notice::PeerBack { group, user } => quiet(sentence!("{user} is responding again in {group}")),
+            Notice::Alone { group } => plain(sentence!(
+                "no other member of {group} is reachable; they rejoin when the connection is back"
+            ))
+            .lasts(Standing),
             Notice::Unreachable { group, user, obstacle } => {
-                format!("{} is in #{group}, but your computers cannot connect: {obstacle}", names.of(*user))
+                plain(sentence!("{user} is in {group}, but your computers cannot connect: {obstacle}"))
+                    .lasts(Standing)
             }
             Notice::WaitingFor { group, user } => {
-                format!("#{group} is waiting for {} to respond", names.of(*user))
+                plain(sentence!("{group} is waiting for {user} to respond"))
             }
             Notice::TrackerLost => {
-                "lost the connection to the tracker; still trying. Your groups continue without it".to_owned()
+                plain("lost the connection to the tracker; still trying. Your groups continue without it")
+                    .lasts(Standing)
             }
-            Notice::TrackerBack { tracker, first: true } => format!("signed in at {tracker}"),
-            Notice::TrackerBack { tracker, first: false } => format!("signed in again at {tracker}"),
+            Notice::TrackerBack { tracker, first: true } => quiet(format!("signed in at {tracker}")),
+            Notice::TrackerBack { tracker, first: false } => quiet(format!("signed in again at {tracker}")),
             Notice::TrackerAwaited { group: Some(group) } => {
-                format!("waiting for a tracker to join #{group}")
+                quiet(sentence!("waiting for a tracker to join {group}"))
             }
-            Notice::TrackerAwaited { group: None } => "waiting for a tracker to list the groups".to_owned(),
+            Notice::TrackerAwaited { group: None } => quiet("waiting for a tracker to list the groups"),
             Notice::NotInYet { group } => {
-                format!("not in #{group} yet: waiting for a tracker; your line is queued")
+                quiet(sentence!("not in {group} yet: waiting for a tracker; your line is queued"))
             }
             Notice::TrackerOutdated => {
-                "the tracker cannot reach its database at the moment, so this may be out of date:".to_owned()
+                plain("the tracker cannot reach its database at the moment, so this may be out of date:")
             }
-            Notice::TrackerFull { tracker } => format!(
+            Notice::TrackerFull { tracker } => plain(format!(
                 "the tracker at {tracker} has too many connections, in total or from your network; still \
                  trying"
-            ),
+            ))
+            .lasts(Standing),
             Notice::NameTaken { user } => {
-                format!("{}. Your groups continue without the tracker", name_taken(*user))
+                plain(format!("{}. Your groups continue without the tracker", name_taken(*user)))
+                    .lasts(Standing)
             }
-            Notice::SignedInElsewhere => {
+            Notice::SignedInElsewhere => plain(
                 "you have signed in with another program, so this one is not signed in any more; your \
-                 groups continue here"
-                    .to_owned()
-            }
-            Notice::Account(account) => account.worded(names),
+                 groups continue here",
+            )
+            .lasts(Standing),
+            Notice::Account(account) => account.presentation(),
             Notice::OrderDiffers { group, order, wanted } => {
-                format!("#{group} already exists and keeps its order: {order}, not {wanted}")
+                plain(sentence!("{group} already exists and keeps its order: {order}, not {wanted}"))
             }
-            Notice::OrderConflict { group, order } => format!(
-                "there is another #{group} with a different order than yours ({order}); you can continue \
+            Notice::OrderConflict { group, order } => plain(sentence!(
+                "there is another {group} with a different order than yours ({order}); you can continue \
                  here, but new members join the other one"
-            ),
-            Notice::NameConflict { group, user } => format!(
-                "two users in #{group} are called {user}, and cannot be in it at the same time while a member has an older \
-                 version of Decury or uses the library"
-            ),
-            Notice::MergeRefused { group } => format!(
-                "#{group} is full: ten members are connected. You wait, and get in automatically when one of them \
-                 disconnects; what you write until then reaches them afterwards"
-            ),
-            Notice::PeerTried { host } => format!("looking for a peer at {host}"),
+            ))
+            .lasts(Standing),
+            Notice::NameConflict { group, user } => plain(sentence!(
+                "two users in {group} are called {user}, and cannot be in it at the same time while a \
+                 member has an older version of Decury or uses the library"
+            ))
+            .lasts(Standing),
+            Notice::MergeRefused { group } => plain(sentence!(
+                "{group} is full: ten members are connected. You wait, and get in automatically when one of \
+                 them disconnects; what you write until then reaches them afterwards"
+            ))
+            .lasts(Standing),
+            Notice::PeerTried { host } => plain(format!("looking for a peer at {host}")),
             Notice::Firewall { address, ports: [theirs, mine] } => {
                 let ports = if theirs == mine { mine.to_string() } else { format!("{theirs}, {mine}") };
-                format!(
+                plain(format!(
                     "Decury runs at {address}, but does not answer; a firewall there or here is likely. On \
                      both computers, allow incoming UDP at the ports {ports} and {ANNOUNCEMENT_PORT}"
-                )
+                ))
             }
-            Notice::InvitationPending { group } => format!(
-                "your invitation to #{group} is pending: no member has answered yet; still trying. What \
-                 you write reaches them when one does. Check that the inviter's program runs, in a network \
-                 that reaches yours; after a removal from the group, only new invitations work"
-            ),
-            Notice::Stranger { address, version: Some(version) } => format!("{address} {version}"),
+            Notice::InvitationPending { group } => plain(sentence!(
+                "your invitation to {group} is pending: no member has answered yet; still trying. What you \
+                 write reaches them when one does. Check that the inviter's program runs, in a network that \
+                 reaches yours; after a removal from the group, only new invitations work"
+            ))
+            .lasts(Standing),
+            Notice::Stranger { address, version: Some(version) } => plain(format!("{address} {version}")),
             Notice::Stranger { address, version: None } => {
-                format!("ignoring data from {address}: it does not look like Decury's")
+                plain(format!("ignoring data from {address}: it does not look like Decury's"))
             }
-            Notice::NarrowPath { user } => format!(
-                "the network drops large packets on the way to {}, so you are connected only if someone else can relay. \
-                 A VPN or tunnel is the usual cause: set its MTU to 1280 or more",
-                names.of(*user)
-            ),
+            Notice::NarrowPath { user } => plain(sentence!(
+                "the network drops large packets on the way to {user}, so you are connected only if someone \
+                 else can relay. A VPN or tunnel is the usual cause: set its MTU to 1280 or more"
+            )),
             Notice::KeptOut { group, user, is_own, exclusion } => {
-                kept_out(*group, &names.of(*user).to_string(), *is_own, *exclusion)
+                plain(kept_out(*group, *user, *is_own, *exclusion)).lasts(Standing)
             }
             Notice::FaultTooSlow { delay, suspect_after, rests } => {
-                fault_too_slow(*delay, *suspect_after, *rests)
+                plain(fault_too_slow(*delay, *suspect_after, *rests))
             }
-            Notice::NotFound { name, why } => format!(
+            Notice::NotFound { name, why } => plain(format!(
                 "cannot find the host {name} ({why}); still trying. Check the name and your network \
                  connection"
-            ),
-            Notice::AddressChanged { address } => format!("your address has changed to {address}"),
+            )),
+            Notice::AddressChanged { address } => quiet(format!("your address has changed to {address}")),
             Notice::AddressLost { lost, address: Some(address) } => {
-                format!("your computer no longer has the address {lost}; using {address} now")
+                quiet(format!("your computer no longer has the address {lost}; using {address} now"))
             }
             Notice::AddressLost { lost, address: None } => {
-                format!("your computer no longer has the address {lost}; waiting for another one")
+                quiet(format!("your computer no longer has the address {lost}; waiting for another one"))
             }
-            Notice::PeerMet { user, address } => format!("found {} at {address}", names.of(*user)),
-            Notice::PeerSilent { address, from } => silent(*address, *from),
-            Notice::NoLocalPeers { from } => format!(
-                "no peers found in the local network{}; still trying. Some networks hide computers from \
-                 each other: use !invite in a group and send the invitation, or !peer ADDR",
-                origin(*from)
-            ),
-            Notice::KeyChanged { user } => format!(
-                "is {user} your {who} with a new key, or someone else? If it is {who}, compare codes with !verify {user}. If not, \
-                 type !verify {user} --other",
-                who = names.of(user.unmarked())
-            ),
-            Notice::VerifyCode { user, code, replaces: None } => format!(
-                "your code with {who} is {code}; if {who} reads the same to you, for example by phone, \
-                 type !verify {user} {code}",
-                who = names.of(*user)
-            ),
-            Notice::VerifyCode { user, code, replaces: Some(known) } => format!(
-                "your code with {user} is {code}. Call the {who} you know. If they read the same to you, type !verify {user} \
-                 {code}: this key then gets your conversation with {who}, and the old one gets nothing more. For someone else of \
-                 that name, type !verify {user} --other",
-                who = names.of(*known)
-            ),
+            Notice::PeerMet { user, address } => quiet(sentence!("found {user} at {address}")),
+            Notice::PeerSilent { address, from } => plain(silent(*address, *from)).lasts(Standing),
+            Notice::NoLocalPeers { from } => {
+                let origin = origin(*from);
+                plain(sentence!(
+                    "no one else was found in your network{origin}; still trying. Some networks hide \
+                     computers from each other"
+                ))
+                .typing("use !invite in a group and send the invitation, or !peer ADDR")
+                .clicking("an invitation may still work")
+                .lasts(Standing)
+            }
+            Notice::KeyChanged { user } => {
+                let known = user.unmarked();
+                warning(sentence!("is {user} your {known} with a new key, or someone else?"))
+                    .typing(sentence!(
+                        "If it is {known}, compare codes with !verify {user:#}. If not, type !verify \
+                         {user:#} --other"
+                    ))
+                    .lasts(Standing)
+            }
+            Notice::VerifyCode { user, code, replaces: None } => {
+                quiet(sentence!("call {user}, who must see the same code"))
+                    .typing(sentence!(
+                        "your code with {user} is {code}; if it matches, type !verify {user:#} {code}"
+                    ))
+                    .clicking(CODE_IS_THERE)
+            }
+            Notice::VerifyCode { user, code, replaces: Some(known) } => quiet(sentence!(
+                "call the {known} you know, who must see the same code. If it matches, this key gets your \
+                 conversation with {known}, and the old one gets nothing more"
+            ))
+            .typing(sentence!(
+                "your code with {user:#} is {code}; if it matches, type !verify {user:#} {code}. For \
+                 someone else of that name, type !verify {user:#} --other"
+            ))
+            .clicking(CODE_IS_THERE),
             Notice::Verified { user, former: None } => {
-                format!("{} is verified; !lm shows it", names.of(*user))
+                plain(sentence!("{user} is verified")).typing("!lm shows it")
             }
             Notice::Verified { user, former: Some(_) } => {
-                format!("{} goes on with the new key; the old one gets nothing more", names.of(*user))
+                plain(sentence!("{user} goes on with the new key; the old one gets nothing more"))
             }
-            Notice::LeftUnheard { group } => {
-                format!(
-                    "left #{group} before the others confirmed it; if you have just written there, they may lack that"
-                )
+            Notice::LeftUnheard { group } => plain(sentence!(
+                "left {group} before the others confirmed it; if you have just written there, they may lack \
+                 that"
+            ))
+            .lasts(Kept),
+            Notice::HistoryGap { group } => {
+                plain(sentence!("some earlier messages of {group} are missing")).lasts(Kept)
             }
-            Notice::HistoryGap { group } => format!("some earlier messages of #{group} are missing"),
             &Notice::Syncing(SyncProgress { chat, source, count, expected }) => {
-                format!(
-                    "fetching {} from {}: {count} of about {expected}",
-                    earlier(chat, expected),
-                    source_of(source, names)
-                )
+                let (messages, source) = (earlier(chat, expected), source_of(source));
+                plain(sentence!("fetching {messages} from {source}: {count} of about {expected}"))
+                    .lasts(Standing)
             }
             &Notice::Synced(SyncProgress { chat, source, count, .. }) => {
-                format!("fetched {count} {} from {}", earlier(chat, count), source_of(source, names))
+                let (messages, source) = (earlier(chat, count), source_of(source));
+                quiet(sentence!("fetched {count} {messages} from {source}"))
             }
-            Notice::Device(device) => device.worded(names),
-            Notice::Upkeep(upkeep) => upkeep.worded(),
-            Notice::Carried { user, by } => format!(
-                "{} keeps what you wrote to {who}, sealed, and hands it over when {who} is back",
-                names.of(*by),
-                who = names.of(*user)
-            ),
-            Notice::OnlyHere { group } => format!(
-                "no other member has confirmed what you last wrote in #{group}; they get it when you and one of them are both running \
-                 again"
-            ),
+            Notice::Device(device) => device.presentation(),
+            Notice::Upkeep(upkeep) => upkeep.presentation(),
+            Notice::Carried { user, by } => plain(sentence!(
+                "{by} keeps what you wrote to {user}, sealed, and hands it over when {user} is back"
+            )),
+            Notice::OnlyHere { group } => plain(sentence!(
+                "no other member has confirmed what you last wrote in {group}; they get it when you and one \
+                 of them are both running again"
+            )),
             Notice::FileOnlyHere { name } => {
-                format!("no one has fetched {name} yet; that only works while you are running")
+                plain(sentence!("no one has fetched {name} yet; that only works while you are running"))
             }
-            Notice::MemberLeft { group, user } => format!("{} has left #{group} for good", names.of(*user)),
-            Notice::ClockAhead { user, ahead } => format!(
-                "the clock of {} is {} ahead of yours. Until both are right, times are wrong, and messages from people \
-                 who are apart can be out of order",
-                names.of(*user),
-                in_words(*ahead)
-            ),
-            Notice::StoreTrouble { trouble } => format!("cannot save messages: {trouble}; still trying"),
-            Notice::StoreBack { lost: 0 } => "messages are saved again; none are missing".to_owned(),
+            Notice::MemberLeft { group, user } => {
+                plain(sentence!("{user} has left {group} for good")).lasts(Kept)
+            }
+            Notice::ClockAhead { user, ahead } => plain(sentence!(
+                "the clock of {user} is {duration} ahead of yours. Until both are right, times are wrong, \
+                 and messages from people who are apart can be out of order",
+                duration = in_words(*ahead)
+            )),
+            Notice::StoreTrouble { trouble } => {
+                warning(format!("cannot save messages: {trouble}; still trying")).lasts(Standing)
+            }
+            Notice::StoreBack { lost: 0 } => plain("messages are saved again; none are missing"),
             Notice::StoreBack { lost } => {
-                format!("messages are saved again; {lost} are missing from the history")
+                plain(format!("messages are saved again; {lost} are missing from the history"))
             }
             Notice::Exported { count, missing } => {
                 let wrote = format!("wrote {count} message{}", if *count == 1 { "" } else { "s" });
-                match missing {
+                quiet(match missing {
                     0 => wrote,
                     _ => format!("{wrote}, without {missing} earlier ones that are no longer stored"),
-                }
+                })
             }
-            Notice::HistoryExcess(excess) => excess.to_string(),
-            Notice::Outbox { user, count: 1 } => format!(
-                "sending 1 private message to {} again; it was not confirmed in the last run",
-                names.of(*user)
-            ),
-            Notice::Outbox { user, count } => format!(
-                "sending {count} private messages to {} again; they were not confirmed in the last run",
-                names.of(*user)
-            ),
-            Notice::People(people) => people.worded(names),
-            Notice::Key(key) => key.worded(names),
-            Notice::Membership(membership) => membership.worded(names),
+            Notice::HistoryExcess(excess) => warning(excess.to_string()),
+            Notice::Outbox { user, count: 1 } => quiet(sentence!(
+                "sending 1 private message to {user} again; it was not confirmed in the last run"
+            )),
+            Notice::Outbox { user, count } => quiet(sentence!(
+                "sending {count} private messages to {user} again; they were not confirmed in the last run"
+            )),
+            Notice::People(people) => people.presentation(),
+            Notice::Key(key) => key.presentation(),
+            Notice::Membership(membership) => membership.presentation(),
             Notice::Progress { is_on: true } => {
-                "json mode and the page now show the progress of messages".to_owned()
+                quiet("json mode and the page now show the progress of messages")
             }
-            Notice::Progress { is_on: false } => "the progress of messages is no longer shown".to_owned(),
-            Notice::Alerts { of, chat: None } => of.to_string(),
-            Notice::Alerts { of, chat: Some(chat) } => format!("for {}, {of}", String::from(*chat)),
-            Notice::AlertChoices(rules) => rules.to_string(),
-            Notice::Away { slept } => format!("you were away for {}", in_words(*slept)),
-            Notice::Settled => "up to date again after being away".to_owned(),
+            Notice::Progress { is_on: false } => quiet("the progress of messages is no longer shown"),
+            Notice::Alerts { of, chat: None } => plain(of.to_string()),
+            Notice::Alerts { of, chat: Some(chat) } => {
+                plain(sentence!("for {chat}, {rule}", rule = of.to_string()))
+            }
+            Notice::AlertChoices(rules) => plain(rules.to_string()),
+            Notice::Away { slept } => plain(format!("you were away for {}", in_words(*slept))),
+            Notice::Settled => quiet("up to date again after being away"),
         }
     }
 }
@@ -238,11 +285,11 @@ fn in_words(duration: Duration) -> String {
 }
 
 /// Names so many messages that sync brings.
-fn earlier(chat: Chat, count: u32) -> String {
+fn earlier(chat: Chat, count: u32) -> Sentence {
     let messages = if count == 1 { "message" } else { "messages" };
     match chat {
-        Chat::Group(group) => format!("earlier {messages} of #{group}"),
-        Chat::User(_) => format!("earlier private {messages}"),
+        Chat::Group(group) => sentence!("earlier {messages} of {group}"),
+        Chat::User(_) => sentence!("earlier private {messages}"),
     }
 }
 
@@ -250,8 +297,8 @@ fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
     let advice = match from.is_some_and(|from| from.ip().is_loopback()) && !address.ip().is_loopback() {
         true => "Probably this computer is in no network, or --bind names a loopback address",
         false if cfg!(target_os = "macos") => {
-            "Check that a node runs there, that its limits allow yours, that no firewall blocks UDP, and that macOS \
-             allows this program the local network (System Settings, Privacy & Security)"
+            "Check that a node runs there, that its limits allow yours, that no firewall blocks UDP, and \
+             that macOS allows this program the local network (System Settings, Privacy & Security)"
         }
         false => "Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP",
     };
@@ -263,32 +310,32 @@ fn origin(address: Option<SocketAddr>) -> String {
     address.map(|address| format!(" from {address}")).unwrap_or_default()
 }
 
-fn source_of(source: Option<UserName>, names: &Names) -> String {
-    source.map_or("your other computer".to_owned(), |user| names.of(user))
+fn source_of(source: Option<UserName>) -> Sentence {
+    source.map_or("your other computer".into(), |user| sentence!("{user}"))
 }
 
-fn kept_out(group: GroupName, user: &str, is_own: bool, exclusion: Exclusion) -> String {
-    let who = if is_own { "you are".to_owned() } else { format!("{user} is") };
+fn kept_out(group: GroupName, user: UserName, is_own: bool, exclusion: Exclusion) -> Sentence {
+    let who = if is_own { "you are".into() } else { sentence!("{user} is") };
     // One who is kept out has bad links to all, so it would be wrong to name one of them.
-    let connection = if is_own { "your connection".to_owned() } else { format!("the connection to {user}") };
+    let connection = if is_own { "your connection".into() } else { sentence!("the connection to {user}") };
     let why = match exclusion {
-        Exclusion::Slow(trip) => format!(
-            "an answer over {connection} takes {:.1} s, and everyone would have to wait that long. To allow it, all \
-             members restart with --suspect-after {}s",
-            trip.as_secs_f64(),
-            Exclusion::suspect_after_for(trip).as_secs()
+        Exclusion::Slow(trip) => sentence!(
+            "an answer over {connection} takes {took} s, and everyone would have to wait that long. To \
+             allow it, all members restart with --suspect-after {seconds}s",
+            took = format!("{:.1}", trip.as_secs_f64()),
+            seconds = Exclusion::suspect_after_for(trip).as_secs()
         ),
-        Exclusion::Lossy(percent) => format!(
+        Exclusion::Lossy(percent) => sentence!(
             "{connection} loses {percent}% of its packets, which would hold everyone up. That ends by \
              itself when the connection is good again; a cable or a place nearer to the Wi-Fi may help"
         ),
-        Exclusion::Unsteady(wait) => format!(
-            "{connection} keeps failing, which would hold everyone up. That ends by itself when it has \
-             been good for {} s",
-            wait.as_secs()
+        Exclusion::Unsteady(wait) => sentence!(
+            "{connection} keeps failing, which would hold everyone up. That ends by itself when it has been \
+             good for {wait} s",
+            wait = wait.as_secs()
         ),
     };
-    format!("{who} kept out of #{group}: {why}. Messages of the meantime are exchanged afterwards")
+    sentence!("{who} kept out of {group}: {why}. Messages of the meantime are exchanged afterwards")
 }
 
 fn fault_too_slow(delay: Duration, suspect_after: Duration, rests: bool) -> String {
@@ -297,8 +344,9 @@ fn fault_too_slow(delay: Duration, suspect_after: Duration, rests: bool) -> Stri
         false => "or members who reach each other quickly go on without the slow one",
     };
     format!(
-        "a delay of {delay:?} is more than the suspicion time of {suspect_after:?} allows: messages take a relay \
-         if there is one, {outcome}. To allow this delay in both directions, all members restart with --suspect-after {}s",
+        "a delay of {delay:?} is more than the suspicion time of {suspect_after:?} allows: messages take a \
+         relay if there is one, {outcome}. To allow this delay in both directions, all members restart with \
+         --suspect-after {}s",
         Exclusion::suspect_after_for(delay * 2).as_secs()
     )
 }

@@ -188,8 +188,7 @@ impl Drawing<'_> {
         for run in
             held.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)).take(HELD_RUNS)
         {
-            let words = lines::held(run, &self.present.names);
-            group.held.push((run[0].from, self.present.screen_names.reword_isolated(&words)));
+            group.held.push((run[0].from, lines::held(run).isolated(&self.present.screen_names)));
         }
         Some(group)
     }
@@ -231,7 +230,7 @@ impl Drawing<'_> {
         for rows in window.rows.chunk_by(presence::belong_together) {
             items.push(match &rows[0] {
                 &Row::Line { number, at, ref line } => {
-                    let content = lines::content(line, rows, names, blocked);
+                    let content = lines::content(chat, line, rows, names, blocked);
                     Item { key: Key::Line(number), at, content }
                 }
                 Row::Message(row) => {

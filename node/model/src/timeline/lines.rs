@@ -6,79 +6,93 @@ use decury::endpoint::{HeldMessage, MissingNumber, WaitsFor};
 
 use super::item::Content;
 use super::presence;
-use crate::messages::rows::SystemLine;
-use crate::people::screen_names::isolated;
+use crate::messages::rows::{GroupChange, SystemLine};
 use crate::session::row_query::Row;
-use crate::{KeyNotice, MembershipNotice, Names, Notice, PeopleNotice, ScreenNames, SessionEvent};
+use crate::{
+    Chat, KeyNotice, Lifetime, MembershipNotice, Notice, PeopleNotice, ScreenNames, Sentence, SessionEvent,
+    sentence,
+};
 
 /// Returns the line to store for an event.
-pub fn of(event: &SessionEvent, names: &Names) -> Option<(GroupName, SystemLine)> {
-    let (group, line) = match *event {
-        SessionEvent::Titled { group, from: Some(from), ref title } => {
-            (Some(group), SystemLine::Titled(from, title.clone()))
+pub fn of(event: &SessionEvent) -> Option<(GroupName, SystemLine)> {
+    match event {
+        SessionEvent::Titled { group, from: Some(from), title } => {
+            Some((*group, SystemLine::Titled(*from, title.clone())))
         }
-        SessionEvent::Notice { notice: Notice::HistoryGap { group }, .. } => (Some(group), SystemLine::Gap),
-        SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } => {
-            (Some(group), SystemLine::Left(user))
+        SessionEvent::Notice { notice, .. } => {
+            let line = of_notice(notice.clone());
+            debug_assert_eq!(line.is_some(), notice.lifetime() == Lifetime::Kept);
+            notice.group().zip(line)
         }
-        SessionEvent::Notice { ref notice, .. } if is_kept(notice) => {
-            (notice.group(), SystemLine::Notice(notice.worded(names)))
-        }
-        _ => return None,
-    };
-    Some((group?, line))
-}
-
-/// Whether a notice stays in its conversation, so that a screen need not show it in passing.
-pub fn is_kept(notice: &Notice) -> bool {
-    use PeopleNotice::{Admin, Expelled, NewKey, NotCarriedOver, Removed, Secured};
-    match notice {
-        Notice::People(notice) => {
-            matches!(
-                notice,
-                Admin(..) | Expelled(..) | NewKey(..) | NotCarriedOver(_) | Removed(..) | Secured(..)
-            )
-        }
-        Notice::Key(KeyNotice::Rekeyed(..))
-        | Notice::Membership(MembershipNotice::Followed(..) | MembershipNotice::InvitedAgain(..)) => true,
-        notice => matches!(
-            notice,
-            Notice::HistoryGap { .. } | Notice::LeftUnheard { .. } | Notice::MemberLeft { .. }
-        ),
+        _ => None,
     }
 }
 
-/// Whether a notice only says what a group's details show, so that a screen shows it neither in passing nor as a line.
-pub fn is_in_details(notice: &Notice) -> bool {
-    matches!(notice, Notice::People(PeopleNotice::Visitor { .. }))
+fn of_notice(notice: Notice) -> Option<SystemLine> {
+    Some(SystemLine::Change(match notice {
+        Notice::HistoryGap { .. } => return Some(SystemLine::Gap),
+        Notice::MemberLeft { user, .. } => return Some(SystemLine::Left(user)),
+        Notice::LeftUnheard { .. } => GroupChange::LeftUnheard,
+        Notice::People(PeopleNotice::NotCarriedOver(_)) => GroupChange::NotCarriedOver,
+        Notice::People(PeopleNotice::Admin(_, user)) => GroupChange::Admin(user),
+        Notice::People(PeopleNotice::Expelled(_, user)) => GroupChange::Expelled(user),
+        Notice::People(PeopleNotice::Removed(_, user)) => GroupChange::Removed(user),
+        Notice::People(PeopleNotice::NewKey(_, users)) => GroupChange::NewKey(users),
+        Notice::People(PeopleNotice::Secured(_, users)) => GroupChange::Secured(users),
+        Notice::Key(KeyNotice::Rekeyed(_, user)) => GroupChange::Rekeyed(user),
+        Notice::Membership(MembershipNotice::Followed(_, user)) => GroupChange::Followed(user),
+        Notice::Membership(MembershipNotice::InvitedAgain(_, user)) => GroupChange::InvitedAgain(user),
+        _ => return None,
+    }))
+}
+
+/// Says what has changed in a group, in the words of its notice.
+pub fn change(group: GroupName, change: GroupChange) -> Sentence {
+    let notice: Notice = match change {
+        GroupChange::Entered { is_open } => {
+            let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
+            return sentence!("{group} is {access}; new members see recent messages");
+        }
+        GroupChange::LeftUnheard => Notice::LeftUnheard { group },
+        GroupChange::NotCarriedOver => PeopleNotice::NotCarriedOver(group).into(),
+        GroupChange::Admin(user) => PeopleNotice::Admin(group, user).into(),
+        GroupChange::Expelled(user) => PeopleNotice::Expelled(group, user).into(),
+        GroupChange::Removed(user) => PeopleNotice::Removed(group, user).into(),
+        GroupChange::NewKey(users) => PeopleNotice::NewKey(group, users).into(),
+        GroupChange::Secured(users) => PeopleNotice::Secured(group, users).into(),
+        GroupChange::Rekeyed(user) => KeyNotice::Rekeyed(group, user).into(),
+        GroupChange::Followed(user) => MembershipNotice::Followed(group, user).into(),
+        GroupChange::InvitedAgain(user) => MembershipNotice::InvitedAgain(group, user).into(),
+    };
+    notice.sentence()
 }
 
 /// Words the item that begins with `line` and consists of `rows`.
-pub(super) fn content(line: &SystemLine, rows: &[Row], names: &ScreenNames, blocked: &[UserName]) -> Content {
-    let name_of = |user| isolated(&names.of(user)).into_owned();
-    Content::System(match *line {
+pub(super) fn content(
+    chat: Chat,
+    line: &SystemLine,
+    rows: &[Row],
+    names: &ScreenNames,
+    blocked: &[UserName],
+) -> Content {
+    let sentence = match line {
         SystemLine::Joined(_) | SystemLine::Left(_) | SystemLine::Away(_) | SystemLine::Lost(_) => {
-            presence::worded(rows, name_of)
+            presence::worded(rows)
         }
-        SystemLine::Titled(user, _) if blocked.contains(&user) => {
-            format!("{} changed the title", name_of(user))
-        }
-        SystemLine::Titled(user, Some(ref title)) => {
-            format!("{} named the group “{}”", name_of(user), isolated(title.as_str()))
-        }
-        SystemLine::Titled(user, None) => format!("{} removed the title", name_of(user)),
+        SystemLine::Titled(user, _) if blocked.contains(user) => sentence!("{user} changed the title"),
+        SystemLine::Titled(user, Some(title)) => sentence!("{user} named the group “{title}”"),
+        SystemLine::Titled(user, None) => sentence!("{user} removed the title"),
         SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
-        SystemLine::Notice(_) => {
-            let notices = rows.iter().filter_map(presence::notice_of);
-            Vec::from_iter(notices.map(|(text, _)| names.reword_isolated(text))).join(". ")
+        SystemLine::Notice(_) | SystemLine::Change(_) => {
+            let sentences = rows.iter().filter_map(|row| match row {
+                Row::Line { line: SystemLine::Notice(words), .. } => Some(words.clone().into()),
+                Row::Line { line: SystemLine::Change(it), .. } => Some(change(chat.group()?, it.clone())),
+                _ => None,
+            });
+            Sentence::list(sentences, ". ")
         }
-    })
-}
-
-/// Says who can read along in a group that the user enters.
-pub fn access(group: GroupName, is_open: bool) -> String {
-    let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
-    format!("#{group} is {access}; new members see recent messages")
+    };
+    Content::System(sentence.isolated(names))
 }
 
 /// Explains a list of members that has as many as can be connected, or more.
@@ -94,21 +108,22 @@ pub fn room(connected: usize, away: usize, waits_for_room: bool) -> Option<Strin
 }
 
 /// Says why messages of one author wait, all for the same.
-pub fn held(run: &[HeldMessage], names: &Names) -> String {
-    let Some(first) = run.first() else { return String::new() };
+pub fn held(run: &[HeldMessage]) -> Sentence {
+    let Some(first) = run.first() else { return Sentence::default() };
+    let from = first.from;
     let cause = match first.waits_for {
-        WaitsFor::Message(of, MissingNumber::Count(count)) => format!("{}'s message {count}", names.of(of)),
+        WaitsFor::Message(of, MissingNumber::Count(count)) => sentence!("{of}'s message {count}"),
         WaitsFor::Message(of, MissingNumber::InView(index)) => {
-            format!("{}'s message {index} in this view", names.of(of))
+            sentence!("{of}'s message {index} in this view")
         }
-        WaitsFor::Proposal(of) => format!("{}'s proposal", names.of(of)),
-        WaitsFor::Decision(of) => format!("{}'s decision", names.of(of)),
-        WaitsFor::Acknowledgement(of) => format!("{}'s acknowledgement", names.of(of)),
-        WaitsFor::View => "the members to agree who is in the group".to_owned(),
-        WaitsFor::Past => "earlier messages".to_owned(),
+        WaitsFor::Proposal(of) => sentence!("{of}'s proposal"),
+        WaitsFor::Decision(of) => sentence!("{of}'s decision"),
+        WaitsFor::Acknowledgement(of) => sentence!("{of}'s acknowledgement"),
+        WaitsFor::View => "the members to agree who is in the group".into(),
+        WaitsFor::Past => "earlier messages".into(),
     };
     match run.len() {
-        1 => format!("1 message from {} is waiting for {cause}", names.of(first.from)),
-        count => format!("{count} messages from {} are waiting for {cause}", names.of(first.from)),
+        1 => sentence!("1 message from {from} is waiting for {cause}"),
+        count => sentence!("{count} messages from {from} are waiting for {cause}"),
     }
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::base::as_text;
 use crate::messages::rows::{Quote, Unread};
-use crate::{Alerts, Chat, NoticeChoice, Title};
+use crate::{Alerts, Chat, NoticeChoice, Severity, Title};
 
 /// A conversation in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -140,6 +140,8 @@ pub struct Standing {
     pub kind: &'static str,
     /// The notice in words.
     pub text: String,
+    /// How serious it is.
+    pub severity: Severity,
     /// The group concerned.
     pub chat: Option<Chat>,
     /// The user concerned.

@@ -6,6 +6,7 @@ use decury::base::id::UserName;
 
 use crate::messages::rows::SystemLine;
 use crate::session::row_query::Row;
+use crate::{Sentence, sentence};
 
 /// The longest time between two lines that become one, in microseconds. The line shows only the date of the first.
 const TOGETHER_WITHIN: u64 = 12 * 3_600 * 1_000_000;
@@ -37,7 +38,7 @@ impl LineFilter {
             }
             SystemLine::Away(_) | SystemLine::Lost(_) => false,
             SystemLine::Notice(text) if is_visitor_warning(text) => false,
-            SystemLine::Notice(_) => {
+            SystemLine::Notice(_) | SystemLine::Change(_) => {
                 // It may tell of a removal, and a removed user must not come back without a line.
                 self.joined.clear();
                 true
@@ -68,19 +69,16 @@ fn step_of(row: &Row) -> Option<(UserName, Step, u64)> {
     }
 }
 
-/// Returns the words and the time of a notice.
-pub(super) fn notice_of(row: &Row) -> Option<(&str, Option<u64>)> {
+fn time_of_notice(row: &Row) -> Option<u64> {
     match row {
-        Row::Line { line: SystemLine::Notice(text), at, .. } => Some((text, *at)),
+        Row::Line { line: SystemLine::Notice(_) | SystemLine::Change(_), at, .. } => *at,
         _ => None,
     }
 }
 
 /// Whether two adjacent rows are parts of one item.
 pub fn belong_together(row: &Row, next: &Row) -> bool {
-    if let Some((_, Some(at))) = notice_of(row)
-        && let Some((_, Some(next_at))) = notice_of(next)
-    {
+    if let Some((at, next_at)) = time_of_notice(row).zip(time_of_notice(next)) {
         return at.abs_diff(next_at) <= NOTICES_WITHIN;
     }
     let Some(((.., at), (.., next_at))) = step_of(row).zip(step_of(next)) else { return false };
@@ -88,10 +86,10 @@ pub fn belong_together(row: &Row, next: &Row) -> bool {
 }
 
 /// Words the rows of one item, such as "Bob and Cid joined; Dee left".
-pub(super) fn worded(rows: &[Row], name_of: impl Fn(UserName) -> String) -> String {
+pub(super) fn worded(rows: &[Row]) -> Sentence {
     let steps = || rows.iter().filter_map(step_of);
     let mut last_steps: BTreeMap<UserName, Step> = steps().map(|(user, step, _)| (user, step)).collect();
-    let mut clauses: Vec<(&str, Vec<String>)> = Vec::new();
+    let mut clauses: Vec<(&str, Vec<UserName>)> = Vec::new();
     for (user, first, _) in steps() {
         let Some(last) = last_steps.remove(&user) else { continue };
         let verb = match (first, last) {
@@ -101,19 +99,26 @@ pub(super) fn worded(rows: &[Row], name_of: impl Fn(UserName) -> String) -> Stri
             (Step::Left, Step::Left) => "left",
         };
         match clauses.iter_mut().find(|(known, _)| *known == verb) {
-            Some((_, names)) => names.push(name_of(user)),
-            None => clauses.push((verb, vec![name_of(user)])),
+            Some((_, names)) => names.push(user),
+            None => clauses.push((verb, vec![user])),
         }
     }
-    let clauses = clauses.iter().map(|(verb, names)| format!("{} {verb}", listed(names)));
-    Vec::from_iter(clauses).join("; ")
+    let clauses = clauses.iter().map(|(verb, names)| sentence!("{users} {verb}", users = listed(names)));
+    Sentence::list(clauses, "; ")
 }
 
-fn listed(names: &[String]) -> String {
-    match names {
-        [] | [_] => names.concat(),
-        [others @ .., last] if others.len() <= NAMED_MAX => format!("{} and {last}", others.join(", ")),
-        _ => format!("{} and {} others", names[..NAMED_MAX].join(", "), names.len() - NAMED_MAX),
+fn listed(users: &[UserName]) -> Sentence {
+    let list = |users| Sentence::list(users, ", ");
+    match users {
+        [] | [_] => list(users),
+        [others @ .., last] if others.len() <= NAMED_MAX => {
+            sentence!("{others} and {last}", others = list(others))
+        }
+        _ => sentence!(
+            "{some} and {count} others",
+            some = list(&users[..NAMED_MAX]),
+            count = users.len() - NAMED_MAX
+        ),
     }
 }
 
@@ -143,7 +148,7 @@ mod tests {
     #[test]
     fn a_crowd_is_counted() {
         let rows = Vec::from_iter((1..=30).map(|number| joined(&format!("n{number}"), 0)));
-        assert_eq!(worded(&rows[..3], |user| user.to_string()), "n1, n2 and n3 joined");
-        assert!(worded(&rows, |user| user.to_string()).ends_with("n19, n20 and 10 others joined"));
+        assert_eq!(worded(&rows[..3]).to_string(), "n1, n2 and n3 joined");
+        assert!(worded(&rows).to_string().ends_with("n19, n20 and 10 others joined"));
     }
 }

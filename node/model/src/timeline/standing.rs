@@ -4,7 +4,9 @@ use decury::base::id::GroupName;
 
 use super::overview::Standing;
 use super::present::Present;
-use crate::{Chat, Claim, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice, SessionEvent};
+use crate::{
+    Chat, Claim, DeviceNotice, KeyNotice, Lifetime, MembershipNotice, Notice, PeopleNotice, SessionEvent,
+};
 
 /// The number of notices that stand at once. The oldest one makes room.
 const STANDING_MAX: usize = 100;
@@ -31,7 +33,7 @@ impl StandingNotices {
         let mut over: Vec<u64> = over.map(|standing| standing.number).collect();
         if let SessionEvent::Notice { notice, .. } = event
             && !is_answer
-            && lasts(notice)
+            && notice.lifetime() == Lifetime::Standing
             && self.number_of(notice).is_none()
         {
             if self.notices.len() == STANDING_MAX {
@@ -55,7 +57,7 @@ impl StandingNotices {
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
     pub(super) fn shown(&self, present: &Present) -> Vec<Standing> {
-        let Present { names, screen_names: screen, is_visitor, .. } = present;
+        let Present { screen_names: screen, is_visitor, .. } = present;
         let is_for_all = |it: &Notice| {
             matches!(
                 it,
@@ -68,7 +70,8 @@ impl StandingNotices {
         let shown = |StandingNotice { number, notice, .. }: &StandingNotice| Standing {
             number: *number,
             kind: notice.kind(),
-            text: screen.reword(&notice.worded(names)),
+            text: notice.sentence().worded(screen),
+            severity: notice.severity(),
             chat: notice.group().map(Chat::Group),
             user: notice.user(),
             knock: match notice {
@@ -85,8 +88,8 @@ impl StandingNotices {
                 }
                 _ => Vec::new(),
             },
-            choices: notice.buttons(names, screen),
-            page_text: notice.for_page(names, screen),
+            choices: notice.choices(screen),
+            page_text: notice.for_page(screen),
         };
         let holding = self.notices.iter().filter(|it| holds(&it.notice, present));
         holding.filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()
@@ -103,47 +106,6 @@ fn holds(notice: &Notice, present: &Present) -> bool {
     let Notice::Unreachable { group, user, .. } = notice else { return true };
     let mut members = present.members.get(group).into_iter().flatten();
     members.any(|member| member.name == *user && member.obstacle.is_some())
-}
-
-/// Whether a notice reports a state whose end an event shows.
-pub fn lasts(notice: &Notice) -> bool {
-    matches!(
-        notice,
-        Notice::KeyChanged { .. }
-            | Notice::Device(DeviceNotice::Asking(_))
-            | Notice::People(PeopleNotice::LeftOut(..))
-            | Notice::Key(
-                KeyNotice::OwnKeyRetired
-                    | KeyNotice::OwnKeyRefused(_)
-                    | KeyNotice::KeyRetired(..)
-                    | KeyNotice::KeyConflict(..)
-                    | KeyNotice::AdminAwaited(..)
-                    | KeyNotice::RekeyAwaited(..)
-            )
-            | Notice::Membership(
-                MembershipNotice::Continued(..)
-                    | MembershipNotice::FollowWaits(..)
-                    | MembershipNotice::LeftBehind(..)
-                    | MembershipNotice::PlaceTaken(_)
-            )
-            | Notice::TrackerLost
-            | Notice::TrackerFull { .. }
-            | Notice::NameTaken { .. }
-            | Notice::SignedInElsewhere
-            | Notice::StoreTrouble { .. }
-            | Notice::PeerSilent { .. }
-            | Notice::NoLocalPeers { .. }
-            | Notice::PeerSuspected { .. }
-            | Notice::Alone { .. }
-            | Notice::InvitationPending { .. }
-            | Notice::Unreachable { .. }
-            | Notice::KeptOut { .. }
-            | Notice::MergeRefused { .. }
-            | Notice::NameConflict { .. }
-            | Notice::OrderConflict { .. }
-            | Notice::Syncing(_)
-            | Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..))
-    )
 }
 
 impl StandingNotice {

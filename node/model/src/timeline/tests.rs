@@ -37,7 +37,8 @@ fn the_page_has_the_present_types() {
         Route,
         NearbyGroup,
         Standing,
-        NoticeChoice
+        NoticeChoice,
+        crate::Severity
     ];
     let items = declarations![
         Item,

@@ -5,7 +5,7 @@ use decury_model::input::suggest::meant;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::messages::rows::Key;
 use decury_model::timeline::Membership;
-use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response};
+use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response, sentence};
 
 use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
@@ -246,8 +246,8 @@ impl App {
                 if !self.listed().contains(&Chat::Group(group))
                     && self.state.model.group(group).is_none() =>
             {
-                self.complain(format!(
-                    "you are not in #{group}; !j {group} joins a group, and !w @{group} goes to a person"
+                self.complain(sentence!(
+                    "you are not in {group}; !j {group:#} joins a group, and !w @{group:#} goes to a person"
                 ));
             }
             _ if is_message && self.state.group().is_some_and(|it| it.membership == Membership::Removed) => {

@@ -65,7 +65,7 @@ impl AttachedScreen {
             self.app.submit(command);
         }
         if let Some(note) = note {
-            self.app.notices.add(at, note);
+            self.app.notices.add(at, note.into());
         }
     }
 

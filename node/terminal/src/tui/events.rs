@@ -2,9 +2,9 @@
 
 use decury::base::id::UserName;
 use decury_model::session::mentions::rings;
-use decury_model::timeline::{lines, standing};
 use decury_model::{
-    Change, Chat, DeviceNotice, ErrorCode, FileState, Notice, PeopleNotice, SessionEvent, UpkeepNotice,
+    Change, Chat, DeviceNotice, ErrorCode, FileState, Lifetime, Notice, PeopleNotice, Sentence, SessionEvent,
+    UpkeepNotice, sentence,
 };
 
 use super::overlay::{Action, Kind, Menu, Overlay, Question};
@@ -60,7 +60,7 @@ impl App {
                 Some(_) => _ = self.state.join_links.insert(group),
                 None => _ = self.state.join_links.remove(&group),
             },
-            SessionEvent::Receipt { by, .. } => self.notices.remove(&self.absence(Some(by))),
+            SessionEvent::Receipt { by, .. } => self.notices.remove(&absence(Some(by))),
             SessionEvent::PrivateSent { to, id, .. } => self.receivers.insert(id, to),
             SessionEvent::Amended { from, change: Change::Unsend, .. }
                 if self.state.model.me() == Some(from) =>
@@ -113,7 +113,7 @@ impl App {
     }
 
     /// Shows the words for an event: an answer above the input or in an overlay, and news in the banner.
-    fn tell(&mut self, event: &SessionEvent, words: Option<String>) {
+    fn tell(&mut self, event: &SessionEvent, words: Option<Sentence>) {
         let is_answer = event.re().is_some();
         match (event, words) {
             (SessionEvent::Found { messages, .. }, None) => {
@@ -128,7 +128,7 @@ impl App {
                 }
             }
             (SessionEvent::Invite { group, text, .. }, _) => {
-                self.show_code(self.words.invitation(*group, text), text)
+                self.show_code(&self.words.invitation(*group, text), text)
             }
             (SessionEvent::Notice { notice: Notice::Device(DeviceNotice::Code(code)), .. }, _) => {
                 let words =
@@ -153,27 +153,27 @@ impl App {
                     ("Close".to_owned(), Action::Close),
                     ("Copy the path".to_owned(), Action::Copy(file.display().to_string())),
                 ];
-                self.show(Menu::new(Kind::Answer, "Backup", words, items));
+                self.show(Menu::new(Kind::Answer, "Backup", words.to_string(), items));
             }
             (SessionEvent::Notice { notice, .. }, _)
-                if !is_answer && (is_routine(notice) || lines::is_in_details(notice)) => {}
+                if !is_answer && (is_routine(notice) || notice.lifetime() == Lifetime::InDetails) => {}
             (SessionEvent::Entrance { group, url: Some(url), .. }, _) => {
-                self.show_code(entrance(*group, url), url)
+                self.show_code(&entrance(*group, url), url)
             }
             (_, None) | (SessionEvent::Current { .. } | SessionEvent::Talking { .. }, _) => {}
             (SessionEvent::Joined { .. } | SessionEvent::Titled { .. }, _) => {}
             // The list and the switcher show who is nearby. Until anyone is, the words have advice.
             (SessionEvent::Nearby { users, .. }, _) if !users.is_empty() => {
-                self.notices.remove(NO_ONE_NEARBY)
+                self.notices.remove(&NO_ONE_NEARBY.into())
             }
             // The first screen says how to begin.
             (SessionEvent::Ready { .. }, _)
                 if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers => {}
             // The marks say the rest. These words would quote a text that the user may withdraw.
             (SessionEvent::Receipt { .. }, _) => {}
-            (SessionEvent::Stored { to, carrier: None, .. }, _) => self.note(self.absence(Some(*to))),
+            (SessionEvent::Stored { to, carrier: None, .. }, _) => self.note(absence(Some(*to))),
             (SessionEvent::Error { code: ErrorCode::NotHere, id: Some(id), .. }, _) => {
-                self.note(self.absence(self.receivers.get(id).copied()))
+                self.note(absence(self.receivers.get(id).copied()))
             }
             (SessionEvent::File { file, .. }, _) if !is_answer || file.state == FileState::Running => {}
             (SessionEvent::Help { topic: None, .. }, Some(words)) => {
@@ -184,37 +184,40 @@ impl App {
                 Some(words),
             ) => {
                 self.note(words.clone());
-                self.last_words.push(words);
+                self.last_words.push(words.worded(self.state.model.names()));
             }
             (SessionEvent::Notice { .. } | SessionEvent::Error { .. }, Some(words)) if self.is_quitting => {
-                self.last_words.push(words);
+                self.last_words.push(words.worded(self.state.model.names()));
             }
             (SessionEvent::Error { id: None, .. }, Some(words)) => self.complain(words),
-            (SessionEvent::Notice { notice, .. }, _) if !is_answer && standing::lasts(notice) => {}
-            (SessionEvent::Notice { notice, .. }, Some(words)) if lines::is_kept(notice) => match notice {
-                // Its conversation is about to leave the list.
-                Notice::LeftUnheard { .. } => self.note(words),
-                _ if notice.group().map(Chat::Group) == self.state.open => {}
-                Notice::People(PeopleNotice::Expelled(..)) => self.complain(words),
-                _ => self.note(words),
-            },
+            (SessionEvent::Notice { notice, .. }, _)
+                if !is_answer && notice.lifetime() == Lifetime::Standing => {}
+            (SessionEvent::Notice { notice, .. }, Some(words)) if notice.lifetime() == Lifetime::Kept => {
+                match notice {
+                    // Its conversation is about to leave the list.
+                    Notice::LeftUnheard { .. } => self.note(words),
+                    _ if notice.group().map(Chat::Group) == self.state.open => {}
+                    Notice::People(PeopleNotice::Expelled(..)) => self.complain(words),
+                    _ => self.note(words),
+                }
+            }
             (_, Some(words)) if !is_answer || lasts(event) => self.note(words),
-            (_, Some(words)) if words.contains('\n') => {
-                self.overlay = Some(Overlay::sheet(title(event), words))
+            (_, Some(words)) if words.to_string().contains('\n') => {
+                self.overlay = Some(Overlay::sheet(title(event), words.worded(self.state.model.names())))
             }
             (_, Some(words)) => self.say(words),
         }
     }
 
-    fn absence(&self, user: Option<UserName>) -> String {
-        let name = user.map_or("a receiver".to_owned(), |user| self.state.name(user));
-        format!("{name} is away; your messages wait until they are back")
-    }
-
-    fn show_code(&mut self, words: String, text: &str) {
-        let words = self.state.with_labels(&words);
+    fn show_code(&mut self, words: &Sentence, text: &str) {
+        let words = words.worded(&self.state);
         self.overlay = Some(Overlay::Code { words, text: text.to_owned(), shows_text: false });
     }
+}
+
+fn absence(user: Option<UserName>) -> Sentence {
+    let who = user.map_or("a receiver".into(), |user| sentence!("{user}"));
+    sentence!("{who} is away; your messages wait until they are back")
 }
 
 /// Whether a notice only says that computers work together as they should.

@@ -84,7 +84,7 @@ impl App {
         let short = |words: String| Line::raw(cut(&words, columns));
         let mut rows = Vec::new();
         if let Some(flash) = &self.flash {
-            let words = Span::raw(format!(" {}", self.state.with_labels(&flash.text)));
+            let words = Span::raw(format!(" {}", flash.text.worded(&self.state)));
             rows = wrap(&[if flash.is_error { words.red().bold() } else { words }], columns, 1);
             rows.truncate(usize::from(screen.height / 3));
         }

@@ -199,7 +199,7 @@ impl App {
                 self.draft.erase(bytes);
                 self.insert(&sanitise(&text));
             }
-            Completion::Choice(all) => self.say(sanitise(&all.join("  "))),
+            Completion::Choice(all) => self.say(&*sanitise(&all.join("  "))),
         }
     }
 

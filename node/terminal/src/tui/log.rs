@@ -277,7 +277,8 @@ impl<'a> Log<'a> {
                 let done = (transfer.done as f64 / file.bytes.max(1) as f64 * BAR as f64) as usize;
                 let bar = "█".repeat(done.min(BAR)) + &"░".repeat(BAR.saturating_sub(done));
                 let moving = || progress(transfer.done, file.bytes, transfer.bytes_per_s);
-                let words = transfer.waits_for.as_deref().map_or_else(moving, waiting_for);
+                let words =
+                    transfer.waits_for.as_ref().map_or_else(moving, |author| waiting_for(author).to_string());
                 format!("\n{}{bar} {words}", by.map_or(String::new(), |by| by + " "))
             }
             (FileState::Complete, Some(by)) => format!("\n{by} has it"),

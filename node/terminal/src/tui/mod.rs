@@ -40,7 +40,7 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
 use decury_model::messages::rows::{Key, Position};
 use decury_model::timeline::{Request, Scene, Update};
-use decury_model::{Chat, InputLine};
+use decury_model::{Chat, InputLine, Sentence};
 use jiff::tz::TimeZone;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -91,7 +91,7 @@ enum Output {
 /// The answer to the user's last step. It stands above the input.
 #[derive(Debug)]
 struct Flash {
-    text: String,
+    text: Sentence,
     is_error: bool,
 }
 
@@ -286,7 +286,7 @@ impl App {
         self.outputs.pop_front().or_else(|| self.requests.poll().map(Output::Line))
     }
 
-    fn note(&mut self, text: String) {
+    fn note(&mut self, text: Sentence) {
         self.notices.add(self.state.now, text);
     }
 
@@ -300,11 +300,11 @@ impl App {
         self.state.join_links = groups;
     }
 
-    fn say(&mut self, text: impl Into<String>) {
+    fn say(&mut self, text: impl Into<Sentence>) {
         self.flash = Some(Flash { text: text.into(), is_error: false });
     }
 
-    fn complain(&mut self, text: impl Into<String>) {
+    fn complain(&mut self, text: impl Into<Sentence>) {
         self.flash = Some(Flash { text: text.into(), is_error: true });
     }
 }

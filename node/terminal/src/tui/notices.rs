@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use decury_model::timeline::Standing;
+use decury_model::{Sentence, Severity};
 use ratatui::style::Stylize as _;
 use ratatui::text::{Line, Span};
 
@@ -13,25 +14,13 @@ const NEWS_MAX: usize = 200;
 /// The microseconds after which news leaves the banner, and after which a user who types has seen it.
 const SHOWN_FOR: u64 = 20_000_000;
 const SEEN_AFTER: u64 = 2_000_000;
-/// The kinds of notices which say that the wrong person may read along, or that messages may be lost.
-const DANGERS: [&str; 9] = [
-    "key_changed",
-    "key_retired",
-    "key_conflict",
-    "own_key_retired",
-    "own_key_refused",
-    "rekey_awaited",
-    "left_out",
-    "device_asks",
-    "store_trouble",
-];
-/// Those which only say who is not here. The header shows that.
+/// The kinds of notices that only say who is not here. The header shows that.
 const ABSENCES: [&str; 2] = ["peer_suspected", "alone"];
 
 #[derive(Debug, Default)]
 pub(super) struct Notices {
     /// The news with its time, the latest first.
-    news: VecDeque<(u64, String)>,
+    news: VecDeque<(u64, Sentence)>,
     /// How much of it the user may not have seen.
     unseen: usize,
     /// The numbers of the standing notices that the user has hidden.
@@ -39,14 +28,14 @@ pub(super) struct Notices {
 }
 
 impl Notices {
-    pub(super) fn add(&mut self, now: u64, text: String) {
+    pub(super) fn add(&mut self, now: u64, text: Sentence) {
         self.remove(&text);
         self.news.push_front((now, text));
         self.news.truncate(NEWS_MAX);
         self.unseen = self.news.len().min(self.unseen + 1);
     }
 
-    pub(super) fn remove(&mut self, text: &str) {
+    pub(super) fn remove(&mut self, text: &Sentence) {
         if let Some(index) = self.news.iter().position(|(_, news)| news == text) {
             self.news.remove(index);
             self.unseen -= usize::from(index < self.unseen);
@@ -67,12 +56,12 @@ impl Notices {
     /// Returns at most `room` rows of notices, and a line that counts the others.
     pub(super) fn banner(&self, state: &State, columns: usize, room: usize) -> Vec<Line<'static>> {
         let lasting = standing(state).filter(|it| !self.hidden.contains(&it.number));
-        let lasting = lasting.map(|notice| in_banner(state, notice));
+        let lasting = lasting.map(in_banner);
         let is_fresh = |at| state.open.is_none() || state.now < at + SHOWN_FOR;
         let fresh = self.news.range(..self.unseen).filter(|(at, _)| is_fresh(at));
         let mut others = standing(state).count() + self.unseen;
         let mut rows = Vec::new();
-        for words in lasting.chain(fresh.map(|(_, text)| format!("· {}", state.with_labels(text)).into())) {
+        for words in lasting.chain(fresh.map(|(_, text)| format!("· {}", text.worded(state)).into())) {
             let its = wrap(&[words], columns, 2);
             if room == 0 || (rows.len() + its.len() > room && !rows.is_empty()) {
                 break;
@@ -95,10 +84,10 @@ impl Notices {
     pub(super) fn listed(&self, state: &State) -> String {
         let mut text = String::new();
         for notice in state.scene.notices.iter().rev() {
-            text += &format!("now   {}\n", worded(state, notice));
+            text += &format!("now   {}\n", worded(notice));
         }
         for (at, news) in &self.news {
-            let news = state.with_labels(news);
+            let news = news.worded(state);
             text += &format!("{} {}\n", state.local(*at).strftime("%H:%M"), news.replace('\n', "\n      "));
         }
         if text.is_empty() { "There are no notices.".to_owned() } else { text }
@@ -106,17 +95,21 @@ impl Notices {
 }
 
 /// Words a notice. A question needs no commands, because the menu has its answers.
-fn worded(state: &State, notice: &Standing) -> String {
+fn worded(notice: &Standing) -> String {
     if notice.choices.is_empty() {
-        state.with_labels(&notice.text)
+        notice.text.clone()
     } else {
         format!("{} Press F3 to answer.", notice.page_text)
     }
 }
 
-fn in_banner(state: &State, notice: &Standing) -> Span<'static> {
-    let words = worded(state, notice);
-    if DANGERS.contains(&notice.kind) { format!("! {words}").yellow() } else { format!("· {words}").into() }
+fn in_banner(notice: &Standing) -> Span<'static> {
+    let words = worded(notice);
+    if notice.severity == Severity::Warning {
+        format!("! {words}").yellow()
+    } else {
+        format!("· {words}").into()
+    }
 }
 
 /// Returns the standing notices, the latest first, except knocks, absences and those of another conversation.

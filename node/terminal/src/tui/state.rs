@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use decury::base::id::{GroupName, UserName};
 use decury_model::messages::rows::{UNREAD_MAX, Unread};
 use decury_model::timeline::{Conversation, Group, Membership, Person, Scene, Standing};
-use decury_model::{Chat, ScreenNames};
+use decury_model::{Chat, Naming, ScreenNames};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 
@@ -26,6 +26,19 @@ pub(super) struct State {
     pub(super) zone: TimeZone,
     /// The time in microseconds since 1970.
     pub(super) now: u64,
+}
+
+impl Naming for State {
+    fn person(&self, user: UserName) -> String {
+        self.name(user)
+    }
+
+    fn group(&self, group: GroupName) -> String {
+        match self.title(Chat::Group(group)) {
+            Some(_) => self.label(Chat::Group(group)),
+            None => ScreenNames::default().group(group),
+        }
+    }
 }
 
 impl State {
@@ -94,18 +107,6 @@ impl State {
     /// Whether a conversation is an earlier part of another one with the same person.
     pub(super) fn is_continued(&self, chat: Chat) -> bool {
         self.all_conversations().any(|it| it.chat == chat && it.continues_in.is_some())
-    }
-
-    /// Puts the screen's names into a sentence of line mode. Its commands keep their handles.
-    pub(super) fn with_labels(&self, sentence: &str) -> String {
-        let mut names = ScreenNames::default();
-        for person in &self.scene.people {
-            names.set_name(person.user, person.name.clone(), self.model.names());
-        }
-        for group in self.all_conversations().filter_map(|it| it.chat.group()) {
-            names.set_title(group, self.label(Chat::Group(group)));
-        }
-        names.reword(sentence)
     }
 
     /// Returns the notices about people in a browser who wait for an answer, each with the name that they have typed.

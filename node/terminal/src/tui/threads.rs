@@ -83,7 +83,7 @@ impl FullScreen {
 
     /// Shows a line of the program itself. Returns false if the screen has ended.
     pub fn note(&self, line: &str) -> bool {
-        self.app().notices.add(unix_micros(), line.to_owned());
+        self.app().notices.add(unix_micros(), line.into());
         _ = self.changed.try_send(());
         !self.display.has_ended()
     }
@@ -172,7 +172,12 @@ impl Drop for Events {
     fn drop(&mut self) {
         self.0.end();
         let mut app = self.0.app();
-        let lines = app.flash.take().map(|flash| flash.text).into_iter().chain(app.last_words.drain(..));
+        let lines = app
+            .flash
+            .take()
+            .map(|flash| flash.text.worded(app.state.model.names()))
+            .into_iter()
+            .chain(app.last_words.drain(..));
         _ = io::stderr().write_all(lines.map(|line| line + "\n").collect::<String>().as_bytes());
     }
 }

@@ -72,7 +72,7 @@ export function showAnswer(answer, isVisitor) {
   else if (event === 'link') showLink({ url, qr });
   else if (kind === 'device_code') showDeviceCode(code);
   else if (kind === 'verify_code') showVerifyCode(/** @type {any} */ (answer));
-  else if (kind === 'notify') notice({ kind, text: answer.text });
+  else if (kind === 'notify') notice({ kind, text: answer.page_text });
   else if (event === 'stats') showRows('Statistics', flat(answer));
   else if (event === 'fault') showRows('Simulated faults', flat(answer));
   else if (LISTS[event]) showRows(LISTS[event][0], answer[LISTS[event][1]].map(LISTS[event][2]));

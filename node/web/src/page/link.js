@@ -3,7 +3,7 @@
 
 import { forgetSecret, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
-/** @typedef {{ code?: string, text: string, page_text?: string }} Failure */
+/** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string }} Failure */
 /** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
 /** @typedef {'refused' | 'denied' | 'elsewhere'} End Why no further attempt follows. */
 

@@ -74,7 +74,7 @@ const INSIDE = {
   },
   bye() {
     dispatchEvent(new Event('bye'));
-    if (!isAwaitingNode) notice({ kind: 'link', user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
+    if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
   },
   notification: announce,
   private: askAboutInvitation,
@@ -129,7 +129,7 @@ function closed(end, reason) {
 
 /** @param {Advice} advice A notice that each attempt replaced would lose a click on its button. */
 function showAdvice(advice) {
-  if (advice.text !== advised) notice({ kind: 'link', ...advice });
+  if (advice.text !== advised) notice({ kind: 'link', stays: true, ...advice });
   advised = advice.text;
 }
 

@@ -21,7 +21,7 @@ const stageOf = (conversation) => `${conversation?.latest?.key} ${conversation?.
 
 /** @param {string | undefined} text What the browser cannot do. */
 export function explain(text) {
-  if (text) notice({ kind: 'browser', user: text, text });
+  if (text) notice({ kind: 'browser', stays: true, user: text, text });
 }
 
 export function closeAll() {
@@ -46,9 +46,9 @@ export function showStanding() {
 
 /** @type {(standing: Standing) => Notice} */
 function standingNotice(standing) {
-  const { number, kind, text, user } = standing;
+  const { number, kind, severity, text, user } = standing;
   // The numbers begin anew when the node starts.
-  return { state: `${number} ${text}`, standing: true, kind, user: user ?? undefined, ...advise(standing) };
+  return { state: `${number} ${text}`, standing: true, kind, severity, user: user ?? undefined, ...advise(standing) };
 }
 
 /**
@@ -59,13 +59,10 @@ export function showPassing(event) {
   const { kind, user = '', group, re, standing, logged } = event;
   // A visitor's session sets the name from the door by itself.
   if (!re && (standing || logged || kind === 'nick')) return;
-  // With a tracker, only one of the user's computers is signed in. Another program that does this gets a standing notice.
-  if (kind === 'signed_in_elsewhere') return;
   if (kind === 'pairing_digits') return showPairingDigits(event.code ?? '');
   // The choice shows where it was made.
   if (kind === 'notify') return;
-  if (kind === 'blocked') notice({ kind: 'block', user, title: named(user), text: 'is blocked.' });
-  else if (kind === 'unblocked') notice({ kind: 'block', user, title: named(user), text: 'is no longer blocked.' });
+  if (kind === 'blocked' || kind === 'unblocked') notice({ kind: 'block', user, ...advise(event) });
   else if (kind === 'waiting_for') notice({ ...event, ...advise(event), state: stageOf(scene.conversations.find(({ chat }) => chat === `#${group}`)) });
   else notice({ ...event, ...advise(event) });
 }
@@ -89,5 +86,5 @@ export function askAboutInvitation({ from, id, display_name: name, invitation })
     acceptInvitation(invitation.code);
   };
   const choices = [['Join', join], ['Not now', () => {}]];
-  notice({ kind: 'invitation', user: from, title: name && !personOf(from) ? isolated(name) : named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
+  notice({ kind: 'invitation', stays: true, user: from, title: name && !personOf(from) ? isolated(name) : named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
 }

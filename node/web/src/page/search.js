@@ -64,7 +64,7 @@ function outcome(isAnswered) {
   const { messages, failure } = found;
   if (!isAnswered && !isConnected()) return 'The search waits for the connection.';
   if (!isAnswered) return messages.length ? '' : 'Searching …';
-  if (failure) return capitalised(failure.page_text ?? failure.text);
+  if (failure) return failure.page_text ?? capitalised(failure.text);
   if (!messages.length) return 'No messages found';
   return messages.length < FOUND_MAX ? '' : `These are the latest ${FOUND_MAX}. Add a word to find earlier ones.`;
 }

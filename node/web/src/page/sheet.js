@@ -166,7 +166,7 @@ export function form(fields, words, act) {
     event.preventDefault();
     wrong.textContent = '';
     button.disabled = true;
-    await act().catch((/** @type {Failure} */ error) => { wrong.textContent = capitalised(error.page_text ?? error.text); });
+    await act().catch((/** @type {Failure} */ error) => { wrong.textContent = error.page_text ?? capitalised(error.text); });
     button.disabled = false;
   };
   return make('form', { onsubmit, oninput: () => wrong.replaceChildren() }, ...fields, wrong, button);
@@ -198,4 +198,4 @@ export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).c
 export const run = (line) => ask(line).catch(report);
 
 /** @param {Failure} error It concerns no command that the user has typed. */
-export const report = (error) => notice({ ...error, text: error.page_text ?? error.text });
+export const report = (error) => notice({ ...error, text: error.page_text ?? capitalised(error.text) });

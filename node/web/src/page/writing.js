@@ -125,12 +125,12 @@ export function refused(entry, error) {
   const send = chat && [`Send to ${titled(chat)} as text`, instead(text, { ...how, as_text: true })];
   if (error.code === 'looks_like_invitation') {
     const warning = 'This looks like an invitation, and was not sent. Everyone who reads it can join its group.';
-    notice({ kind: 'question', text: warning, choices: [!me.host && ['Join', instead(`!j ${text}`, {})], send] });
+    notice({ kind: 'question', stays: true, text: warning, choices: [!me.host && ['Join', instead(`!j ${text}`, {})], send] });
   } else if (send && (error.code === 'looks_like_command' || (how.pasted && error.code === 'bad_command'))) {
-    notice({ kind: 'question', text: error.text, choices: [send] });
+    notice({ kind: 'question', stays: true, text: error.typed_text ?? error.text, choices: [send] });
   } else if (/^[!/]/.test(text)) {
-    // A user who types commands gets advice about commands. A typed name keeps its small letters.
-    notice({ ...error, user: text.split(/\s+@?/).find((word) => error.text.startsWith(`${word} `)) });
+    // A user who types commands gets advice about commands.
+    notice({ ...error, text: error.typed_text ?? error.text });
   } else report(error);
 }
 
@@ -140,7 +140,7 @@ export function refused(entry, error) {
  */
 function giveBack({ text, how }, chat) {
   const draft = draftOf(chat);
-  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', user: text, title: 'Not sent:', text: isolated(text) });
+  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', stays: true, severity: 'warning', user: text, title: 'Not sent:', text: isolated(text) });
   const earlier = draft.returned && draft.text.startsWith(draft.returned) ? draft.returned : '';
   const since = earlier ? draft.text.slice(earlier.length).replace(/^\n/, '') : draft.text;
   draft.returned = inLines(earlier, text);

@@ -4,7 +4,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury_model::base::line_number::LineNumber;
 use decury_model::{
-    Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent, fold,
+    Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, Sentence, SessionEvent,
+    fold,
 };
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
@@ -89,7 +90,7 @@ impl PageServer {
         }
     }
 
-    pub(crate) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: String) {
+    pub(crate) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: impl Into<Sentence>) {
         self.report(SessionEvent::Error { re, code, id: None, text: text.into() });
     }
 
@@ -252,7 +253,9 @@ impl PageServer {
         let seat = self.namesake(group, &knock);
         let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
         match self.reception.knock(now, group, &knock, seat, is_taken) {
-            Err((code, text)) => self.say(stream, &json!({ "event": "error", "code": code, "text": text })),
+            Err((code, text)) => {
+                self.say(stream, &json!({ "event": "error", "code": code, "text": text.to_string() }))
+            }
             Ok(Visitor { name, display_name, secret, .. }) => {
                 if let Some(Connection::Caller { name: its, until, .. }) = self.connections.get_mut(&stream) {
                     (*its, *until) = (Some(name), now + ANSWER_WITHIN);

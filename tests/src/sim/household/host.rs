@@ -14,6 +14,7 @@ use decury_engine::session::{Session, SessionConfig, TrackerChoice};
 use decury_engine::user_files::open_cache;
 use decury_model::messages::rows::SystemLine;
 use decury_model::records::journal_record::SENDERS_MAX;
+use decury_model::timeline::lines;
 use decury_model::{Chat, JournalRecord, Notification, SessionEvent, StoreReply, StoreTask};
 use decury_node::cli::DecuryArgs;
 use decury_node::runtime::config_of_options;
@@ -131,8 +132,8 @@ impl Person for Member {
         for task in tasks {
             match task {
                 &StoreTask::Append(JournalRecord::Read { chat, id }) => user.note_read(chat, id),
-                StoreTask::Append(JournalRecord::Line { line: SystemLine::Notice(text), .. }) => {
-                    user.lines.push(text.clone());
+                StoreTask::Append(JournalRecord::Line { group, line: SystemLine::Change(change) }) => {
+                    user.lines.push(lines::change(*group, change.clone()).to_string());
                 }
                 StoreTask::Append(JournalRecord::Accepted(accepted)) => user.note_accepted(accepted),
                 StoreTask::Append(JournalRecord::Moved(Chat::Group(_), moved)) => {

@@ -305,7 +305,7 @@ impl Core {
 
     fn queue(&mut self, records: u64, event: SessionEvent) {
         if !self.phase.has_ended() {
-            if let Some((group, line)) = lines::of(&event, self.people.names()) {
+            if let Some((group, line)) = lines::of(&event) {
                 self.append(JournalRecord::Line { group, line });
             }
             self.timeline.handle_event(&event);

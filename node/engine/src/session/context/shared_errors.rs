@@ -3,7 +3,7 @@
 use decury::base::id::GroupName;
 use decury::endpoint::SendError;
 use decury::order::Order;
-use decury_model::{ErrorCode, Notice, Sentence};
+use decury_model::{ErrorCode, Notice, Sentence, sentence};
 
 use super::Core;
 
@@ -22,19 +22,16 @@ impl Core {
     pub(crate) fn not_inside(&mut self, re: Option<u64>, group: GroupName, exists: bool, leaves: bool) {
         let code = if exists { ErrorCode::NotAMember } else { ErrorCode::NoSuchGroup };
         let text = match (leaves, exists) {
-            (true, _) => format!("you are not in #{group}").into(),
+            (true, _) => sentence!("you are not in {group}"),
             (false, true) => {
-                Sentence::advising(format!("you are not in #{group}"), format!("join it with !j {group}"))
+                Sentence::advising(sentence!("you are not in {group}"), format!("join it with !j {group}"))
             }
             (false, false) => {
-                let text = Sentence::advising(
-                    format!("unknown group #{group}"),
-                    format!("create it with !j {group}"),
-                );
-                match self.seen().keys().any(|user| user.as_str() == group.as_str()) {
-                    true => text.with_advice(&format!(", or talk to that user with !w @{group}")),
-                    false => text,
-                }
+                let advice = match self.seen().keys().any(|user| user.as_str() == group.as_str()) {
+                    true => format!("create it with !j {group}, or talk to that user with !w @{group}"),
+                    false => format!("create it with !j {group}"),
+                };
+                Sentence::advising(sentence!("unknown group {group}"), advice)
             }
         };
         self.error(re, code, text);

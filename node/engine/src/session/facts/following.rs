@@ -9,7 +9,7 @@ use decury_model::groups::charter::Charter;
 use decury_model::groups::conversation::Continuation;
 use decury_model::groups::handover::{Handover, Invited, Terms};
 use decury_model::payload::note::Note;
-use decury_model::{ErrorCode, MembershipNotice, PeopleNotice, Sentence};
+use decury_model::{ErrorCode, MembershipNotice, PeopleNotice, Sentence, sentence};
 
 use super::{Facts, KnownGroup};
 use crate::session::context::{Core, DAY, Effect};
@@ -220,7 +220,7 @@ impl Facts {
             (&[(by, name)], _) if core.people.is_unaccepted(name, by) => {
                 let name = name.unmarked();
                 let text = Sentence::advising(
-                    format!("{name} continues #{group} with a new key"),
+                    sentence!("{name} continues {group} with a new key"),
                     format!("compare codes, and accept it with !trust {name}"),
                 );
                 core.error(re, ErrorCode::KeyMismatch, text);
@@ -231,11 +231,11 @@ impl Facts {
                 core.notice(re, MembershipNotice::Followed(group, founder.name));
             }
             ([], _) => {
-                let who = user.map_or("no one".to_owned(), |user| format!("no one called {user}"));
+                let who = user.map_or("no one".into(), |user| sentence!("no one called {user}"));
                 core.error(
                     re,
                     ErrorCode::BadCommand,
-                    format!("{who} has invited you to continue #{group} elsewhere"),
+                    sentence!("{who} has invited you to continue {group} elsewhere"),
                 );
             }
             _ => {
@@ -245,7 +245,7 @@ impl Facts {
                     re,
                     ErrorCode::BadCommand,
                     Sentence::advising(
-                        format!("several members continue #{group}"),
+                        sentence!("several members continue {group}"),
                         format!("type {}", choices.join(" or ")),
                     ),
                 );

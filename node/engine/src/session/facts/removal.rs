@@ -3,13 +3,13 @@
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::UserKey;
-use decury_model::Sentence;
 use decury_model::groups::charter::{CHARTER_MAX, Charter, Decision, ROSTER_MAX, Removal};
 use decury_model::groups::group_facts::GroupFacts;
 use decury_model::groups::invitation_line;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::ParcelContent;
 use decury_model::{ErrorCode, KeyNotice, PeopleNotice};
+use decury_model::{Sentence, sentence};
 
 use super::{Facts, KnownGroup, reader};
 use crate::session::context::{Core, Effect, Recall, Refusal};
@@ -63,7 +63,7 @@ impl Facts {
                 format!("!secret {user} continues it as your secret group, and invites all other members");
             return Err((
                 ErrorCode::NotSecret,
-                Sentence::advising(format!("#{group} {why}, so no one can be removed"), offer),
+                Sentence::advising(sentence!("{group} {why}, so no one can be removed"), offer),
             ));
         };
         let left_out = self.groups.get(&group).into_iter().flat_map(|known| known.left_out(core, group));
@@ -73,28 +73,21 @@ impl Facts {
         let may_have_key =
             |key: &UserKey| facts.roster.len() == ROSTER_MAX || charter.staying().contains(key);
         let Some(key) = listed.or_else(|| core.people.key(user).filter(may_have_key)) else {
-            return Err((
-                ErrorCode::NoSuchUser,
-                format!("{} is no member of #{group}", core.people.names().of(user)).into(),
-            ));
+            return Err((ErrorCode::NoSuchUser, sentence!("{user} is no member of {group}")));
         };
         let is_founder = charter.founder() == core.me;
         let why = if key == core.me {
-            Sentence::advising(format!("you are {user}"), "!e leaves the group")
+            Sentence::advising(sentence!("you are {user}"), "!e leaves the group")
         } else if !charter.may_remove(core.me) {
             Sentence::advising(
-                format!("only the founder of #{group} and its admins can remove members"),
+                sentence!("only the founder of {group} and its admins can remove members"),
                 format!("!block {user} hides this user from you"),
             )
         } else if !is_founder && charter.may_remove(key) {
-            format!(
-                "{} is the founder or an admin of #{group}, whom no admin can remove",
-                core.people.names().of(user)
-            )
-            .into()
+            sentence!("{user} is the founder or an admin of {group}, whom no admin can remove")
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
             Sentence::advising(
-                format!("#{group} has had its {CHARTER_MAX} removals and admins"),
+                sentence!("{group} has had its {CHARTER_MAX} removals and admins"),
                 format!("its founder can renew it with !secret, or without this user with !secret {user}"),
             )
         } else {
@@ -112,14 +105,12 @@ impl Facts {
                 core.error(
                     re,
                     ErrorCode::NotAllowed,
-                    format!("only the founder of #{group} can name admins"),
+                    sentence!("only the founder of {group} can name admins"),
                 );
             }
             Ok((_, key)) if self.groups.get(&group).is_some_and(|known| known.is_visitor(key)) => {
-                let text = format!(
-                    "{} is a visitor, whose key the host has; a visitor cannot be an admin",
-                    core.people.names().of(user)
-                );
+                let text =
+                    sentence!("{user} is a visitor, whose key the host has; a visitor cannot be an admin");
                 core.error(re, ErrorCode::NotAllowed, text);
             }
             Ok((charter, key)) if charter.may_remove(key) => {

@@ -9,7 +9,6 @@ use decury::base::id::{GroupName, UserName};
 use decury::endpoint::ViewInfo;
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
-use decury_model::Sentence;
 use decury_model::groups::charter::{Charter, Decision, ROSTER_MAX};
 use decury_model::groups::conversation::Continuation;
 use decury_model::groups::handover::Founding;
@@ -17,6 +16,7 @@ use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::payload::note::Note;
 use decury_model::people::visit::HostTag;
 use decury_model::{ErrorCode, PeopleNotice};
+use decury_model::{Sentence, sentence};
 
 use super::removal::invite;
 use super::{Facts, KnownGroup, Request};
@@ -133,7 +133,10 @@ impl Facts {
         if is_managed {
             return Err((
                 ErrorCode::NotAllowed,
-                Sentence::advising(format!("#{group} is secret already"), "its founder can use !remove USER"),
+                Sentence::advising(
+                    sentence!("{group} is secret already"),
+                    "its founder can use !remove USER",
+                ),
             ));
         }
         Ok(())
@@ -165,14 +168,14 @@ impl Facts {
             return core.error(
                 re,
                 ErrorCode::NoSuchUser,
-                format!("{user} has not been here; #{group} stays as it is"),
+                sentence!("{user} has not been here; {group} stays as it is"),
             );
         }
         if core.public_name(group).as_str().len() > SECRET_NAME_MAX {
             return core.error(
                 re,
                 ErrorCode::BadName,
-                format!("the name #{group} is too long for a secret group"),
+                sentence!("the name {group} is too long for a secret group"),
             );
         }
         invited.retain(|user| {

@@ -2,8 +2,8 @@
 
 use decury::base::id::GroupName;
 use decury::base::member::NodeContact;
-use decury_model::Sentence;
 use decury_model::{Chat, ErrorCode, Invitation, Notice};
+use decury_model::{Sentence, sentence};
 
 use super::Groups;
 use crate::session::context::{Core, GroupState, JoinIntent};
@@ -28,7 +28,7 @@ impl Groups {
     /// Joins a group that this node has nothing to do with yet, and makes it current.
     pub(crate) fn join_on_request(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
         if group.is_alias() {
-            let text = format!("#{group} is a secret group; ask one of its members for an invitation");
+            let text = sentence!("{group} is a secret group; ask one of its members for an invitation");
             return core.error(intent.re, ErrorCode::NotInvited, text);
         }
         self.choose(core, intent.re, group);

@@ -21,10 +21,9 @@ use decury::base::member::NodeContact;
 use decury::endpoint::{FoundGroup, JoinError, JoinGroup, ViewInfo, founding_delay};
 use decury::order::Order;
 use decury::wire::membership;
-use decury_model::MembershipNotice;
-use decury_model::messages::rows::SystemLine;
-use decury_model::timeline::lines;
+use decury_model::messages::rows::{GroupChange, SystemLine};
 use decury_model::{ErrorCode, JournalRecord, SessionEvent};
+use decury_model::{MembershipNotice, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
@@ -266,7 +265,12 @@ impl Groups {
             JoinError::Already => ErrorCode::AlreadyJoined,
             JoinError::TooManyGroups => ErrorCode::TooManyGroups,
         };
-        self.fail(core, group, intent, (code, format!("cannot join #{group}: {error}").into()))
+        self.fail(
+            core,
+            group,
+            intent,
+            (code, sentence!("cannot join {group}: {error}", error = error.to_string())),
+        )
     }
 
     fn refresh(&mut self, core: &mut Core, group: GroupName, contacts: &[NodeContact]) {
@@ -302,7 +306,7 @@ impl Groups {
         if is_first && !core.devices.are_in(id) {
             core.append(JournalRecord::Line {
                 group,
-                line: SystemLine::Notice(lines::access(group, is_open)),
+                line: SystemLine::Change(GroupChange::Entered { is_open }),
             });
         }
         core.compare_orders(intent.re, group, order, intent.order);
@@ -330,12 +334,14 @@ impl Groups {
             membership::Refusal::Full => full(group),
             membership::Refusal::NameTaken => {
                 let user = core.config.name;
-                let mut text = format!("#{group} already has a member called {user}; group not joined");
+                let mut text = sentence!("{group} already has a member called {user}; group not joined");
                 if core.has_namesake_in_reach() {
-                    text += ". Two of one name can share a group only if no member has an older version of Decury";
+                    text = sentence!(
+                        "{text}. Two of one name can share a group only if no member has an older version of Decury"
+                    );
                     core.push(Effect::NameTaken(id));
                 }
-                (ErrorCode::NameTaken, text.into())
+                (ErrorCode::NameTaken, text)
             }
             membership::Refusal::NotHere => {
                 core.endpoint.doubt_groups(core.now, core.public_name(group));
@@ -372,8 +378,8 @@ impl Groups {
             if core.returns_to(group) {
                 return self.leave(core, group, alone);
             }
-            let text = format!("no answer from the members of #{group}; group not joined");
-            return self.abort(core, group, intent, (ErrorCode::Unreachable, text.into()));
+            let text = sentence!("no answer from the members of {group}; group not joined");
+            return self.abort(core, group, intent, (ErrorCode::Unreachable, text));
         }
         *refresh = None;
         let order = *order;
@@ -422,8 +428,8 @@ pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
 }
 
 fn full(group: GroupName) -> Refusal {
-    let text = format!("#{group} is full (limit: ten members at once); try again when one has disconnected");
-    (ErrorCode::GroupFull, text.into())
+    let text = sentence!("{group} is full (limit: ten members at once); try again when one has disconnected");
+    (ErrorCode::GroupFull, text)
 }
 
 /// Translates the tracker's refusal of a join into an error.
@@ -435,5 +441,5 @@ fn refused(group: GroupName, failure: QuestionFailure) -> Refusal {
         }
         failure => (ErrorCode::TrackerUnavailable, failure.to_string()),
     };
-    (code, format!("cannot join #{group}: {why}").into())
+    (code, sentence!("cannot join {group}: {why}"))
 }

@@ -18,7 +18,7 @@ use decury::endpoint::{Cause, SendError, ViewInfo};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
-use decury_model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent};
+use decury_model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent, sentence};
 use decury_tracker::protocol::messages::GroupReport;
 
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
@@ -123,7 +123,7 @@ impl Groups {
     /// Makes a private conversation current if this line decides that, and confirms it.
     pub(crate) fn talk_to(&mut self, core: &mut Core, re: Option<u64>, user: UserName) {
         if user == core.config.name {
-            return core.error(re, ErrorCode::BadCommand, format!("you are {user}; name another user"));
+            return core.error(re, ErrorCode::BadCommand, sentence!("you are {user}; name another user"));
         }
         if re == self.chosen_by {
             self.set_current(core, None);

@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
-use decury_model::ErrorCode;
+use decury_model::{ErrorCode, sentence};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 use crate::session::context::{Answer, Asker, Core, Effect};
@@ -102,6 +102,6 @@ impl NoStorage {
         } else {
             ErrorCode::BadCommand
         };
-        core.error(re, code, format!("nothing of #{group} can be stored for you: {why}"));
+        core.error(re, code, sentence!("nothing of {group} can be stored for you: {why}"));
     }
 }

@@ -27,7 +27,7 @@ use decury_model::messages::rows::MessageRange;
 use decury_model::messages::times::Times;
 use decury_model::payload::{group_codec, private_codec};
 use decury_model::records::journal_record::StoreTrouble;
-use decury_model::{Backlog, ErrorCode, Origin, Restored, SessionEvent, StoreTask, Subscription};
+use decury_model::{Backlog, ErrorCode, Origin, Restored, SessionEvent, StoreTask, Subscription, sentence};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -318,8 +318,8 @@ impl Keeper {
                 kept.save_backlogs(core, group);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
-                let text = format!(
-                    "a storage limit at the tracker is reached; {to} gets the rest of #{group} from members"
+                let text = sentence!(
+                    "a storage limit at the tracker is reached; {to} gets the rest of {group} from members"
                 );
                 core.error(None, ErrorCode::MailboxFull, text);
                 absent.stage = KeeperStage::Refused

@@ -8,7 +8,7 @@ use decury::identity::UserKey;
 use decury_model::people::person::{KnownUser, PersonFact};
 use decury_model::people::retirement::Retirement;
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
-use decury_model::{Claim, ErrorCode, KeyNotice, Notice, Sentence};
+use decury_model::{Claim, ErrorCode, KeyNotice, Notice, Sentence, sentence};
 
 use super::People;
 
@@ -214,9 +214,12 @@ impl People {
         let user = self.current_name(user);
         let Some(key) = self.key(user).filter(|key| *key != self.me) else {
             let text = if user == self.name {
-                Sentence::advising(format!("you are {user}"), "!verify compares a code with another user")
+                Sentence::advising(sentence!("you are {user}"), "!verify compares a code with another user")
             } else {
-                Sentence::advising(format!("{user} has not been here yet"), "!verify works once you have met")
+                Sentence::advising(
+                    sentence!("{user} has not been here yet"),
+                    "!verify works once you have met",
+                )
             };
             return Err((ErrorCode::NoSuchUser, text));
         };
@@ -246,10 +249,10 @@ impl People {
         let keys = Vec::from_iter(own.into_iter().chain(self.claims(user, key)));
         match (reply, &keys[..]) {
             (_, []) => {
-                let text = format!(
+                let text = sentence!(
                     "the key of {user} is retired, and cannot be trusted again; its user needs a new one"
                 );
-                Err((ErrorCode::NotAllowed, text.into()))
+                Err((ErrorCode::NotAllowed, text))
             }
             (Reply::Verify(Some(code)) | Reply::Trust(Some(code)), _) => {
                 self.key_with_code(user, &keys, code)
@@ -257,10 +260,10 @@ impl People {
             (_, &[only]) => Ok(only),
             (Reply::Verify(None), _) if own.is_some() => Ok(key),
             _ => {
-                let advice = format!("ask {user} for the code, and type !trust {user} CODE");
+                let advice = sentence!("ask {user} for the code, and type !trust {user:#} CODE");
                 Err((
                     ErrorCode::KeyMismatch,
-                    Sentence::advising(format!("several keys claim to be {user}"), advice),
+                    Sentence::advising(sentence!("several keys claim to be {user}"), advice),
                 ))
             }
         }
@@ -275,12 +278,11 @@ impl People {
         let codes = Vec::from_iter(keys.iter().map(|key| self.me.safety_code(key)));
         let found = keys.iter().zip(&codes).find(|(_, mine)| digits(mine) == digits(code));
         found.map(|(key, _)| *key).ok_or_else(|| {
-            let text = format!(
-                "the codes differ, so you may not be connected to {}; yours is {}",
-                self.names().of(user),
-                codes.join(" or ")
+            let text = sentence!(
+                "the codes differ, so you may not be connected to {user}; yours is {codes}",
+                codes = codes.join(" or ")
             );
-            (ErrorCode::KeyMismatch, text.into())
+            (ErrorCode::KeyMismatch, text)
         })
     }
 

@@ -86,12 +86,12 @@ impl People {
 
         let mut names = ScreenNames::default();
         for (user, name) in told_apart(&bearers) {
-            names.set_name(user, name, self.names());
+            names.set_name(user, name);
         }
         for &user in former.keys().chain(&retired).filter(|user| !is_person(user)) {
             let person = former.get(&user).copied().unwrap_or(user.unmarked());
             let age = if retired.contains(&user) { "old" } else { "new" };
-            names.set_name(user, format!("{} ({age} key)", names.of(person)), self.names());
+            names.set_name(user, format!("{} ({age} key)", names.of(person)));
         }
         names
     }

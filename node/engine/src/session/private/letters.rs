@@ -9,7 +9,7 @@ use decury::identity::UserKey;
 use decury_model::messages::rows::Receipt;
 use decury_model::payload::note::Note;
 use decury_model::payload::private_codec;
-use decury_model::{AccountNotice, ErrorCode, KeyNotice, Notice, SessionEvent};
+use decury_model::{AccountNotice, ErrorCode, KeyNotice, Notice, SessionEvent, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -67,11 +67,11 @@ impl PrivateMessages {
             if core.is_attended || !core.people.is_asked_about(core.people.name_of(to, key)) {
                 return self.hold(core, to);
             }
-            let text = format!(
+            let text = sentence!(
                 "the tracker's {to} has a different key from the {to} you know; message not sent. Compare codes with \
-                 !verify {to}"
+                 !verify {to:#}"
             );
-            return self.refuse_unsent(core, to, (ErrorCode::KeyMismatch, text.into()));
+            return self.refuse_unsent(core, to, (ErrorCode::KeyMismatch, text));
         }
         self.accept(core, to);
         self.queues.pause(core.now, to);
@@ -116,15 +116,10 @@ impl PrivateMessages {
             }
             Err(QuestionFailure::Refused(TrackerRefusal::MailboxFull)) => {
                 if let Some(re) = self.queues.note_unconfirmed(to, id) {
-                    let text = format!(
+                    let text = sentence!(
                         "a storage limit at the tracker is reached; the message will be sent when {to} is back"
                     );
-                    core.emit(SessionEvent::Error {
-                        re,
-                        code: ErrorCode::MailboxFull,
-                        id: Some(id),
-                        text: text.into(),
-                    });
+                    core.emit(SessionEvent::Error { re, code: ErrorCode::MailboxFull, id: Some(id), text });
                 }
             }
             Err(QuestionFailure::Refused(TrackerRefusal::NotSaved)) => {

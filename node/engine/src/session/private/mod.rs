@@ -35,7 +35,6 @@ use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError, StoredMessage};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
-use decury_model::Sentence;
 use decury_model::base::obstacle::AbsenceCause;
 use decury_model::groups::invitation_line;
 use decury_model::messages::rows::Receipt;
@@ -47,6 +46,7 @@ use decury_model::{
     AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,
     SessionEvent,
 };
+use decury_model::{Sentence, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -114,14 +114,11 @@ impl PrivateMessages {
         if text.is_empty() || text.len() > MESSAGE_MAX {
             core.error(re, ErrorCode::TooLong, SendError::Size.to_string());
         } else if to == core.config.name {
-            let text = format!("you are {to}; private messages can only go to other users");
+            let text = sentence!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
         } else if core.people.refuses_me(to) && re.is_some() {
             let text = Sentence::advising(
-                format!(
-                    "this computer's key is retired, so {} drops what it writes",
-                    core.people.names().of(to)
-                ),
+                sentence!("this computer's key is retired, so {to} drops what it writes"),
                 "type !newkey first",
             );
             core.error(re, ErrorCode::NotAllowed, text);
@@ -129,20 +126,19 @@ impl PrivateMessages {
             core.error(
                 re,
                 ErrorCode::NoSuchUser,
-                format!("{} is no member of your group; message not sent", core.people.names().of(to)),
+                sentence!("{to} is no member of your group; message not sent"),
             );
         } else if core.people.is_blocked(to, None) && re.is_some() {
             core.error(
                 re,
                 ErrorCode::NotAllowed,
                 Sentence::advising(
-                    format!("you have blocked {}", core.people.names().of(to)),
+                    sentence!("you have blocked {to}"),
                     format!("to write, first type !unblock {to}"),
                 ),
             );
         } else if self.queues.is_full(to, text.len()) {
-            let text =
-                format!("too many messages are waiting for {}; message not sent", core.people.names().of(to));
+            let text = sentence!("too many messages are waiting for {to}; message not sent");
             core.error(re, ErrorCode::MailboxFull, text);
         } else if self.queues.has_room(to, text.len()) {
             self.queues.skip_to(core.time_of_day());
@@ -285,7 +281,7 @@ impl PrivateMessages {
             }
             Whereabouts::Namesake(other) => other_key(to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
-                (ErrorCode::Unreachable, format!("cannot reach {to}; message not sent: {obstacle}").into())
+                (ErrorCode::Unreachable, sentence!("cannot reach {to}; message not sent: {obstacle}"))
             }
             Whereabouts::OutOfReach(None, Silent)
             | Whereabouts::Unknown(QuestionFailure::Refused(TrackerRefusal::Away)) => not_here(to),
@@ -297,7 +293,7 @@ impl PrivateMessages {
             }
             Whereabouts::Unknown(_) => (
                 ErrorCode::TrackerUnavailable,
-                format!("{to} is in none of your groups, and no tracker answers; message not sent").into(),
+                sentence!("{to} is in none of your groups, and no tracker answers; message not sent"),
             ),
         };
         self.refuse_unsent(core, to, refusal);
@@ -309,14 +305,12 @@ impl PrivateMessages {
             self.queues.next(to).filter(|it| it.status != KnownStatus::Nothing).map(|it| it.id)
             && let Some(PrivateMessage { re, text, .. }) = self.queues.settle(to, id)
         {
-            let text = format!("unknown user {to}; {} is given up", private_codec::text(id, text).excerpt());
+            let text = sentence!(
+                "unknown user {to}; {text} is given up",
+                text = private_codec::text(id, text).excerpt()
+            );
             core.give_up_private(to, id);
-            core.emit(SessionEvent::Error {
-                re,
-                code: ErrorCode::NoSuchUser,
-                id: Some(id),
-                text: text.into(),
-            });
+            core.emit(SessionEvent::Error { re, code: ErrorCode::NoSuchUser, id: Some(id), text });
         }
     }
 
@@ -336,13 +330,8 @@ impl PrivateMessages {
         if core.people.refuses_me(by) {
             core.give_up_private(by, id);
             let text = private_codec::text(id, text).excerpt();
-            let text = format!("{by} may not get {text}, because this computer's key is retired");
-            return core.emit(SessionEvent::Error {
-                re,
-                code: ErrorCode::Abandoned,
-                id: Some(id),
-                text: text.into(),
-            });
+            let text = sentence!("{by} may not get {text}, because this computer's key is retired");
+            return core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }
         let is_late = matches!(status, KnownStatus::Unconfirmed | KnownStatus::Carried | KnownStatus::Stored);
         let late = is_late.then(|| private_codec::text(id, text));
@@ -354,21 +343,14 @@ impl PrivateMessages {
     pub(crate) fn handle_unconfirmed(&mut self, core: &mut Core, to: UserName) {
         for PrivateMessage { re, id, text, .. } in self.queues.interrupt(core.now, to) {
             let text = private_codec::text(id, text).excerpt();
-            let to = core.people.names().of(to);
-            let text = format!("{to} has not confirmed {text}; it will be sent again when {to} is back");
-            core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text: text.into() });
+            let text = sentence!("{to} has not confirmed {text}; it will be sent again when {to} is back");
+            core.emit(SessionEvent::Error { re, code: ErrorCode::NotHere, id: Some(id), text });
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
             core.give_up_private(to, id);
             let text = private_codec::text(id, text).excerpt();
-            let to = core.people.names().of(to);
-            let text = format!("{to} has not confirmed {text}; given up, because too many users are away");
-            core.emit(SessionEvent::Error {
-                re,
-                code: ErrorCode::Abandoned,
-                id: Some(id),
-                text: text.into(),
-            });
+            let text = sentence!("{to} has not confirmed {text}; given up, because too many users are away");
+            core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }
     }
 
@@ -380,22 +362,13 @@ impl PrivateMessages {
         for PrivateMessage { re, id, text, status, .. } in self.queues.take(to, |text| !is_withdrawal(text)) {
             let said = private_codec::text(id, text.clone()).excerpt();
             if status == KnownStatus::Nothing {
-                core.error(
-                    re,
-                    ErrorCode::Abandoned,
-                    format!("{said} was not sent to {}", core.people.names().of(to)),
-                );
+                core.error(re, ErrorCode::Abandoned, sentence!("{said} was not sent to {to}"));
                 continue;
             }
             core.give_up_private(to, id);
             if payload::hidden(Chat::User(to), &text).is_none() {
-                let text = format!("{said} has not reached {}, and is deleted", core.people.names().of(to));
-                core.emit(SessionEvent::Error {
-                    re: None,
-                    code: ErrorCode::Abandoned,
-                    id: Some(id),
-                    text: text.into(),
-                });
+                let text = sentence!("{said} has not reached {to}, and is deleted");
+                core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(id), text });
                 self.withdraw(core, to, id);
                 lines.push(id);
             }
@@ -421,22 +394,16 @@ impl PrivateMessages {
         }
         for &PrivateMessage { re, to, id, ref text, .. } in self.queues.unconfirmed() {
             let text = private_codec::text(id, text.clone()).excerpt();
-            let to = core.people.names().of(to);
             let text = match core.journal.is_in_trouble() {
-                true => format!("{to} has not confirmed {text}, and it could not be saved: it is lost"),
+                true => sentence!("{to} has not confirmed {text}, and it could not be saved: it is lost"),
                 false if core.config.is_guest => {
-                    format!("{to} has not confirmed {text}, and a guest's node cannot send it again later")
+                    sentence!("{to} has not confirmed {text}, and a guest's node cannot send it again later")
                 }
                 false => {
-                    format!("{to} has not confirmed {text}; it will be sent again at the next start")
+                    sentence!("{to} has not confirmed {text}; it will be sent again at the next start")
                 }
             };
-            core.emit(SessionEvent::Error {
-                re,
-                code: ErrorCode::Abandoned,
-                id: Some(id),
-                text: text.into(),
-            });
+            core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });
         }
     }
 }
@@ -471,7 +438,7 @@ impl Part for PrivateMessages {
             match stage {
                 QueueStage::Asking | QueueStage::Away { .. } | QueueStage::Seeking { .. } => {
                     let (to, text) = (message.to, private_codec::text(message.id, message.text).excerpt());
-                    let text = format!("{text} was not sent, because you quit before {to} was found");
+                    let text = sentence!("{text} was not sent, because you quit before {to} was found");
                     core.error(message.re, ErrorCode::TrackerUnavailable, text);
                 }
                 QueueStage::Full { .. } | QueueStage::InFlight | QueueStage::Posting => {
@@ -498,21 +465,20 @@ fn may_show_card(core: &Core, node: Incarnation) -> bool {
 }
 
 fn other_key(to: UserName, other: UserName) -> Refusal {
-    let text =
-        Sentence::from(format!("{other} has a different key from the {to} you know; message not sent"))
-            .with_advice(&format!(
-                ". Write to {other} if you mean that user, or compare codes with !verify {other}"
-            ));
+    let text = Sentence::advising(
+        sentence!("{other} has a different key from the {to} you know; message not sent"),
+        sentence!("Write to {other:#} if you mean that user, or compare codes with !verify {other:#}"),
+    );
     (ErrorCode::KeyMismatch, text)
 }
 
 fn not_found(core: &Core, to: UserName) -> Refusal {
     match core.seen().contains(&to) {
         true => not_here(to),
-        false => (ErrorCode::NoSuchUser, format!("unknown user {to}; message not sent").into()),
+        false => (ErrorCode::NoSuchUser, sentence!("unknown user {to}; message not sent")),
     }
 }
 
 fn not_here(to: UserName) -> Refusal {
-    (ErrorCode::NotHere, format!("{to} is away; message not sent").into())
+    (ErrorCode::NotHere, sentence!("{to} is away; message not sent"))
 }

@@ -2,10 +2,10 @@
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
-use decury_model::Sentence;
 use decury_model::payload::extra::Extra;
 use decury_model::records::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
+use decury_model::{Sentence, sentence};
 
 use super::history_query::unreadable;
 use crate::session::context::{Core, Effect, Part, Refusal};
@@ -54,7 +54,7 @@ impl Responses {
                 (original, version)
             }
             Ok(LookedUp::Found(..) | LookedUp::Missing) => {
-                return core.error(re, missing, not_found(core, message));
+                return core.error(re, missing, not_found(message));
             }
             Ok(LookedUp::Private) => return core.error(re, ErrorCode::BadCommand, is_private(message)),
             Err(trouble) => return unreadable(core, re, trouble),
@@ -74,21 +74,21 @@ impl Responses {
     }
 }
 
-fn not_found(core: &Core, message: MessageRef) -> String {
+fn not_found(message: MessageRef) -> Sentence {
     match message {
-        MessageRef::Id(id) => format!("there is no message {id} here"),
-        MessageRef::Last => "there is no message here yet".to_owned(),
-        MessageRef::LatestOf(user) => format!("there is no message of {} here", core.people.names().of(user)),
+        MessageRef::Id(id) => format!("there is no message {id} here").into(),
+        MessageRef::Last => "there is no message here yet".into(),
+        MessageRef::LatestOf(user) => sentence!("there is no message of {user} here"),
     }
 }
 
 fn is_private(message: MessageRef) -> Sentence {
     let (whose, user, named) = match message {
-        MessageRef::LatestOf(user) => (format!(" of {user}"), user.to_string(), user.to_string()),
-        _ => (String::new(), "USER".to_owned(), "last".to_owned()),
+        MessageRef::LatestOf(user) => (sentence!(" of {user}"), user.to_string(), user.to_string()),
+        _ => (Sentence::default(), "USER".to_owned(), "last".to_owned()),
     };
     Sentence::advising(
-        format!("the latest message{whose} is private"),
+        sentence!("the latest message{whose} is private"),
         format!("answer with !p {user}, or name the group: !re #GROUP {named}"),
     )
 }
@@ -99,11 +99,7 @@ fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refu
         _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been withdrawn".into()),
         Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => (
             ErrorCode::NotAllowed,
-            format!(
-                "this message is from {}; only its author can edit or withdraw it",
-                core.people.names().of(from)
-            )
-            .into(),
+            sentence!("this message is from {from}; only its author can edit or withdraw it"),
         ),
         Response::Amend(Change::Edit(_)) if !original.is_text => (
             ErrorCode::NotAllowed,

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
-use decury_model::Sentence;
 use decury_model::payload::group_codec;
 use decury_model::records::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
 use decury_model::{
     Alerts, Chat, Command, ErrorCode, HistoryPart, HostName, InputLine, MessageRef, Notice, PeopleCommand,
     Response, SessionEvent, StoreTask,
 };
+use decury_model::{Sentence, sentence};
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;
@@ -199,13 +199,13 @@ impl Session {
             {
                 // The `@` is optional.
                 Ok(user) if is_known(user) => self.choose_alerts(re, of, Some(Chat::User(user))),
-                _ => self.core.error(re, ErrorCode::NotAMember, format!("you are not in #{group}")),
+                _ => self.core.error(re, ErrorCode::NotAMember, sentence!("you are not in {group}")),
             },
             Some(Chat::User(user)) if !is_known(user) => {
                 self.core.error(
                     re,
                     ErrorCode::NoSuchUser,
-                    Sentence::advising(format!("you have met no one called {user}"), "!u lists the users"),
+                    Sentence::advising(sentence!("you have met no one called {user}"), "!u lists the users"),
                 );
             }
             _ => {
@@ -245,7 +245,7 @@ impl Session {
                 self.respond(re, None, Some(to), Response::Reply(text))
             }
             (_, Some(group)) => {
-                self.core.error(re, ErrorCode::BadCommand, format!("there is no message {id} in #{group}"))
+                self.core.error(re, ErrorCode::BadCommand, sentence!("there is no message {id} in {group}"))
             }
             (_, None) => self.act_on(re, group, GroupAction::Send(group_codec::encode_reply(id, &text))),
         }

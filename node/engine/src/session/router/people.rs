@@ -2,7 +2,6 @@
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::{KeyChange, UserKey};
-use decury_model::Sentence;
 use decury_model::payload::note::Note;
 use decury_model::payload::stamp::Stamp;
 use decury_model::records::journal_record::Lookup;
@@ -10,6 +9,7 @@ use decury_model::{
     Chat, Command, DisplayName, DoorRequest, ErrorCode, InvitationLine, JournalRecord, Management,
     MessageRef, Names, PeopleCommand, PeopleNotice, Response, Review, SessionEvent,
 };
+use decury_model::{Sentence, sentence};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
@@ -67,9 +67,9 @@ impl Session {
         let user = core.people.current_name(user);
         match core.people.key(user).or_else(|| core.people.profile_key(user)) {
             Some(key) if key == core.me => {
-                core.error(re, ErrorCode::BadCommand, format!("you are {user}, and can only block others"));
+                core.error(re, ErrorCode::BadCommand, sentence!("you are {user}, and can only block others"));
             }
-            None => core.error(re, ErrorCode::NoSuchUser, format!("{user} has not been here yet")),
+            None => core.error(re, ErrorCode::NoSuchUser, sentence!("{user} has not been here yet")),
             Some(key) => self.set_blocked(re, user, key, is_on),
         }
     }
@@ -164,7 +164,7 @@ impl Session {
         let written = written.filter(|_| message.is_none());
         if let Some(written) = written.filter(|written| chat.is_some_and(|open| open != *written)) {
             let text = Sentence::advising(
-                format!("your latest message went to {}, so nothing was changed here", String::from(written)),
+                sentence!("your latest message went to {written}, so nothing was changed here"),
                 "to change it, open that conversation first",
             );
             return self.core.error(re, ErrorCode::BadCommand, text);

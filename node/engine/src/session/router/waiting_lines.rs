@@ -11,7 +11,7 @@ use decury::endpoint::SendError;
 use decury::order::Order;
 use decury_model::payload::group_codec;
 use decury_model::records::journal_record::UnsentLine;
-use decury_model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent};
+use decury_model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent, sentence};
 
 use crate::session::context::{Core, Part};
 
@@ -130,9 +130,9 @@ impl WaitingLines {
             match line.group_message() {
                 // The line is from a former run, so the user cannot tell which one is meant.
                 Some((_, payload)) if line.re().is_none() => {
-                    let text = format!(
-                        "you are not in #{group}, so this was not sent: {}",
-                        group_codec::decode(payload).safe()
+                    let text = sentence!(
+                        "you are not in {group}, so this was not sent: {text}",
+                        text = group_codec::decode(payload).safe().into_owned()
                     );
                     core.error(None, ErrorCode::NotAMember, text);
                 }
@@ -153,12 +153,12 @@ impl Part for WaitingLines {
             match line.group_message() {
                 Some((group, payload)) if self.is_saved(group, payload) && !core.journal.is_in_trouble() => {
                     let text = group_codec::decode(payload).excerpt();
-                    let text = format!("you are not in #{group} yet; {text} will be sent at the next start");
+                    let text = sentence!("you are not in {group} yet; {text} will be sent at the next start");
                     core.emit_when_stored(SessionEvent::Error {
                         re: line.re(),
                         code: ErrorCode::Abandoned,
                         id: None,
-                        text: text.into(),
+                        text,
                     });
                 }
                 _ => {

@@ -96,7 +96,10 @@ fn keep_is_refused_without_an_account() {
         let line = world.submit(ann, Command::Keep { group: group("lobby"), is_on: true });
         let answer = world.wait(ann, |event| answered(event) == Some(line));
         assert_eq!(code(&answer), Some(ErrorCode::BadCommand));
-        assert!(matches!(&answer, SessionEvent::Error { text, .. } if text.contains(why)), "{answer:?}");
+        assert!(
+            matches!(&answer, SessionEvent::Error { text, .. } if text.to_string().contains(why)),
+            "{answer:?}"
+        );
         world.pass(SECOND);
         assert!(!world.nodes[ann].events.iter().any(|event| is_notice(event, "keep_on")));
     }

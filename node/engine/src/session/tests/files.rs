@@ -99,7 +99,10 @@ fn a_missing_changed_or_withdrawn_file_does_not_arrive() {
     (0..2).for_each(|node| world.join(node, "!j lobby"));
     offer(&mut world, 0, "lobby", &ann.join("missing"));
     let error = world.wait(0, |event| matches!(event, SessionEvent::Error { .. }));
-    assert!(matches!(&error, SessionEvent::Error { text, .. } if text.contains("no such file")), "{error:?}");
+    assert!(
+        matches!(&error, SessionEvent::Error { text, .. } if text.to_string().contains("no such file")),
+        "{error:?}"
+    );
 
     for is_withdrawn in [false, true] {
         world.nodes.iter_mut().for_each(|node| node.events.clear());

@@ -162,7 +162,7 @@ fn a_group_that_one_is_not_in_is_known_or_not() {
     for line in ["!w lobby", "!why lobby", "!e lobby"] {
         let SessionEvent::Error { code, text, .. } = world.answer(1, line) else { panic!("{line}") };
         assert_eq!(code, ErrorCode::NotAMember, "{line}");
-        assert!(text.starts_with("you are not in #lobby"), "{text}");
+        assert!(text.to_string().starts_with("you are not in #lobby"), "{text}");
     }
     let SessionEvent::Members { members, .. } = world.answer(1, "!lm lobby") else { panic!() };
     let ann = MemberSummary {

@@ -48,7 +48,10 @@ fn the_correction_of_a_private_line_changes_nothing_in_the_open_group() {
             let SessionEvent::Error { code, text, .. } = type_in_camp(&mut world, is_aside, line) else {
                 panic!()
             };
-            assert!(code == ErrorCode::BadCommand && text.contains("open that conversation"), "{text}");
+            assert!(
+                code == ErrorCode::BadCommand && text.to_string().contains("open that conversation"),
+                "{text}"
+            );
         }
         assert_eq!(stored(&mut world, BOB, "#camp"), ["hello"]);
         assert_eq!(code(&type_in_camp(&mut world, is_aside, "!edit ann hello all")), None);

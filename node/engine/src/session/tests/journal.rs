@@ -314,7 +314,10 @@ fn a_message_that_could_not_be_saved_is_not_promised_to_the_next_run() {
         let end = world.wait(0, |event| matches!(event, SessionEvent::Error { id: Some(_), .. }));
         let SessionEvent::Error { text, .. } = end else { panic!() };
         assert!(
-            ["next start", "lost", "cannot"].into_iter().filter(|word| text.contains(word)).eq([outlook]),
+            ["next start", "lost", "cannot"]
+                .into_iter()
+                .filter(|word| text.to_string().contains(word))
+                .eq([outlook]),
             "{text}"
         );
     }

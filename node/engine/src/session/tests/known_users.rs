@@ -166,7 +166,7 @@ fn a_message_that_waited_for_the_former_key_is_no_duplicate_of_later_ones_to_the
 fn users_cannot_verify_themselves() {
     let answer = SessionWorld::with(&["ann"]).answer(0, "!verify ann");
     let SessionEvent::Error { code: ErrorCode::NoSuchUser, text, .. } = answer else { panic!("{answer:?}") };
-    assert!(text.starts_with("you are ann;"), "{text}");
+    assert!(text.to_string().starts_with("you are ann;"), "{text}");
 }
 
 #[test]

@@ -209,7 +209,7 @@ fn the_founder_renews_a_full_charter_and_removes_again() {
 
     let cid = "cid".parse().unwrap();
     let refusal = manage(&mut world, ANN, Management::Remove(cid));
-    assert!(matches!(refusal, SessionEvent::Error { text, .. } if text.ends_with("!secret cid")));
+    assert!(matches!(refusal, SessionEvent::Error { text, .. } if text.to_string().ends_with("!secret cid")));
     let secured = Notice::People(PeopleNotice::Secured(group("camp"), vec!["bob".parse().unwrap()]));
     let answer = manage(&mut world, ANN, Management::Secure(vec![cid]));
     assert!(matches!(answer, SessionEvent::Notice { notice, .. } if notice == secured));

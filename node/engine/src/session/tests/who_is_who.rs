@@ -234,7 +234,7 @@ fn where_an_older_member_keeps_namesakes_apart_all_who_can_act_are_told() {
     else {
         panic!()
     };
-    assert!(text.contains("older version"), "{text}");
+    assert!(text.to_string().contains("older version"), "{text}");
     world.pass(SECOND);
     assert_eq!(noticed(&world, ANN, "merge_refused"), ["bob"]);
 

@@ -38,7 +38,8 @@ fn no_everyday_screen_has_a_derived_name() {
     check(&stage, "▸ 王芳");
     stage.types("\r");
     check(&stage, "王芳 · private");
-    assert_eq!(stage.app.state.with_labels("#g3c659f; !invite #g3c659f"), "#家族; !invite #g3c659f");
+    let sentence = decury_model::sentence!("{group}; !invite #{group:#}", group = group("g3c659f"));
+    assert_eq!(sentence.worded(&stage.app.state), "#家族; !invite #g3c659f");
 }
 
 #[test]
@@ -102,7 +103,7 @@ fn only_danger_looks_like_a_warning() {
     assert!(!has_warning(&stage));
     for danger in [Notice::KeyChanged { user: user("bob") }, decury_model::DeviceNotice::Asking(None).into()]
     {
-        stage.scene.notices = vec![Standing { kind: danger.kind(), ..standing(3, None, "careful") }];
+        stage.scene.notices = vec![Standing { severity: danger.severity(), ..standing(3, None, "careful") }];
         stage.settle();
         stage.shows("! careful");
         assert!(has_warning(&stage));
@@ -191,7 +192,10 @@ fn a_silent_tracker_on_another_computer_may_well_be_running() {
         let ready = SessionEvent::Ready { user: user("ann"), udp, tracker: None, key: UserKey([1; 32]) };
         let (_, words) = StatusLines::new(settings).apply(&mut Default::default(), NOW, &ready);
         assert!(
-            words.unwrap().contains(&format!("no tracker answers at {tracker}; still trying\n({advice}"))
+            words
+                .unwrap()
+                .to_string()
+                .contains(&format!("no tracker answers at {tracker}; still trying\n({advice}"))
         );
     }
 }

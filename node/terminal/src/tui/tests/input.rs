@@ -338,7 +338,7 @@ fn the_menu_offers_the_choices_of_a_standing_question() {
     let mut stage = Stage::after(0);
     let claim = decury_model::Claim { user: user("bob~7f3a91c2"), code: "123".to_owned() };
     let notice = Notice::from(decury_model::KeyNotice::KeyRetired(user("bob"), claim));
-    let choices = notice.choices(&Default::default());
+    let choices = notice.choices(&decury_model::Names::default());
     stage.scene.notices.push(Standing { user: Some(user("bob")), choices, ..standing(1, None, "a new key") });
     stage.settle();
     stage.key(KeyCode::Function(3));

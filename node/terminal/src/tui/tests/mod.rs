@@ -83,6 +83,7 @@ fn found(re: Option<u64>, chat: Chat, count: u64) -> SessionEvent {
 
 fn standing(number: u64, chat: Option<Chat>, text: &str) -> Standing {
     Standing {
+        severity: decury_model::Severity::Plain,
         number,
         kind: "",
         text: text.to_owned(),
@@ -238,7 +239,7 @@ impl Stage {
         self.scene.notices.push(Standing {
             user: Some(user(login)),
             knock,
-            choices: notice.choices(&Default::default()),
+            choices: notice.choices(&decury_model::Names::default()),
             ..standing(1, Some(group("camp")), "")
         });
         self.settle();

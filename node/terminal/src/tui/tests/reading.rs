@@ -207,7 +207,7 @@ proptest! {
                     for _ in 0..times {
                         stage.stores(group("camp"), "bob", &words);
                     }
-                    stage.app.note(words);
+                    stage.app.note(words.into());
                 }
                 Step::Update => {
                     stage.paint(on_its_way);

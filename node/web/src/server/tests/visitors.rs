@@ -250,7 +250,9 @@ fn a_namesake_takes_nothing_from_a_visitor() {
     test.knock("Pia");
     let (third, _) = test.knock("Pia");
     let ambiguous = test.host_asks(DoorRequest::Admit("pia".to_owned())).pop();
-    assert!(matches!(ambiguous, Some(SessionEvent::Error { text, .. }) if text.contains("pia2 and pia3")));
+    assert!(
+        matches!(ambiguous, Some(SessionEvent::Error { text, .. }) if text.to_string().contains("pia2 and pia3"))
+    );
     test.host_asks(DoorRequest::Admit("pia2".to_owned()));
     test.host_asks(DoorRequest::Deny("pia".to_owned()));
     assert!(test.closes(&third).contains("denied"));
@@ -270,7 +272,7 @@ fn a_host_without_free_seats_learns_who_is_absent() {
         answer = test.host_asks(DoorRequest::Admit(format!("p{number}"))).pop();
     }
     assert!(
-        matches!(answer, Some(SessionEvent::Error { text, .. }) if text.ends_with("(not connected: pia)"))
+        matches!(answer, Some(SessionEvent::Error { text, .. }) if text.to_string().ends_with("(not connected: pia)"))
     );
     test.host_asks(DoorRequest::Deny("pia".to_owned()));
     assert_eq!(

@@ -485,17 +485,17 @@ fn storage_is_promised_only_if_another_member_can_reach_a_tracker_that_stays() {
         };
         text
     };
-    assert!(refusal(&mut world).contains("no other member is signed in"));
+    assert!(refusal(&mut world).to_string().contains("no other member is signed in"));
     world.trackers = trackers;
     let cid = world.add("cid", true);
     world.pass(SECOND);
     world.join(cid, "!j lobby");
     world.nodes[0].session.set_own_tracker(Some(tracker_address()));
-    assert!(refusal(&mut world).contains("ends with it"));
+    assert!(refusal(&mut world).to_string().contains("ends with it"));
     world.nodes[0].session.set_own_tracker(None);
     world.stop_tracker();
     world.pass(SECOND);
-    assert!(refusal(&mut world).contains("no tracker answers"));
+    assert!(refusal(&mut world).to_string().contains("no tracker answers"));
     assert!(!world.nodes[0].events.iter().any(|event| is_notice(event, "keep_on")));
     world.start_tracker();
     world.pass(10 * SECOND);
