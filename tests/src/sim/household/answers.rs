@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use decury::base::id::UserName;
 use decury::identity::UserKey;
 use decury_model::{Names, Notice, NoticeChoice};
 
@@ -62,6 +63,18 @@ impl HouseholdRun<'_> {
             self.choose(host, &what, |question, choice| confirms(question, choice, &code))?;
         }
         Ok(())
+    }
+
+    /// Says that the new key on a computer is this person's. If the screen doesn't offer that person, any yes must do.
+    pub(super) fn recognise(&mut self, host: HostId, called: HostId, person: UserName) -> Verdict {
+        let key = self.key_on(called);
+        let (stranger, label) = (person.marked(key.mark()), format!("It is {person}"));
+        self.choose(host, &label, |question, choice| {
+            let is_offered = question.choices(&Names::default()).iter().any(|it| it.label == label);
+            question.user() == Some(stranger) && (choice.label == label || !is_offered)
+        })?;
+        let code = self.key_on(host).safety_code(&key);
+        self.choose(host, &code, |question, choice| confirms(question, choice, &code))
     }
 
     /// Answers the warning about a stranger with a known name. If the screen only advises comparing codes, they do match.

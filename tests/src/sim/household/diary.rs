@@ -71,6 +71,9 @@ pub(super) struct User {
     pub(super) admin: Option<HostId>,
     /// Whether the user has confirmed a thief's code, and not corrected that yet.
     pub(super) is_misled: bool,
+    /// The first handle under which each user's lines have come, and the user behind each handle of this run.
+    pub(super) handles: BTreeMap<HostId, UserName>,
+    pub(super) authors: BTreeMap<UserName, HostId>,
     pub(super) view: Option<(ViewId, BTreeSet<HostId>)>,
     pub(super) disk: Option<NodeDisk>,
     backup: Option<Backup>,
@@ -174,6 +177,9 @@ pub(super) struct Diary {
     ///
     /// Promised: "the old key stays in a group until an admin or all members accept the new one."
     pub(super) afresh: Option<HostId>,
+    /// The computer on which each text was typed.
+    pub(super) writers: BTreeMap<u64, HostId>,
+    pub(super) visitors_host: Option<UserKey>,
     pub(super) reached: Reached,
     pub(super) ledger: Rc<RefCell<Ledger>>,
 }
@@ -201,6 +207,7 @@ impl Diary {
         user.meetings = meetings;
         user.texts.extend(texts);
         user.got.clear();
+        user.handles.clear();
     }
 
     /// Notes that these computers are in step.
@@ -232,6 +239,9 @@ impl Diary {
         let line = String::from_utf8_lossy(line);
         let text =
             line.rsplit_once("text").and_then(|(_, rest)| rest.split_once("end")?.0.parse::<u64>().ok());
+        if let Some(text) = text {
+            self.writers.entry(text).or_insert(host);
+        }
         let user = &self.users[host.0];
         // Promised: "the old key gets nothing that you write, unless you confirm a thief's code."
         if user.knows_retirement && !user.is_misled && self.stolen != Some(host) {
@@ -279,6 +289,7 @@ impl Diary {
         let user = &mut self.users[host.0];
         user.knows_retirement = !restored.retirements.is_empty();
         user.notices.clear();
+        user.authors.clear();
         user.questions.clear();
         user.disk = Some(disk);
         user.view = None;

@@ -166,6 +166,7 @@ impl HouseholdRun<'_> {
             (0..3, Some(laptop)) => Some(Story::Theft(laptop)),
             (0 | 5, _) if has_one_computer(NAMESAKE) => Some(Story::FreshStart),
             (1 | 6, _) if has_one_computer(FOUNDER) && self.people().len() > 3 => Some(Story::OldBackup),
+            (2 | 7, _) => Some(Story::Club),
             _ => None,
         }
     }

@@ -64,7 +64,7 @@ pub(super) fn start(
     folders: &Folders,
 ) -> Box<dyn HostProgram> {
     let host = boot.host;
-    if setup.twin() == Some(host) || host == setup.stranger() {
+    if setup.twin() == Some(host) || host == setup.stranger() || setup.toms().contains(&host) {
         boot = boot.for_user_of(setup.owner(host), setup.name(host));
     }
     let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
@@ -80,7 +80,8 @@ pub(super) fn start(
     }
     let config = SessionConfig {
         epoch: Some(epoch.as_micros() as u64),
-        is_unattended: setup.always_on == Some(host),
+        is_unattended: setup.always_on == Some(host) || host == setup.club_pi(),
+        host: if host == setup.visitor() { diary.borrow().visitors_host } else { None },
         ..config(&boot, &setup)
     };
     let screens = Screens::new(&config, diary.borrow().ledger.clone());
@@ -112,6 +113,7 @@ impl Person for Member {
     fn on_event(&mut self, event: SessionEvent, session: &Session, context: &mut HostContext<'_>) {
         let mut diary = self.diary.borrow_mut();
         self.judge(context, diary.note_event(&self.setup, self.host, &event));
+        self.judge(context, diary.check_authors(&self.setup, self.host, &event, session));
         let invitation = session.invitation(self.setup.group).map(|each| each.to_string());
         diary.users[self.host.0].invitation = invitation.unwrap_or_default();
     }

@@ -12,14 +12,14 @@ use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
     /// Returns the first computers of the other members who answer questions, the founder first.
-    fn friends_of(&self, user: HostId) -> Vec<HostId> {
+    pub(super) fn friends_of(&self, user: HostId) -> Vec<HostId> {
         let mut friends = self.people();
         friends.retain(|host| *host != user && Some(*host) != self.setup.pi());
         friends
     }
 
     /// Ends a host's program, and gives its next run other data.
-    fn replace_disk(&mut self, host: HostId, data: Backup) {
+    pub(super) fn replace_disk(&mut self, host: HostId, data: Backup) {
         self.world.kill(host);
         self.diary.borrow_mut().restore(host, data);
     }

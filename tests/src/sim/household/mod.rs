@@ -1,12 +1,14 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `strangers`, `lost_keys` and other `endings`. `host`
-//! runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `strangers`, `lost_keys`, a `club` and other `endings`.
+//! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
 mod answers;
+mod authors;
 mod checks;
+mod club;
 mod diary;
 mod endings;
 mod files;
@@ -65,7 +67,7 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 24] = [
+const STORIES: [&str; 27] = [
     "a Pi that joined first",
     "accomplices",
     "computers of a user who has left",
@@ -81,6 +83,8 @@ const STORIES: [&str; 24] = [
     "members' new keys",
     "namesakes by invitation",
     "namesakes on two computers",
+    "namesakes who start afresh",
+    "namesakes' new keys",
     "old backups",
     "photos through a third member",
     "removals",
@@ -89,6 +93,7 @@ const STORIES: [&str; 24] = [
     "strangers with a known name",
     "successors",
     "trips",
+    "wrong answers",
     "wrong codes",
 ];
 
@@ -152,8 +157,8 @@ impl HouseholdRun<'_> {
     fn new(setup: Rc<Setup>, world: &mut World, diary: Rc<RefCell<Diary>>) -> HouseholdRun<'_> {
         world.is_sealed = true;
         let folders = Rc::new(Folders::new(&setup));
-        diary.borrow_mut().users.resize_with(setup.accomplice().0 + 1, Default::default);
-        for host in (0..=setup.accomplice().0).map(HostId) {
+        diary.borrow_mut().users.resize_with(setup.visitor().0 + 1, Default::default);
+        for host in (0..=setup.visitor().0).map(HostId) {
             if setup.tracker == Some(host) {
                 world.add_host(Habits::default(), tracker::starter());
                 continue;
@@ -238,6 +243,7 @@ impl HouseholdRun<'_> {
             Story::FreshStart => self.fresh_start(),
             Story::OldBackup => self.old_backup(),
             Story::Photos => self.photos(),
+            Story::Club => self.club(),
         }
     }
 

@@ -15,6 +15,9 @@ pub(super) const FOUNDER: HostId = HostId(0);
 /// The member whose name a stranger has too.
 pub(super) const NAMESAKE: HostId = HostId(3);
 
+/// What tells the three Toms of the club apart.
+pub(super) const SURNAMES: [&str; 3] = ["Miller", "Schmidt", "Weber"];
+
 /// The settings that all hosts of a run share. Everything else is as `decury` has it without options.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Setup {
@@ -81,9 +84,22 @@ impl Setup {
         HostId(self.stranger().0 + 1)
     }
 
-    /// Returns the people's computers, and those of the two outsiders.
+    pub(super) fn toms(&self) -> [HostId; 3] {
+        [1, 2, 3].map(|place| HostId(self.accomplice().0 + place))
+    }
+
+    pub(super) fn club_pi(&self) -> HostId {
+        HostId(self.toms()[2].0 + 1)
+    }
+
+    /// Returns the node of the club's visitor, which is the last host.
+    pub(super) fn visitor(&self) -> HostId {
+        HostId(self.club_pi().0 + 1)
+    }
+
+    /// Returns the people's computers, and those of the outsiders.
     pub(super) fn all_hosts(&self) -> impl Iterator<Item = HostId> + use<> {
-        self.hosts().chain([self.stranger(), self.accomplice()])
+        self.hosts().chain((self.stranger().0..=self.visitor().0).map(HostId))
     }
 
     /// Returns the member that is always on, unless it is the desktop of a person who also has a laptop.
@@ -106,7 +122,8 @@ impl Setup {
     /// Returns the name of a host's user.
     pub(super) fn name(&self, host: HostId) -> UserName {
         let user = if host == self.stranger() { NAMESAKE } else { self.owner(host) };
-        user.to_string().parse().unwrap_or_else(|error| unreachable!("{error}"))
+        let name = if self.toms().contains(&host) { "tom".to_owned() } else { user.to_string() };
+        name.parse().unwrap_or_else(|error| unreachable!("{error}"))
     }
 
     pub(super) fn has_wrong_clock(&self) -> bool {

@@ -32,6 +32,7 @@ pub(super) enum Story {
     FreshStart,
     OldBackup,
     Photos,
+    Club,
 }
 
 /// All that decides a run.
