@@ -72,7 +72,7 @@ impl Endpoint {
         let rtt = self.mesh.rtt(node);
         for group in self.groups.values_mut().filter(|group| group.knows(node)) {
             group.set_rtt(node, rtt);
-            group.check_cast_route(&self.mesh, node);
+            group.follow_route(&self.mesh, node);
             if heartbeat.has_groups {
                 group.heartbeat(node);
             }

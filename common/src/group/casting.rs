@@ -156,16 +156,6 @@ impl Group {
         self.cast_rng = Some(rng);
     }
 
-    /// Ends the casts to a member whose route has left the direct link. They could not follow it.
-    pub fn check_cast_route(&mut self, mesh: &Mesh, node: Incarnation) {
-        if let Some(live) = self.live.as_mut().filter(|live| live.casting.is_some())
-            && let Some(rank) = live.rank(node)
-            && mesh.direct_address(node).is_none()
-        {
-            live.multicast.set_cast(rank, false);
-        }
-    }
-
     /// Returns the next casts.
     pub fn poll_cast(&mut self, now: Instant, mesh: &Mesh) -> Option<Transmit> {
         let live = self.live.as_mut().filter(|live| live.casting.is_some())?;

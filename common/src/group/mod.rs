@@ -455,6 +455,15 @@ impl Group {
         }
     }
 
+    /// Passes on the route that the mesh has chosen.
+    pub fn follow_route(&mut self, mesh: &Mesh, node: Incarnation) {
+        if let Some(live) = &mut self.live
+            && let Some(rank) = live.rank(node)
+        {
+            live.multicast.set_direct(rank, mesh.direct_address(node).is_some());
+        }
+    }
+
     /// Whether the group waits for this node, so that it must notice if the node fails.
     pub fn awaits(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
         if self.stage == Departure::Over || !self.knows(node) {

@@ -77,6 +77,7 @@ pub(super) struct Flight {
     moved_at: Instant,
     timeouts: u32,
     suspected: bool,
+    is_direct: bool,
     /// `Some` while casts reach the peer.
     cast: Option<CastHealth>,
 }
@@ -103,6 +104,7 @@ impl Flight {
             moved_at: now,
             timeouts: 0,
             suspected: false,
+            is_direct: true,
             cast: None,
         }
     }
@@ -130,6 +132,14 @@ impl Flight {
             self.timeouts = 0;
         }
         self.suspected = suspected;
+    }
+
+    /// Notes whether the route is the direct link. Timeouts on that link say nothing about a detour (RFC 9000, section 9.4).
+    pub(super) fn set_direct(&mut self, is_direct: bool) {
+        if self.is_direct && !is_direct {
+            self.timeouts = 0;
+        }
+        self.is_direct = is_direct;
     }
 
     pub(super) fn set_cast(&mut self, is_reached: bool) {

@@ -510,6 +510,15 @@ impl Multicast {
         }
     }
 
+    /// Sets whether the route to a member is the direct link. Casts could follow no other.
+    pub fn set_direct(&mut self, rank: Rank, is_direct: bool) {
+        let Some(peer) = self.peers.get_mut(rank) else { return };
+        peer.flight.set_direct(is_direct);
+        if peer.flight.is_cast() && !is_direct {
+            self.set_cast(rank, false);
+        }
+    }
+
     /// Sets whether a member is suspected.
     ///
     /// A suspected member is sent hardly anything, and other members repair what it had sent.
