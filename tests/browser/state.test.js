@@ -44,11 +44,11 @@ test('a changed key and a silent inviter are shown for as long as they last', as
   await world.node('bob', '--join', 'lobby');
   await ann.says(/"view".*"bob~/);
   await page.reload();
-  await page.getByRole('status').getByText('Is this your bob with a new key').waitFor();
+  await page.getByRole('status').getByText('Is bob (2) your bob with a new key').waitFor();
   const [, other] = await ann.says(/"key_changed".*"user":"([^"]+)"/);
   ann.types(`!verify ${other}`);
-  ann.types((await ann.says(/type (!verify \S+ [\d ]+):/))[1]);
-  await page.getByRole('status').getByText('Is this your bob with a new key').waitFor({ state: 'hidden' });
+  ann.types((await ann.says(/type (!verify \S+ [\d ]+)\./))[1]);
+  await page.getByRole('status').getByText('Is bob (2) your bob with a new key').waitFor({ state: 'hidden' });
 });
 
 test('each offer has its own state, which follows the disk', async () => {

@@ -174,6 +174,10 @@ is_blocked: boolean,
  */
 is_verified: boolean,
 /**
+ * A choice for each known person whose new key this user may be.
+ */
+could_be: Array<NoticeChoice>,
+/**
  * The host of a visitor.
  */
 host: string | null,

@@ -442,9 +442,12 @@ impl Host {
                     self.why.take().into_iter().chain(loss).reduce(|cause, loss| format!("{cause}; {loss}"));
             }
             SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
-                let groups = node.session.endpoint().groups();
-                for invitation in groups.into_iter().filter_map(|group| node.session.invitation(group)) {
-                    self.pages.invite(guest::local_invitation(invitation, node.network.bound));
+                for group in node.session.endpoint().groups() {
+                    if let Some((invitation, identity)) =
+                        node.session.invitation(group).zip(node.session.identity_of(group))
+                    {
+                        self.pages.invite(guest::local_invitation(invitation, node.network.bound), identity);
+                    }
                 }
             }
             SessionEvent::Notice { notice: Notice::Alerts { of, chat }, .. } => {

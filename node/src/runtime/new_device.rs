@@ -7,6 +7,7 @@ use decury::identity::UserSecret;
 use decury::io::{Driver, dialable, random_bytes};
 use decury_cli::status::print_status;
 use decury_engine::session::{KeyRequest, KeyRequestStep};
+use decury_engine::store::{STORE_FILE, discard_user};
 use decury_model::DeviceCode;
 use decury_model::payload::device::Welcome;
 use decury_model::{HostName, Program, TRACKER_PORT};
@@ -50,6 +51,7 @@ pub(super) fn keep(
 /// Stores only the key.
 pub(super) fn keep_key(code: &DeviceCode, welcome: &Welcome, directory: &Path) -> Result<(), RunError> {
     let secret = UserSecret::from_bytes(&welcome.secret);
+    discard_user(&directory.join(STORE_FILE), code.name, &secret).map_err(identity::IdentityError::from)?;
     if let Some(kept) = identity::replace(directory, code.name, &secret, &secret)? {
         print_status(&format!(
             "the key that {} had on this computer is now in {}",

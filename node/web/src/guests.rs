@@ -1,6 +1,6 @@
 //! Runs a session for each visitor, on a thread of its own, and keeps the visitors' data.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -14,6 +14,7 @@ use decury::io::Driver;
 use decury_cli::status::print_status;
 use decury_files::{private_file, small_text};
 use decury_model::base::wake::LoopWaker;
+use decury_model::groups::conversation::GroupIdentity;
 use decury_model::{Command, DisplayName, InputLine, Invitation};
 
 use super::connector::{self, Connector, Port};
@@ -51,6 +52,7 @@ pub struct Guests {
     saved: Register,
     /// The host's invitation to each of its groups.
     invitations: BTreeMap<GroupName, Invitation>,
+    identities: BTreeMap<GroupName, GroupIdentity>,
     running: BTreeMap<UserName, Running>,
     /// When each session that has failed may start again.
     retries: BTreeMap<UserName, Instant>,
@@ -63,23 +65,22 @@ struct Running {
     thread: JoinHandle<()>,
     /// The invitations that the session has got.
     invitations: Vec<Invitation>,
-    /// The groups that the host has founded anew since the session began.
-    renewed: BTreeSet<GroupName>,
     is_ending: bool,
 }
 
 impl Running {
     /// Makes the session join and leave groups. Returns false if only a new session can follow these invitations.
-    fn follow(&mut self, wanted: Vec<Invitation>) -> bool {
+    fn follow(&mut self, wanted: Vec<Invitation>, identities: &BTreeMap<GroupName, GroupIdentity>) -> bool {
         let mut commands = Vec::new();
         for old in &self.invitations {
+            let is_same = |hosts: &GroupIdentity| hosts.is_same(&GroupIdentity::new(hosts.name, old.key));
             match wanted.iter().find(|new| new.group == old.group) {
                 None => commands.push(Command::Leave { group: Some(old.group) }),
-                // The group has become secret, or the host's socket has moved.
-                Some(new) if new.key.is_some() != old.key.is_some() || new.addresses != old.addresses => {
+                // A session follows a removal by itself, but neither a new founder nor the host's socket.
+                Some(new) if new.key != old.key && !identities.get(&old.group).is_some_and(is_same) => {
                     return false;
                 }
-                Some(new) if new.key != old.key && self.renewed.contains(&old.group) => return false,
+                Some(new) if new.addresses != old.addresses => return false,
                 Some(_) => {}
             }
         }
@@ -108,6 +109,7 @@ impl Guests {
             run,
             saved: Register::default(),
             invitations: BTreeMap::new(),
+            identities: BTreeMap::new(),
             running: BTreeMap::new(),
             retries: BTreeMap::new(),
             is_closing: false,
@@ -148,15 +150,9 @@ impl Guests {
         self.directory.join(format!("@{name}"))
     }
 
-    pub(super) fn invite(&mut self, invitation: Invitation) {
+    pub(super) fn invite(&mut self, invitation: Invitation, identity: GroupIdentity) {
+        self.identities.insert(invitation.group, identity);
         self.invitations.insert(invitation.group, invitation);
-    }
-
-    /// Notes that a group's next key does not follow from its last one.
-    pub(super) fn renew(&mut self, group: GroupName) {
-        for running in self.running.values_mut() {
-            running.renewed.insert(group);
-        }
     }
 
     pub(super) fn ports(&self) -> impl Iterator<Item = (SeatId, &Port)> {
@@ -198,8 +194,10 @@ impl Guests {
             }
             if !running.is_ending {
                 // A former visitor leaves its last group too. If it only quit, the members would expect it back.
-                let has_followed =
-                    !self.is_closing && self.invitations_of(name).is_none_or(|wanted| running.follow(wanted));
+                let has_followed = !self.is_closing
+                    && self
+                        .invitations_of(name)
+                        .is_none_or(|wanted| running.follow(wanted, &self.identities));
                 if !has_followed || !is_admitted {
                     running.is_ending = true;
                     running.port.end();
@@ -244,7 +242,7 @@ impl Guests {
         };
         let thread =
             thread::Builder::new().name("visitor".to_owned()).spawn(move || run(driver, connector, guest))?;
-        Ok(Running { port, thread, invitations, renewed: BTreeSet::new(), is_ending: false })
+        Ok(Running { port, thread, invitations, is_ending: false })
     }
 
     /// Ends all sessions, because the program ends.
@@ -306,7 +304,10 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut guests = open(&scratch);
         let camp = "camp".parse().unwrap();
-        guests.invite(Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None));
+        guests.invite(
+            Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None),
+            GroupIdentity::new(camp, None),
+        );
         let mut driver = Driver::new().unwrap();
         let of_driver = driver.waker();
         let waker = LoopWaker::new(move || of_driver.wake());

@@ -48,6 +48,7 @@ use std::thread::JoinHandle;
 use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_model::base::wake::LoopWaker;
+use decury_model::groups::conversation::GroupIdentity;
 use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
 use decury_tracker::tcp::Streams;
 
@@ -197,11 +198,11 @@ impl Pages {
     }
 
     /// Notes the invitation with which visitors join one of the user's groups.
-    pub fn invite(&mut self, invitation: Invitation) {
+    pub fn invite(&mut self, invitation: Invitation, identity: GroupIdentity) {
         if let Some(connector) = self.connector() {
-            connector.tell(News::Invitation(Box::new(invitation)));
+            connector.tell(News::Invitation(Box::new(invitation), Box::new(identity)));
         } else if let Some((_, guests)) = &mut self.dormant {
-            guests.invite(invitation);
+            guests.invite(invitation, identity);
         }
     }
 

@@ -13,7 +13,7 @@ use decury::machine::Wakeup;
 use decury_cli::status::print_status;
 use decury_files::download_dir;
 use decury_model::base::wake::LoopWaker;
-use decury_model::{DoorRequest, Encryption, ErrorCode, Notice, PeopleNotice, SessionEvent};
+use decury_model::{DoorRequest, Encryption, ErrorCode, PeopleNotice};
 use decury_tracker::tcp::Streams;
 
 use super::certificate::Certificate;
@@ -154,23 +154,14 @@ impl PageThread {
                     let directories = PageDirectories { uploads, downloads: download_dir };
                     self.server.inner.seat(now, seat, *snapshot, directories);
                 }
-                News::Event(event) => {
-                    if let SessionEvent::Notice {
-                        notice: Notice::People(PeopleNotice::Secured(group, _)),
-                        ..
-                    } = event.event
-                    {
-                        self.guests.renew(group);
-                    }
-                    self.server.inner.handle_event(seat, *event);
-                }
+                News::Event(event) => self.server.inner.handle_event(seat, *event),
                 News::Update(screen, update) => self.server.inner.handle_update(seat, screen, &update),
                 News::Notification(notification) => {
                     self.server.inner.handle_notification(seat, &notification)
                 }
                 News::Names(names) => self.server.inner.set_names(seat, *names),
                 News::Request(re, request) => self.handle_request(re, request),
-                News::Invitation(invitation) => self.guests.invite(*invitation),
+                News::Invitation(invitation, identity) => self.guests.invite(*invitation, *identity),
                 News::OwnPage(ip) => self.serve_own_page(ip),
                 News::NewSecret(re, secret) => self.replace_secrets(re, &secret),
                 News::Closing => self.guests.close(),

@@ -68,6 +68,13 @@ impl NodeDisk {
         self.0.borrow_mut().preview(&tasks).expect("a readable database")
     }
 
+    /// Takes the key of the user's other computer, as pairing does.
+    #[cfg(test)]
+    pub(crate) fn pair(&mut self, user: &UserSecret) {
+        let mut database = self.unshared();
+        database.discard_user().and_then(|()| database.set_user(user)).expect("a writable database");
+    }
+
     /// Stores a record for the next session to find. The present one does not learn of it.
     #[cfg(test)]
     pub(crate) fn plant(&mut self, record: decury_model::JournalRecord) {

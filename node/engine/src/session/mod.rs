@@ -65,6 +65,7 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
+use decury_model::groups::conversation::GroupIdentity;
 use decury_model::records::journal_record;
 use decury_model::{Invitation, KeyNotice, Restored, SessionEvent};
 
@@ -215,7 +216,7 @@ impl Session {
     pub fn new(config: SessionConfig, mut restored: Restored, now: Instant) -> Session {
         let mut core = Core::new(config, &mut restored, now);
         // The former run has ended between storing a new key and using it.
-        if core.people.keys.iter().any(|it| it.new == core.me && it.statement.is_some() && !it.is_handled) {
+        if core.people.retirements().any(|it| it.new == core.me && it.statement.is_some() && !it.is_handled) {
             core.notice(None, KeyNotice::KeyReplaced(core.me));
         }
         let mut session = Session::with(core, restored);
@@ -354,6 +355,11 @@ impl Session {
     pub fn set_file_cache(&mut self, now: Instant, contents: CacheContents) {
         self.core.now = now;
         self.files.set_cache(&mut self.core, contents);
+    }
+
+    /// Returns what tells a group from another one with the same handle, such as its continuation.
+    pub fn identity_of(&self, group: GroupName) -> Option<GroupIdentity> {
+        self.core.conversation(group).map(|conversation| conversation.identity)
     }
 
     /// Returns the invitation for this node's visitors to a group that it is in. It names the group by its handle.

@@ -189,10 +189,23 @@ impl<'a> Batch<'a> {
                 let sql = "INSERT OR REPLACE INTO trackers VALUES (?, ?)";
                 self.execute(sql, params![tracker.to_string(), key.0])
             }
-            JournalRecord::UserKeyKnown(KnownUser { user, key, is_verified, is_distinct }) => {
-                let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?, ?)";
-                self.execute(sql, params![user.as_str(), key.0, is_verified, is_distinct])
+            JournalRecord::UserKeyKnown(KnownUser {
+                user,
+                key,
+                is_verified,
+                is_distinct,
+                verified_under,
+            }) => {
+                let sql = "INSERT OR REPLACE INTO users VALUES (?, ?, ?, ?, ?)";
+                self.execute(
+                    sql,
+                    params![user.as_str(), key.0, is_verified, is_distinct, verified_under.map(|own| own.0)],
+                )
             }
+            JournalRecord::Namesake(key) => {
+                self.execute("INSERT OR IGNORE INTO namesakes VALUES (?)", params![key.0])
+            }
+            JournalRecord::DiscardedKeyGone => self.set_fact("discarded", None::<&[u8]>),
             JournalRecord::TokenKnown(tracker, token) => {
                 self.set_fact(&format!("token {tracker}"), Some(token.to_bytes()))
             }

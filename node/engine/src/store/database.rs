@@ -129,11 +129,17 @@ impl Database {
     }
 
     /// Replaces the user's key.
-    pub(super) fn set_user(&mut self, user: &UserSecret) -> Result<(), Error> {
+    pub(crate) fn set_user(&mut self, user: &UserSecret) -> Result<(), Error> {
         let transaction = self.connection.transaction()?;
         let sql = "INSERT OR REPLACE INTO facts VALUES ('user', ?), ('public_key', ?)";
         transaction.execute(sql, params![user.to_bytes(), user.key().0])?;
         transaction.commit()
+    }
+
+    /// Keeps the present key for one more session, which lets it leave its groups if the user has another one by then.
+    pub(crate) fn discard_user(&self) -> Result<(), Error> {
+        let sql = "INSERT OR REPLACE INTO facts SELECT 'discarded', value FROM facts WHERE name = 'user'";
+        self.connection.execute(sql, []).map(drop)
     }
 
     /// Reads the state that a session would start with now.

@@ -23,6 +23,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-16.sql"),
         include_str!("formats/to-17.sql"),
         include_str!("formats/to-18.sql"),
+        include_str!("formats/to-19.sql"),
     ],
 };
 
@@ -110,6 +111,7 @@ mod tests {
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
             DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
+            DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

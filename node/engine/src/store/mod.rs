@@ -55,4 +55,4 @@ mod worker;
 pub use database::Database;
 pub use format::FORMAT;
 pub use limit::HistoryLimit;
-pub use thread::{STORE_FILE, Store, exchange_user};
+pub use thread::{STORE_FILE, Store, discard_user, exchange_user};

@@ -79,10 +79,13 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))),
         )?,
         pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
-        known_users: list(db, "SELECT name, key, verified, is_distinct FROM users", |row| {
+        known_users: list(db, "SELECT name, key, verified, is_distinct, verified_under FROM users", |row| {
             let (is_verified, is_distinct) = (row.get(2)?, row.get(3)?);
-            Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified, is_distinct })
-        })?,
+let verified_under = row.get::<_, Option<_>>(4)?.map(UserKey);
+Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified, is_distinct, verified_under })
+})?,
+namesakes: list(db, "SELECT key FROM namesakes", |row| row.get(0).map(UserKey))?,
+discarded: db.query_row(FACT, ["discarded"], |row| Ok(UserSecret::from_bytes(&row.get(0)?))).optional()?,
         groups: list(
             db,
             "SELECT name, group_order, secret FROM talks WHERE kind = 0 AND joined > 0 ORDER BY joined",

@@ -254,7 +254,7 @@ impl Source<'_> {
             run.proof = author_proof(row, 1)?.map(|proof| *proof);
             run.is_proven &= row.get::<_, bool>(6)?;
             let (clock, payload) = (parsed::<VectorClock>(row, 4)?, bytes(row, 5)?);
-            let clock = clock.iter().map(|(name, count)| (name.unmarked(), count)).collect();
+            let clock = clock.iter().collect();
             let next =
                 RunRow { sort_time: number(row, 2)?, written: optional_number(row, 3)?, clock, payload };
             weight += next.weight();

@@ -44,6 +44,8 @@ fn nothing_restored(user: UserSecret) -> Restored {
         retirements: Vec::new(),
         trackers: Vec::new(),
         known_users: Vec::new(),
+        namesakes: Vec::new(),
+        discarded: None,
         groups: Vec::new(),
         current: None,
         known_peers: Vec::new(),
@@ -317,7 +319,13 @@ fn all_that_was_kept_comes_back() {
 fn the_keys_of_trackers_and_users_come_back() {
     let scratch = StoreDir::new();
     let met = |key| JournalRecord::TrackerMet { tracker: name("10.0.0.1:7400"), key };
-    let bob = KnownUser { user: name("bob"), key: secret(9).key(), is_verified: true, is_distinct: true };
+    let bob = KnownUser {
+        user: name("bob"),
+        key: secret(9).key(),
+        is_verified: true,
+        is_distinct: true,
+        verified_under: Some(secret(8).key()),
+    };
     let records = [
         met(TrackerKey([4; 32])),
         met(TrackerKey([5; 32])),

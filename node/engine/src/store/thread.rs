@@ -57,6 +57,12 @@ pub fn exchange_user(
     Ok(restored.user)
 }
 
+/// Notes that the key in a file is about to be given up for that of the user's other computer.
+pub fn discard_user(path: &Path, me: UserName, fresh: &UserSecret) -> Result<(), DatabaseError> {
+    let (database, _) = Database::open(path, me, u64::MAX, fresh)?;
+    database.discard_user().map_err(|error| explain(path, &error))
+}
+
 impl Store {
     /// Opens a file, or creates it with the key `fresh`. Without a path, the records stay in memory.
     /// Also returns the state to start a session with.

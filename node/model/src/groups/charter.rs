@@ -7,7 +7,8 @@
 
 use std::collections::BTreeSet;
 
-use decury::base::id::{GroupId, UserName};
+use crate::Login;
+use decury::base::id::GroupId;
 use decury::identity::{GroupKey, Signature, UserKey, UserSecret};
 use decury::order::Order;
 use ring::digest;
@@ -45,7 +46,7 @@ struct Entry {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Decision {
     /// The founder, or an admin who leaves, lets this user remove others.
-    Admin(UserKey, UserName),
+    Admin(UserKey, Login),
     /// A user is removed.
     Removal(Removal),
 }
@@ -56,7 +57,7 @@ pub struct Removal {
     /// The user's key.
     pub key: UserKey,
     /// The user's name.
-    pub name: UserName,
+    pub name: Login,
     /// The id that the group had before.
     pub left: GroupId,
     /// The part of the next keys that the user lacks.
@@ -72,11 +73,19 @@ impl Removal {
     /// Notes that the key goes only because its user has a new one.
     ///
     /// All releases sign and pass on the same fields, so the key stands among those who stay. That lets it in nowhere, unless
-    /// it is also in `gone`.
-    pub fn set_replacement(&mut self) {
+    /// it is also in `gone`. The new key, if it is among them, stands there twice.
+    pub fn set_replacement(&mut self, is_successor: impl Fn(UserKey) -> bool) {
         if self.stay.len() < ROSTER_MAX && !self.gone.contains(&self.key) {
             self.stay.push(self.key);
+            self.stay.extend(self.stay.iter().copied().find(|key| is_successor(*key)));
+            self.stay.truncate(ROSTER_MAX);
         }
+    }
+
+    /// Returns the key that the admin has accepted in the place of the removed one, if the removal names it.
+    pub fn successor(&self) -> Option<UserKey> {
+        let (last, others) = self.stay.split_last()?;
+        (self.is_replacement() && others.contains(last)).then_some(*last)
     }
 
     /// Whether the key goes only because its user has a new one.
@@ -169,7 +178,7 @@ impl Charter {
     }
 
     /// Returns the users who were made admins, also removed ones.
-    pub fn admins(&self) -> impl Iterator<Item = (UserKey, UserName)> {
+    pub fn admins(&self) -> impl Iterator<Item = (UserKey, Login)> {
         self.entries.iter().filter_map(|entry| match entry.decision {
             Decision::Admin(key, name) => Some((key, name)),
             Decision::Removal(_) => None,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupId, GroupName, UserName};
+use decury::base::id::{GroupId, GroupName};
 use decury::identity::{GroupKey, UserKey};
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +10,7 @@ use super::charter::{Charter, ROSTER_MAX};
 use super::conversation::{Continuation, Conversation, GroupIdentity};
 use super::handover::{Founding, Terms};
 use super::presence::Presence;
+use crate::Login;
 use crate::base::short_text::Title;
 use crate::people::visit::Visit;
 
@@ -24,7 +25,7 @@ pub struct GroupFacts {
     /// The founder and the removals, if the founder is known.
     pub charter: Option<Charter>,
     /// The users who have been members under the present key, or were promised it.
-    pub roster: BTreeMap<UserKey, UserName>,
+    pub roster: BTreeMap<UserKey, Login>,
     /// The ids that the group had under earlier keys. Signatures name them.
     pub earlier: BTreeSet<GroupId>,
     /// These are encoded behind all else, where release 0.2.0 does not read.
@@ -49,7 +50,7 @@ pub struct StoredFacts {
     /// The facts.
     pub facts: GroupFacts,
     /// The absent users whose mailboxes still lack a removal that this user has made.
-    pub unposted: BTreeMap<UserKey, UserName>,
+    pub unposted: BTreeMap<UserKey, Login>,
     /// The title to show while the author of the present one is blocked, and its own author.
     #[serde(skip)]
     pub former_title: Option<(Title, Option<UserKey>)>,

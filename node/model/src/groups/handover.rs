@@ -2,16 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupId, UserName};
+use decury::base::id::GroupId;
 use decury::base::list::List;
 use decury::identity::{GroupKey, UserKey};
 use serde::{Deserialize, Serialize};
 
 use super::charter::{Charter, ROSTER_MAX};
 use super::roster::RosterEntry;
+use crate::Login;
 
 /// The users whom a founder invites, with their login names.
-pub type Invited = List<(UserKey, UserName), ROSTER_MAX>;
+pub type Invited = List<(UserKey, Login), ROSTER_MAX>;
 
 /// What a member knows about the group that it is about to leave for a continuation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

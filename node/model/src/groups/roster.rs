@@ -7,6 +7,7 @@ use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
 use super::subscription::Ticket;
+use crate::Login;
 
 /// The number of other users in a roster. Those who have left, and then those who have been away longest, make room.
 pub const ROSTER_ENTRIES: usize = 64;
@@ -18,7 +19,7 @@ pub type Roster = BTreeMap<UserKey, RosterEntry>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RosterEntry {
     /// The login name, without a fingerprint suffix.
-    pub name: UserName,
+    pub name: Login,
     /// The sort time from which the user may get the group's messages. Without one, the user gets none by sync.
     pub floor: Option<u64>,
     /// When the user was last here, in microseconds since 1970.
@@ -36,8 +37,8 @@ pub struct RosterEntry {
 impl RosterEntry {
     /// Returns the entry of a user about whom little is known. Only a program that syncs says when its user leaves for good,
     /// so no one is expected back at first.
-    pub fn new(name: UserName, seen: u64) -> RosterEntry {
-        RosterEntry { name: name.unmarked(), floor: None, seen, has_left: true, ticket: None, met: 0 }
+    pub fn new(name: Login, seen: u64) -> RosterEntry {
+        RosterEntry { name, floor: None, seen, has_left: true, ticket: None, met: 0 }
     }
 }
 

@@ -106,17 +106,21 @@ impl<'a> Arguments<'a> {
         user_name(user).map_err(|(_, why)| self.wrong(&why.to_string()))
     }
 
-    /// Parses a user, a code that may have blanks between its digits, and `--other`.
+    /// Parses a user, a code that may have blanks between its digits, and `--other` or `--as USER`.
     pub(super) fn verify(&mut self) -> Result<Command, CommandError> {
         let user = self.user()?;
-        let (options, digits): (Vec<_>, Vec<_>) =
-            self.take_rest().split_whitespace().partition(|word| *word == "--other");
+        let (mut digits, mut is_other, mut person) = (Vec::new(), false, None);
+        while let Some(word) = self.word() {
+            match word {
+                "--other" | "--as" if person.is_some() => return Err(self.unexpected(word)),
+                "--as" if is_other => return Err(self.unexpected(word)),
+                "--as" => person = Some(self.user()?),
+                "--other" => is_other = true,
+                _ => digits.push(word),
+            }
+        }
         let code = Some(digits.join(" ")).filter(|code| !code.is_empty());
-        Ok(if options.is_empty() {
-            Command::Verify { user, code }
-        } else {
-            Command::TellApart { user, code }
-        })
+        Ok(if is_other { Command::TellApart { user, code } } else { Command::Verify { user, code, person } })
     }
 
     /// Parses a pattern. It takes the whole text after the name, since a regular expression may contain blanks.

@@ -363,10 +363,10 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["verify"],
         brief: "check that USER is who you think",
-        usage: "!verify USER [CODE] [--other]",
-        about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same. For \
-                a name with a mark, as in bob~7f3a91c2, CODE says that it is the bob you know with a new key, as !trust does; \
-                --other says that it is someone else",
+        usage: "!verify USER [CODE] [--as WHO|--other]",
+        about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same. If \
+                you were asked about a name with a mark, as in bob~7f3a91c2, CODE says that it is the bob you know with a new key. \
+                --as says which bob it is, and --other that it is someone else",
         example: "!verify bob",
         user: Some(UserPlace::First),
         parse: Some(|arguments| arguments.verify()),
@@ -375,13 +375,13 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["trust"],
         brief: "accept the new key of USER",
-        usage: "!trust USER [CODE]",
+        usage: "!trust USER [CODE] [--as WHO]",
         about: "accept the new key of USER, after you have compared the code by phone. The old key then gets nothing more, \
                 and the new one gets your conversation and the secret groups that you manage. For any other USER, this is the same as !verify",
         example: "!trust bob",
         user: Some(UserPlace::First),
         parse: Some(|arguments| match arguments.verify()? {
-            Command::Verify { user, code } => Ok(Command::Trust { user, code }),
+            Command::Verify { user, code, person } => Ok(Command::Trust { user, code, person }),
             other => Ok(other),
         }),
         ..PLAIN

@@ -18,6 +18,17 @@ pub struct Claim {
     pub code: String,
 }
 
+/// The known person whose place a key gets with the user's yes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Replaced {
+    /// The person.
+    pub person: UserName,
+    /// Whether the yes can mean no one else.
+    pub is_implied: bool,
+    /// Whether the person's present key is in reach.
+    pub is_online: bool,
+}
+
 /// A notice about a user's key.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
@@ -28,6 +39,17 @@ pub enum KeyNotice {
     OwnKeyRetired,
     /// This user has accepted another key in the place of the one that this node uses.
     OwnKeyRefused(UserName),
+    /// A member has accepted this node's key in the place of the one that has founded a group.
+    TakenForFounder {
+        /// The group.
+        group: GroupName,
+        /// The member.
+        by: UserName,
+        /// The founder, who has the user's login name.
+        founder: UserName,
+        /// This node's user.
+        me: UserName,
+    },
     /// A user's key is retired, and this one claims its place.
     KeyRetired(UserName, Claim),
     /// Several keys claim to be this user's. The one that the user has accepted may be among them.
@@ -66,6 +88,7 @@ impl KeyNotice {
             | Self::OtherPerson(user)
             | Self::TrustNeeded(user)
             | Self::Recalled { user, .. } => (None, Some(user)),
+            Self::TakenForFounder { group, founder, .. } => (Some(group), Some(founder)),
             Self::AdminAwaited(group, _) => (Some(group), None),
             Self::RekeyAwaited(group, user) | Self::Rekeyed(group, user) => (Some(group), Some(user)),
         }
@@ -99,6 +122,15 @@ impl KeyNotice {
             ))
             .typing(sentence!("type !newkey and call {user}"))
             .clicking(sentence!("choose “Replace my key” in Settings, under Security, and call {user}"))
+            .lasts(Standing),
+            Self::TakenForFounder { group, by, founder, me } => warning(sentence!(
+                "{by} takes you for {founder}, the founder of {group}. If that was you on a lost computer, \
+                 you can continue the group without that computer. Was it you?"
+            ))
+            .typing(sentence!(
+                "If so, type !trust {founder:#} --as {me:#}. If not, type !verify {founder:#} --other, and \
+                 tell {by}"
+            ))
             .lasts(Standing),
             Self::KeyRetired(user, Claim { user: marked, code }) => warning(sentence!(
                 "is this your {user} with a new key, or someone else? The old key gets nothing more, but a \

@@ -29,7 +29,7 @@ use crate::records::journal_record::{HistoryExcess, StoreTrouble};
 use crate::records::sync::SyncProgress;
 use account_notice::AccountNotice;
 use device_notice::DeviceNotice;
-use key_notice::KeyNotice;
+use key_notice::{KeyNotice, Replaced};
 use membership_notice::MembershipNotice;
 use people_notice::PeopleNotice;
 pub use presentation::{Lifetime, Severity};
@@ -218,6 +218,8 @@ pub enum Notice {
     KeyChanged {
         /// The name by which this node calls the other user, with its mark.
         user: UserName,
+        /// The known persons whose new key it could be.
+        candidates: Vec<UserName>,
     },
     /// The code that two users compare to be sure of each other.
     VerifyCode {
@@ -226,7 +228,7 @@ pub enum Notice {
         /// The code, in groups of digits.
         code: String,
         /// The known person whose key this one becomes if the user confirms the code.
-        replaces: Option<UserName>,
+        replaces: Option<Replaced>,
     },
     /// The other user's code is the same.
     Verified {
@@ -434,7 +436,7 @@ impl Notice {
             | Notice::NameConflict { user, .. }
             | Notice::NarrowPath { user }
             | Notice::NameTaken { user }
-            | Notice::KeyChanged { user }
+            | Notice::KeyChanged { user, .. }
             | Notice::VerifyCode { user, .. }
             | Notice::Verified { user, .. }
             | Notice::MemberLeft { user, .. }

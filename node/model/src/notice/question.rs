@@ -4,7 +4,7 @@ use decury::base::id::UserName;
 use serde::Serialize;
 
 use super::Notice;
-use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Naming, PeopleNotice};
+use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Naming, PeopleNotice, Replaced};
 
 /// Something that the user can do about a notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -22,12 +22,27 @@ fn choice(label: impl Into<String>, command: String) -> NoticeChoice {
 
 const SOMEONE_ELSE: &str = "Someone else";
 
-/// Returns the two answers about a key that uses a known name.
-fn same_or_other(names: &dyn Naming, known: UserName, marked: UserName, yes: String) -> Vec<NoticeChoice> {
-    vec![
-        choice(format!("It is {}", names.person(known)), yes),
-        choice(SOMEONE_ELSE, format!("!verify {marked} --other")),
-    ]
+impl NoticeChoice {
+    /// Returns the choice that compares codes with a user, in order to accept the key as a known person's.
+    pub fn recognising(names: &dyn Naming, user: UserName, person: UserName) -> NoticeChoice {
+        it_is(names, person, format!("!verify {user} --as {person}"))
+    }
+}
+
+fn it_is(names: &dyn Naming, person: UserName, command: String) -> NoticeChoice {
+    choice(format!("It is {}", names.person(person)), command)
+}
+
+fn someone_else(user: UserName) -> NoticeChoice {
+    choice(SOMEONE_ELSE, format!("!verify {user} --other"))
+}
+
+/// Returns the line that confirms a code.
+pub(super) fn confirmation(user: UserName, code: &str, replaces: Option<Replaced>) -> String {
+    match replaces {
+        Some(Replaced { person, is_implied: false, .. }) => format!("!verify {user} {code} --as {person}"),
+        _ => format!("!verify {user} {code}"),
+    }
 }
 
 impl Notice {
@@ -51,18 +66,22 @@ impl Notice {
                     candidates.map(|user| choice(names.person(*user), format!("!admin {user} #{group}")));
                 candidates.chain([choice("Leave now", format!("!e {group}"))]).collect()
             }
-            Notice::KeyChanged { user } => {
-                same_or_other(names, user.unmarked(), *user, format!("!verify {user}"))
+            Notice::KeyChanged { user, candidates } => {
+                let yes = |&person| match candidates.len() {
+                    1 => it_is(names, person, format!("!verify {user}")),
+                    _ => NoticeChoice::recognising(names, *user, person),
+                };
+                candidates.iter().map(yes).chain([someone_else(*user)]).collect()
             }
             Notice::Key(KeyNotice::KeyRetired(known, Claim { user, .. })) => {
-                same_or_other(names, *known, *user, format!("!verify {user}"))
+                vec![it_is(names, *known, format!("!verify {user}")), someone_else(*user)]
+            }
+            Notice::Key(KeyNotice::TakenForFounder { founder, me, .. }) => {
+                vec![choice("That was me", format!("!trust {founder} --as {me}")), someone_else(*founder)]
             }
             Notice::VerifyCode { user, code, replaces } => {
-                let other = replaces.map(|_| choice(SOMEONE_ELSE, format!("!verify {user} --other")));
-                [choice("The codes match", format!("!verify {user} {code}"))]
-                    .into_iter()
-                    .chain(other)
-                    .collect()
+                let yes = choice("The codes match", confirmation(*user, code, *replaces));
+                [yes].into_iter().chain(replaces.and(Some(someone_else(*user)))).collect()
             }
             Notice::Key(KeyNotice::TrustNeeded(user)) => {
                 vec![choice("Compare codes", format!("!verify {user}"))]
@@ -90,16 +109,21 @@ mod tests {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
         let claim = Claim { user: marked, code: "123".to_owned() };
-        let questions: [Notice; 11] = [
+        let questions: [Notice; 12] = [
             PeopleNotice::Knock(group, bob, name.clone()).into(),
             PeopleNotice::KnockAgain(group, bob, name, cid).into(),
             PeopleNotice::LeftOut(group, bob).into(),
             MembershipNotice::Continued(group, bob).into(),
             MembershipNotice::SuccessorAsked { group, heir: bob, others: vec![cid] }.into(),
-            Notice::KeyChanged { user: marked },
+            Notice::KeyChanged { user: marked, candidates: vec![bob, cid] },
+            KeyNotice::TakenForFounder { group, by: cid, founder: marked, me: bob }.into(),
             KeyNotice::TrustNeeded(bob).into(),
             KeyNotice::KeyRetired(bob, claim.clone()).into(),
-            Notice::VerifyCode { user: marked, code: claim.code.clone(), replaces: Some(bob) },
+            Notice::VerifyCode {
+                user: marked,
+                code: claim.code.clone(),
+                replaces: Some(Replaced { person: bob, is_implied: false, is_online: true }),
+            },
             KeyNotice::KeyConflict(bob, vec![claim]).into(),
             DeviceNotice::Asking(None).into(),
         ];

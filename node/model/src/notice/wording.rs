@@ -11,11 +11,10 @@ use decury::wire::gossip::ANNOUNCEMENT_PORT;
 use super::Notice;
 use super::presentation::Lifetime::{Kept, Standing};
 use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warning};
+use super::question::confirmation;
 use crate::notice::account_notice::name_taken;
 use crate::records::sync::SyncProgress;
-use crate::{Chat, ScreenNames, Sentence, sentence};
-
-const CODE_IS_THERE: &str = "They find it under “Compare codes” at your name";
+use crate::{Chat, Replaced, ScreenNames, Sentence, sentence};
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -167,31 +166,8 @@ impl Notice {
                 .clicking("an invitation may still work")
                 .lasts(Standing)
             }
-            Notice::KeyChanged { user } => {
-                let known = user.unmarked();
-                warning(sentence!("is {user} your {known} with a new key, or someone else?"))
-                    .typing(sentence!(
-                        "If it is {known}, compare codes with !verify {user:#}. If not, type !verify \
-                         {user:#} --other"
-                    ))
-                    .lasts(Standing)
-            }
-            Notice::VerifyCode { user, code, replaces: None } => {
-                quiet(sentence!("call {user}, who must see the same code"))
-                    .typing(sentence!(
-                        "your code with {user} is {code}; if it matches, type !verify {user:#} {code}"
-                    ))
-                    .clicking(CODE_IS_THERE)
-            }
-            Notice::VerifyCode { user, code, replaces: Some(known) } => quiet(sentence!(
-                "call the {known} you know, who must see the same code. If it matches, this key gets your \
-                 conversation with {known}, and the old one gets nothing more"
-            ))
-            .typing(sentence!(
-                "your code with {user:#} is {code}; if it matches, type !verify {user:#} {code}. For \
-                 someone else of that name, type !verify {user:#} --other"
-            ))
-            .clicking(CODE_IS_THERE),
+            Notice::KeyChanged { user, candidates } => who_is(*user, candidates),
+            Notice::VerifyCode { user, code, replaces } => comparison(*user, code, *replaces),
             Notice::Verified { user, former: None } => {
                 plain(sentence!("{user} is verified")).typing("!lm shows it")
             }
@@ -272,6 +248,38 @@ impl Notice {
             Notice::Settled => quiet("up to date again after being away"),
         }
     }
+}
+
+fn who_is(user: UserName, candidates: &[UserName]) -> Presentation {
+    let known = Sentence::list(candidates, " or ");
+    let yes = |person| match candidates.len() {
+        1 => sentence!("If it is {person}, compare codes with !verify {user:#}"),
+        _ => sentence!("If it is {person}, compare codes with !verify {user:#} --as {person:#}"),
+    };
+    let answers = Sentence::list(candidates.iter().map(yes), ". ");
+    warning(sentence!("is {user} your {known} with a new key, or someone else?"))
+        .typing(sentence!("{answers}. If not, type !verify {user:#} --other"))
+        .lasts(Standing)
+}
+
+fn comparison(user: UserName, code: &str, replaces: Option<Replaced>) -> Presentation {
+    let yes = confirmation(user, code, replaces);
+    let mut advice = sentence!("your code with {user} is {code}; if it matches, type {yes}");
+    let mut fact = sentence!("call {user}, who must see the same code");
+    if let Some(Replaced { person, is_online, .. }) = replaces {
+        advice = sentence!("{advice}. For someone else of that name, type !verify {user:#} --other");
+        fact = sentence!(
+            "call the {person} you know, who must see the same code. If it matches, this key gets your \
+             conversation with {person}, and the old one gets nothing more"
+        );
+        if is_online {
+            fact = sentence!(
+                "{person} is online right now with the old key, so this may be someone else. To be sure, \
+                 {fact}"
+            );
+        }
+    }
+    quiet(fact).typing(advice).clicking("They find the code under “Compare codes” at your name")
 }
 
 /// Formats a duration: in seconds up to two minutes, in minutes up to two hours, in hours up to two days.

@@ -12,12 +12,12 @@ use serde::{Deserialize, Serialize};
 
 use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
-use crate::PairingSecret;
 use crate::groups::conversation::Conversation;
 use crate::groups::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 use crate::messages::rows::MessageRange;
 use crate::people::choice::DatedChoice;
 use crate::people::person::PersonFact;
+use crate::{Login, PairingSecret};
 
 /// The number of choices in one note.
 pub const CHOICES_MAX: usize = 128;
@@ -48,9 +48,9 @@ pub enum DeviceNote {
     /// What the user has decided.
     Choices(List<DatedChoice, CHOICES_MAX>),
     /// This member of a group has these messages, which were written on the receiver.
-    Delivered(GroupId, UserName, MessageRange),
+    Delivered(GroupId, Login, MessageRange),
     /// All other users who want a group's messages in their mailboxes, with their login names.
-    Subscribers(GroupId, List<(UserName, Subscription), SUBSCRIPTIONS_MAX>),
+    Subscribers(GroupId, List<(Login, Subscription), SUBSCRIPTIONS_MAX>),
     /// The user's decision about a group. Release 0.3.0 gets it among the choices, which know a group by its name.
     Group(Box<GroupChoice>),
     /// What the sender knows about people. Release 0.4.0 has only the choices.

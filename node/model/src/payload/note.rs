@@ -1,7 +1,7 @@
 //! Notes: what one node tells another in private, without its user. Release 0.1.0 drops them in silence.
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, MessageId, UserName};
+use decury::base::id::{GroupId, MessageId};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::list::List;
 use decury::identity::{KeyChange, UserKey};
@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::holding::Holding;
 use super::kind::NOTE;
+use crate::Login;
 use crate::base::short_text::DisplayName;
 use crate::groups::charter::Charter;
 use crate::groups::conversation::Continuation;
@@ -36,7 +37,7 @@ pub enum Note {
     Moved(GroupIds, Continuation, #[serde(skip)] Option<Invited>),
     /// The sender has accepted the second key in the place of the first, for a user of this name. Release 0.4.0 drops this note,
     /// and all that follow.
-    Accepted(UserName, UserKey, UserKey),
+    Accepted(Login, UserKey, UserKey),
     /// The sender wants to follow the receiver to a continuation.
     Handover(Box<Handover>),
     /// A user has left the group that had these ids, or is back.

@@ -1,7 +1,7 @@
 //! Parcels: sealed letters that members carry for each other (`docs/internals/messages.md`).
 
 use bytes::Bytes;
-use decury::base::id::{GroupId, MessageId, UserName};
+use decury::base::id::{GroupId, MessageId};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::list::List;
 use decury::identity::UserKey;
@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::holding::Holding;
 use super::kind::PARCEL;
 use super::{decode_kind, encode_kind};
+use crate::Login;
 
 /// The number of ids by which a removed user may know a group.
 const FORMER_IDS: usize = 32;
@@ -24,7 +25,7 @@ pub struct Parcel {
     /// The sender.
     pub from: UserKey,
     /// The sender's login name, to which the seal is bound.
-    pub name: UserName,
+    pub name: Login,
     /// The receiver.
     pub to: UserKey,
     /// The letter, and then the parcel's id.
@@ -100,9 +101,7 @@ impl CarrierNote {
     /// Decodes a private message, if it is a valid note about a parcel.
     pub fn decode(payload: &[u8]) -> Option<CarrierNote> {
         decode_kind(PARCEL, payload).filter(|note| match note {
-            CarrierNote::Hold(parcel) | CarrierNote::Deliver(parcel) => {
-                parcel.sealed.len() > LETTER_OVERHEAD && !parcel.name.is_marked()
-            }
+            CarrierNote::Hold(parcel) | CarrierNote::Deliver(parcel) => parcel.sealed.len() > LETTER_OVERHEAD,
             CarrierNote::Held(..) => true,
         })
     }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::kind::SYNC;
 use super::{decode_kind, encode_kind};
+use crate::Login;
 use crate::groups::roster::{ROSTER_ENTRIES, RosterEntry};
 use crate::messages::times;
 
@@ -41,7 +42,7 @@ pub enum Scope {
     /// A group, between two computers of one user.
     OwnGroup(GroupId),
     /// Between those, the private messages with the user who has this login name and key.
-    OwnPrivate(UserName, UserKey),
+    OwnPrivate(Login, UserKey),
 }
 
 impl Scope {

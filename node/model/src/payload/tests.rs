@@ -65,10 +65,10 @@ fn departure() -> Box<Presence> {
 
 #[test]
 fn notes_about_people_survive() {
-    let members = [(KEY, RosterEntry::new(bob(), 5))].into_iter().collect();
+    let members = [(KEY, RosterEntry::new(bob().into(), 5))].into_iter().collect();
     let ranges = [MessageRange::of(id())].into_iter().collect();
     let notes = [
-        Note::Accepted(bob(), KEY, UserKey([8; 32])),
+        Note::Accepted(bob().into(), KEY, UserKey([8; 32])),
         Note::Handover(Box::new(Handover { offer: GroupId(2), id: GroupId(1), charter: None, members })),
         Note::Presence(group_ids(), departure()),
         Note::NameTaken(GroupId(1)),
@@ -81,7 +81,7 @@ fn notes_about_people_survive() {
 #[test]
 fn a_note_with_a_tail_begins_with_the_note_of_earlier_releases() {
     let onward = Continuation { id: GroupId(2), key: None };
-    let invited = [(KEY, bob())].into_iter().collect();
+    let invited = [(KEY, bob().into())].into_iter().collect();
     let farewell = |presence| Note::Farewell(group_ids(), "last words".into(), presence);
     let moved = |invited| Note::Moved(group_ids(), onward, invited);
     for (earlier, present) in
@@ -107,7 +107,7 @@ fn facts_about_people_survive() {
 fn notes_and_answers_of_sync_survive() {
     let query = Query::Messages { ids: [id()].into_iter().collect(), bytes: 9, wish: Wish::Proofs };
     let notes = [
-        SyncNote::Ask(1, Scope::OwnPrivate(bob(), KEY), query),
+        SyncNote::Ask(1, Scope::OwnPrivate(bob().into(), KEY), query),
         SyncNote::Ask(2, Scope::Private, Query::Withdrawn { span: Span { from: 0, to: 5 }, limit: 9 }),
         SyncNote::Piece(1, "bytes".into(), true),
         SyncNote::Changed(Scope::Private, News::since(5)),
@@ -130,7 +130,7 @@ fn notes_and_answers_of_sync_survive() {
 
 #[test]
 fn parcels_survive() {
-    let parcel = Parcel { from: KEY, name: bob(), to: KEY, sealed: vec![1; 120].into() };
+    let parcel = Parcel { from: KEY, name: bob().into(), to: KEY, sealed: vec![1; 120].into() };
     check(
         &[CarrierNote::Held(parcel.id(), true), CarrierNote::Hold(parcel)],
         CarrierNote::encode,
@@ -145,7 +145,7 @@ fn parcels_survive() {
 
 #[test]
 fn notes_between_computers_survive_and_hide_their_secrets_from_logs() {
-    let choices = [Choice::Nick("José".parse().ok()), Choice::Block(bob(), KEY, true)];
+    let choices = [Choice::Nick("José".parse().ok()), Choice::Block(bob().into(), KEY, true)];
     let groups = [(GroupId(1), [KEY].into_iter().collect())].into_iter().collect();
     let welcome =
         Welcome { secret: [99; 32], trackers: ["x:1".to_owned()].into_iter().collect(), token: None };

@@ -1,10 +1,11 @@
 //! The user's decisions that hold on all of the user's computers. Of two about one subject, the later one counts.
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::GroupName;
 use decury::identity::{GroupKey, UserKey};
 use decury::order::Order;
 use serde::{Deserialize, Serialize};
 
+use crate::Login;
 use crate::base::short_text::DisplayName;
 
 /// A decision.
@@ -15,9 +16,9 @@ pub enum Choice {
     /// Whether others may leave a group's messages in the user's mailbox.
     Keep(GroupName, bool),
     /// Whether the user with this login name and key is blocked.
-    Block(UserName, UserKey, bool),
+    Block(Login, UserKey, bool),
     /// This name stands for this key, because both users have compared a code.
-    Verified(UserName, UserKey),
+    Verified(Login, UserKey),
     /// The user's display name.
     Nick(Option<DisplayName>),
 }

@@ -1,6 +1,7 @@
 //! What a node knows about people and their keys, and what it calls them.
 
 pub mod choice;
+pub(crate) mod login;
 pub(crate) mod name_pattern;
 pub mod person;
 pub mod retirement;

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::retirement::Retirement;
 use super::visit::HostTag;
+use crate::Login;
 use crate::base::fold::fold;
 use crate::base::short_text::{DisplayName, caseless};
 
@@ -24,6 +25,8 @@ pub enum PersonFact {
     Retired(Box<Retirement>),
     /// What a key's user has said about themselves.
     Profile(Person),
+    /// A key has come beside the others of its name, and not in the place of one. Release 0.5.0 drops a note that has this.
+    Namesake(UserKey),
 }
 
 impl From<Retirement> for PersonFact {
@@ -43,20 +46,28 @@ pub struct KnownUser {
     pub is_verified: bool,
     /// Whether the user has told its owner apart from the others of that name.
     pub is_distinct: bool,
+    /// The user's own key at the time, if only another computer says that the code was compared. That may be a stolen one.
+    #[serde(skip)]
+    pub verified_under: Option<UserKey>,
 }
 
 impl KnownUser {
     /// Returns a key about which the user has decided nothing.
     pub fn new(user: UserName, key: UserKey) -> KnownUser {
-        KnownUser { user, key, is_verified: false, is_distinct: false }
+        KnownUser { user, key, is_verified: false, is_distinct: false, verified_under: None }
     }
 
     /// Adds the decisions in another record of this key.
     #[must_use]
     pub fn merged(self, other: KnownUser) -> KnownUser {
-        let (is_verified, is_distinct) =
-            (self.is_verified || other.is_verified, self.is_distinct || other.is_distinct);
-        KnownUser { is_verified, is_distinct, ..self }
+        let proofs = [self, other].into_iter().filter(|it| it.is_verified);
+        KnownUser {
+            is_verified: self.is_verified || other.is_verified,
+            is_distinct: self.is_distinct || other.is_distinct,
+            // `None`, a comparison on this computer, is the least.
+            verified_under: proofs.map(|it| it.verified_under).min().flatten(),
+            ..self
+        }
     }
 }
 
@@ -66,7 +77,7 @@ pub struct Person {
     /// The user's key.
     pub key: UserKey,
     /// The login name that the user has chosen.
-    pub name: UserName,
+    pub name: Login,
     /// The display name.
     pub display_name: Option<DisplayName>,
     /// Whether the user is a computer at which no one answers questions.
@@ -85,10 +96,10 @@ pub struct Person {
 
 impl Person {
     /// Returns an empty profile.
-    pub fn new(name: UserName, key: UserKey) -> Person {
+    pub fn new(name: impl Into<Login>, key: UserKey) -> Person {
         Person {
             key,
-            name,
+            name: name.into(),
             display_name: None,
             is_unattended: false,
             named_at: 0,

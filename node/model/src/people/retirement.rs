@@ -1,6 +1,7 @@
 //! Keys that are no longer in use.
 
-use decury::base::id::UserName;
+use crate::Login;
+
 use decury::identity::{KeyChange, UserKey};
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retirement {
     /// The user's login name.
-    pub name: UserName,
+    pub name: Login,
     /// The retired key.
     pub old: UserKey,
     /// The key that claims its place.
@@ -30,6 +31,6 @@ impl Retirement {
     /// Returns what a statement says.
     pub fn of(statement: KeyChange) -> Retirement {
         let KeyChange { name, old, new, at, .. } = statement;
-        Retirement { name, old, new, cutoff: at, statement: Some(statement), is_handled: false }
+        Retirement { name: name.into(), old, new, cutoff: at, statement: Some(statement), is_handled: false }
     }
 }

@@ -34,8 +34,8 @@ impl ScreenNames {
     pub fn of(&self, user: UserName) -> String {
         match self.people.get(&user) {
             Some(name) => name.clone(),
-            None if user.is_marked() => format!("{} (other key)", self.of(user.unmarked())),
             None if is_hashed_login(user) => ScreenNames::UNNAMED.to_owned(),
+            None if user.is_marked() => format!("{} (other key)", user.unmarked()),
             None => user.to_string(),
         }
     }

@@ -128,6 +128,10 @@ pub enum JournalRecord {
     },
     /// A key has been in contact, or the user has decided about it.
     UserKeyKnown(KnownUser),
+    /// A key is [just a namesake's](PersonFact::Namesake).
+    Namesake(UserKey),
+    /// The key that pairing has discarded has left its groups, and is forgotten.
+    DiscardedKeyGone,
     /// The UDP socket's port.
     Bound {
         /// The port, never 0.
@@ -257,6 +261,7 @@ impl JournalRecord {
     pub fn person_fact(&self) -> Option<PersonFact> {
         match self {
             Self::UserKeyKnown(known) => Some(PersonFact::Known(*known)),
+            Self::Namesake(key) => Some(PersonFact::Namesake(*key)),
             Self::Retired(retirement) => Some(PersonFact::Retired(retirement.clone())),
             Self::Person(person) => Some(PersonFact::Profile((**person).clone())),
             _ => None,
@@ -467,6 +472,10 @@ pub struct Restored {
     pub tracker_tokens: BTreeMap<SocketAddr, TrackerToken>,
     /// The keys of other users.
     pub known_users: Vec<KnownUser>,
+    /// Those of their keys that are [just namesakes'](PersonFact::Namesake).
+    pub namesakes: Vec<UserKey>,
+    /// The key that this computer had before it was paired, until that has left its groups.
+    pub discarded: Option<UserSecret>,
     /// The groups that this node had not left, in the order of joining.
     pub groups: Vec<StoredGroup>,
     /// The groups whose invitations no member has answered, with their inviters' addresses.
@@ -603,6 +612,7 @@ impl Restored {
     pub fn person_facts(&self) -> impl Iterator<Item = PersonFact> {
         let known = self.known_users.iter().copied().map(PersonFact::Known);
         let retired = self.retirements.iter().copied().map(PersonFact::from);
-        known.chain(retired).chain(self.people.iter().cloned().map(PersonFact::Profile))
+        let namesakes = self.namesakes.iter().copied().map(PersonFact::Namesake);
+        known.chain(namesakes).chain(retired).chain(self.people.iter().cloned().map(PersonFact::Profile))
     }
 }

@@ -217,6 +217,8 @@ pub enum Command {
         user: UserName,
         /// The code that the other user sees.
         code: Option<String>,
+        /// The known person whose new key this is.
+        person: Option<UserName>,
     },
     /// Accept a user's new key. Without one, this is the same as [`Command::Verify`].
     Trust {
@@ -224,6 +226,8 @@ pub enum Command {
         user: UserName,
         /// The code that the other user sees.
         code: Option<String>,
+        /// The known person whose new key this is.
+        person: Option<UserName>,
     },
     /// Say that a user with a marked name is not the known one of that name.
     TellApart {

@@ -19,7 +19,7 @@ use crate::messages::rows::{Key, Receipt, Unread};
 use crate::people::screen_names::{is_hashed_group, isolated};
 use crate::session::mentions::Me;
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, Text, Title};
+use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -198,12 +198,14 @@ impl Drawing<'_> {
         let obstacle = member.and_then(|member| member.obstacle).filter(|_| !self.present.is_visitor);
         let is_absent = self.reported.groups.values().any(|group| group.absent.contains(&user));
         let rounded = |micros: u64| micros - micros % 10_u64.pow(micros.max(1_000).ilog10() - 1);
+        let recognising = |&person| NoticeChoice::recognising(&self.present.screen_names, user, person);
         Person {
             user,
             name: self.present.screen_names.of(user),
             is_nearby: self.is_nearby(user),
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),
+            could_be: self.present.candidates.get(&user).into_iter().flatten().map(recognising).collect(),
             host: member.and_then(|member| member.host).or(self.present.hosts.get(&user).copied()),
             route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
                 _ if !self.is_listed(user) => None,

@@ -94,6 +94,8 @@ pub struct Person {
     pub is_blocked: bool,
     /// Whether codes were compared.
     pub is_verified: bool,
+    /// A choice for each known person whose new key this user may be.
+    pub could_be: Vec<NoticeChoice>,
     /// The host of a visitor.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub host: Option<UserName>,

@@ -37,6 +37,8 @@ pub struct Present {
     pub retired: BTreeSet<UserName>,
     /// The keys that claim a known person's place. A question stands for each, so no list offers it as a new person.
     pub claims: BTreeSet<UserName>,
+    /// The known persons whose new key each user may be.
+    pub candidates: BTreeMap<UserName, Vec<UserName>>,
     /// The host of each visitor.
     pub hosts: BTreeMap<UserName, UserName>,
     /// The user's state in each group.

@@ -169,16 +169,23 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::Key(KeyNotice::OwnKeyRetired | KeyNotice::OwnKeyRefused(_)),
             Notice::Key(KeyNotice::KeyReplaced(_)),
         ) => true,
-        (Notice::KeyChanged { user }, Notice::Verified { user: person, former }) => {
-            former.unwrap_or(*person) == *user
-        }
         (
-            Notice::KeyChanged { user } | Notice::Key(KeyNotice::KeyRetired(_, Claim { user, .. })),
+            Notice::KeyChanged { user, .. } | Notice::Key(KeyNotice::TakenForFounder { founder: user, .. }),
+            Notice::Verified { user: person, former },
+        ) => former.unwrap_or(*person) == *user,
+        (
+            Notice::KeyChanged { user, .. }
+            | Notice::Key(
+                KeyNotice::KeyRetired(_, Claim { user, .. })
+                | KeyNotice::TakenForFounder { founder: user, .. },
+            ),
             Notice::Key(KeyNotice::OtherPerson(other)),
         ) => user == other,
         // A new key may show up before the statement that explains it.
-        (Notice::KeyChanged { user }, Notice::Key(KeyNotice::KeyRetired(_, claim))) => claim.user == *user,
-        (Notice::KeyChanged { user }, Notice::Key(KeyNotice::KeyConflict(_, claims))) => {
+        (Notice::KeyChanged { user, .. }, Notice::Key(KeyNotice::KeyRetired(_, claim))) => {
+            claim.user == *user
+        }
+        (Notice::KeyChanged { user, .. }, Notice::Key(KeyNotice::KeyConflict(_, claims))) => {
             claims.iter().any(|it| it.user == *user)
         }
         (Notice::Key(KeyNotice::KeyConflict(_, claims)), Notice::Key(KeyNotice::OtherPerson(other))) => {

@@ -149,6 +149,9 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
         item("Send a message", Action::Open(Chat::User(user))),
         run("Compare codes", format!("!verify {user}")),
     ];
+    for NoticeChoice { label, command } in state.person(user).into_iter().flat_map(|it| &it.could_be) {
+        items.push(run(&format!("{label}, with a new key"), command.clone()));
+    }
     for conversation in &state.scene.conversations {
         let Some(group) = conversation.group.as_ref().filter(|it| it.membership == Membership::Member) else {
             continue;

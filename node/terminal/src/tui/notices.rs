@@ -116,5 +116,9 @@ fn in_banner(notice: &Standing) -> Span<'static> {
 fn standing(state: &State) -> impl Iterator<Item = &Standing> {
     let is_here = |chat| state.open == Some(chat) || state.conversation(chat).is_none();
     let notices = state.scene.notices.iter().rev().filter(move |it| it.chat.is_none_or(is_here));
-    notices.filter(|it| it.knock.is_none() && !ABSENCES.contains(&it.kind))
+    // Above a private conversation, a question about someone else would seem to mean the person there.
+    let partner = state.open.and_then(|chat| chat.user());
+    let is_misplaced =
+        move |it: &Standing| it.kind == "key_changed" && partner.is_some() && partner != it.user;
+    notices.filter(move |it| it.knock.is_none() && !is_misplaced(it) && !ABSENCES.contains(&it.kind))
 }

@@ -1,7 +1,7 @@
 // Gives the node's questions their buttons.
 
-import { showDeviceCode, showVerifyCode } from './computers.js';
-import { awayFrom, groupOf, scene } from './scene.js';
+import { showComparison, showDeviceCode } from './computers.js';
+import { awayFrom, groupOf, questionsAbout, scene } from './scene.js';
 import { run } from './sheet.js';
 
 /** @import { NoticeChoice } from 'timeline' */
@@ -13,7 +13,7 @@ import { run } from './sheet.js';
  */
 function choose(command) {
   if (command === '!device ') return showDeviceCode();
-  return run(command).then((answer) => answer?.kind === 'verify_code' && showVerifyCode(answer));
+  return run(command).then(showComparison);
 }
 
 /**
@@ -27,7 +27,7 @@ export function advise({ text, page_text: pageText, choices = [] }) {
 }
 
 /** @param {string} user Whether the user has yet to say if this namesake is a known person with a new key. */
-export const isDoubtful = (user) => scene.notices.some((notice) => notice.choices.some(({ command }) => command.split(' ')[1] === user) && notice.kind.startsWith('key_'));
+export const isDoubtful = (user) => questionsAbout(user).length > 0;
 
 /**
  * Returns the questions about a conversation or its people that wait for an answer, also those that the user has dismissed.

@@ -6,7 +6,7 @@ import { copyable } from './invite.js';
 import { ask } from './link.js';
 import { named } from './names.js';
 import { close } from './notices.js';
-import { scene } from './scene.js';
+import { questionsAbout, scene } from './scene.js';
 import { action, afterClosing, closeSheet, command, confirmFirst, form, labelled, paragraph, report, run, showSheet } from './sheet.js';
 
 /** @import { NoticeChoice } from 'timeline' */
@@ -83,9 +83,20 @@ export function replaceKey() {
 }
 
 /** @param {string} user */
-export async function compareCodes(user) {
-  const answer = await run(`!verify ${user}`);
-  if (answer) showVerifyCode(answer);
+export const compareCodes = (user) => run(`!verify ${user}`).then(showComparison);
+
+/** @param {any} answer It may have a code to compare, or ask which person is meant. */
+export function showComparison(answer) {
+  if (answer?.kind === 'verify_code') showVerifyCode(answer);
+  else if (answer?.kind === 'key_changed') askWhoIs(answer.user, answer.choices);
+}
+
+/** @type {(user: string, choices: NoticeChoice[]) => void} */
+export function askWhoIs(user, choices) {
+  showSheet(`Who is ${named(user)}?`, () => [
+    paragraph('Someone who has lost a computer comes back with a new key. You compare a code before anything changes.'),
+    ...choices.map(({ label, command: line }) => action(label, afterClosing(() => run(line).then(showComparison)))),
+  ]);
 }
 
 /**
@@ -96,11 +107,10 @@ export function showVerifyCode({ user, code, page_text: text, choices: [yes, oth
   /** @type {(choice: NoticeChoice, kind?: string) => HTMLElement} */
   const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line)) }, label);
   const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, 'Cancel'));
-  const [login] = user.split('~');
   showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => {
     // The question that has led here would stand above the dialog, also when it comes again in other words. It stays in the
     // conversation's details.
-    close((notice) => /^key_(changed|retired)$/.test(notice.kind ?? '') && notice.user?.split('~')[0] === login);
+    close((notice) => questionsAbout(user).some((it) => it.kind === notice.kind && it.user === notice.user));
     return [paragraph(text), paragraph(code, 'digits'), ['buttons', () => make('footer', {}, no(), button(yes, 'main'))]];
   });
 }

@@ -1,7 +1,7 @@
 // The details of a conversation: its title and members, and what can be done about them.
 
 import { openQuestions } from './advice.js';
-import { compareCodes } from './computers.js';
+import { askWhoIs, compareCodes } from './computers.js';
 import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { canInvite, invite, inviteButton } from './invite.js';
@@ -32,6 +32,7 @@ export function showDetails(chat) {
     !isFormer(chat) && notifications(chat),
     actions(['Search', afterClosing(beginSearch)], ['Export as text', () => exportChat(chat, 'text')], ['Advanced', () => showAdvanced(chat)]),
     !isGroup(chat) && !me.host && action('Compare codes', () => compareCodes(chat.slice(1))),
+    !isGroup(chat) && recognising(chat.slice(1)),
     isGroup(chat) ? isMember() && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),
     Boolean(me.host) && readersOfVisitor(named(me.host)),
   ]);
@@ -135,10 +136,17 @@ function showPerson(chat, user) {
       ['Compare codes', () => compareCodes(user)],
       Boolean(groupOf(chat)?.is_secret) && ['Make admin', () => confirmFirst(appointment, () => run(`!admin ${user} ${chat}`))],
     ),
+    recognising(user),
     blocking(user),
     isOwnVisitor(user) && action('Remove visitor', () => confirmFirst(sendAway, () => run(`!deny ${user}`)), 'danger'),
     !isOwnVisitor(user) && !me.host && action('Remove from the group', () => confirmFirst(removal, () => remove(chat, user)), 'danger'),
   ], () => showDetails(chat));
+}
+
+/** @param {string} user */
+function recognising(user) {
+  const choices = personOf(user)?.could_be ?? [];
+  return !me.host && choices.length > 0 && action('This is someone I know', () => askWhoIs(user, choices));
 }
 
 /** @param {string} user */

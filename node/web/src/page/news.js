@@ -6,7 +6,7 @@ import { notify } from './attention.js';
 import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
 import { named } from './names.js';
-import { close, notice } from './notices.js';
+import { close, hide, notice } from './notices.js';
 import { conversationOf, me, personOf, scene } from './scene.js';
 import { isolated } from './words.js';
 
@@ -42,6 +42,9 @@ export function showStanding() {
   }
   known = new Set([...all.map(({ state }) => state), ...scene.conversations.map(stageOf)]);
   close(({ state }) => state !== undefined && !known.has(state));
+  // Above a private conversation, a question about someone else would seem to mean the person there.
+  const chat = scene.window?.position.chat ?? '';
+  hide(({ kind, user }) => kind === 'key_changed' && chat.startsWith('@') && chat !== `@${user}`);
 }
 
 /** @type {(standing: Standing) => Notice} */

@@ -45,3 +45,9 @@ setInterval(() => { if (isAttended()) close((element) => --element.secondsLeft <
  * @param {(notice: Notice) => boolean} isOver
  */
 export const close = (isOver) => [...$('#notices')?.children ?? []].filter(isOver).forEach((element) => element.remove());
+
+/**
+ * Hides some notices for the time being, and shows the others.
+ * @param {(notice: Notice) => boolean} isHidden
+ */
+export const hide = (isHidden) => [...$('#notices')?.children ?? []].forEach((element) => { element.hidden = isHidden(element); });

@@ -137,3 +137,6 @@ export function awayFrom({ members, absent, away }) {
 
 /** @param {string} user */
 export const personOf = (user) => scene.people.find((person) => person.user === user);
+
+/** @param {string} user Returns the open questions whether this key is a known person's. */
+export const questionsAbout = (user) => scene.notices.filter(({ kind, choices }) => kind.startsWith('key_') && choices.some(({ command }) => command.split(' ')[1] === user));

@@ -14,7 +14,7 @@ const button = (words, onclick, style = 'quiet') => make('button', { class: styl
 export function showWelcome() {
   document.title = 'Decury';
   showOutside('welcome', () => {
-    const [label, name] = labelled('Your name', { required: '', autocomplete: 'given-name', enterkeyhint: 'go' });
+    const [label, name] = labelled('Your name', { required: '', autocomplete: 'name', placeholder: 'First and last name', enterkeyhint: 'go' });
     const begin = async () => {
       await ask(JSON.stringify({ name: name.value }));
       showRestart('Starting …');

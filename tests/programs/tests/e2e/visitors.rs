@@ -63,6 +63,23 @@ fn a_visitor_is_a_member_with_its_own_key_and_is_back_after_the_hosts_restart() 
 }
 
 #[test]
+fn a_visitor_follows_her_host_to_the_founders_new_key() {
+    let world = TestWorld::new();
+    let [mut ann, mut bob] = ["ann", "bob"].map(|name| world.node(name, &HOST));
+    ask(&mut ann, "!j camp --secret");
+    ask(&mut bob, &format!("!j {}", crate::identities::invitation(&mut ann)));
+    let (_, secret) = admit(&mut bob, "Pia", "pia");
+    let before = ann.event("her entry", |event| event["joined"] == json!(["pia"]));
+    ask(&mut ann, "!newkey");
+    crate::who_is_who::accept_new_key(&mut bob, "ann");
+    let has_her = |event: &Value| event["joined"].as_array().is_some_and(|all| all.contains(&json!("pia")));
+    ann.event("her return", |event| has_her(event) && *event != before);
+    let mut pia = connect(&bob, &secret);
+    pia.types("!p #camp I came along");
+    ann.hears("camp", "pia", "I came along");
+}
+
+#[test]
 fn a_visitor_reaches_no_user_outside_of_its_group() {
     let world = TestWorld::new();
     let mut ann = world.node("ann", &[&HOST[..], &["--join", "private", "--join", "camp"]].concat());

@@ -20,11 +20,11 @@ impl Diary {
         event: &SessionEvent,
         session: &Session,
     ) -> Verdict {
-        let user = &mut self.users[host.0];
         // This user has said that two people are one.
-        if user.is_misled {
+        if self.users[setup.owner(host).0].is_misled {
             return Ok(());
         }
+        let user = &mut self.users[host.0];
         match event {
             SessionEvent::Message(Arrival { message, .. }) => {
                 let Some(&writer) = serial(&message.text).and_then(|text| self.writers.get(&text)) else {

@@ -101,7 +101,7 @@ pub(super) fn knows_departure(setup: &Setup, diary: &Diary, member: HostId, leav
     let roster =
         diary.users[member.0].disk.as_ref().and_then(|disk| disk.restored().rosters.remove(&setup.group));
     let is_expected =
-        roster.iter().flatten().any(|(_, entry)| entry.name == setup.name(leaver) && !entry.has_left);
+        roster.iter().flatten().any(|(_, entry)| entry.name.is_of(setup.name(leaver)) && !entry.has_left);
     require(!is_expected, "departures", || format!("{member} still expects {leaver}"))
 }
 

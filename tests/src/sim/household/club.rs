@@ -5,6 +5,7 @@ use std::time::Duration;
 use decury::base::id::UserName;
 use decury::identity::UserSecret;
 use decury_engine::rig::NodeDisk;
+use decury_model::Notice;
 
 use super::diary::Backup;
 use super::setup::{FOUNDER, SURNAMES};
@@ -34,8 +35,10 @@ impl HouseholdRun<'_> {
     pub(super) fn club(&mut self) -> Verdict {
         let Some(&friend) = self.friends_of(FOUNDER).first() else { return Ok(()) };
         let mut club = self.found_club(friend)?;
-        let is_asked = |host: &HostId| self.diary.borrow().users[host.0].notices.contains("key_changed");
-        let asked = without(&club.members(), FOUNDER).into_iter().find(is_asked);
+        let is_about_tom =
+            |question: &Notice| question.user().is_some_and(|user| user.unmarked().as_str() == "tom");
+        let is_asked = |host: &HostId| self.diary.borrow().users[host.0].questions.iter().any(is_about_tom);
+        let asked = club.members().into_iter().find(is_asked);
         for _ in 0..self.rng.below(3) {
             self.change_a_key(&mut club)?;
         }
@@ -120,6 +123,9 @@ impl HouseholdRun<'_> {
             for &friend in &friends {
                 self.recognise(friend, tom, self.handle(friend, tom))?;
             }
+            if tom == club.founder {
+                self.press(tom, "That was me")?;
+            }
             self.count("namesakes who start afresh");
         } else {
             self.run_line(tom, "!newkey".to_owned());
@@ -152,7 +158,9 @@ impl HouseholdRun<'_> {
             return Ok(());
         }
         self.diary.borrow_mut().users[mistaken.0].is_misled = true;
-        self.run_line(mistaken, format!("!trust {}", self.handle(mistaken, other)));
+        let [stranger, person] = [other, victim].map(|tom| self.handle(mistaken, tom));
+        self.run_line(mistaken, format!("!trust {stranger} --as {person}"));
+        self.await_notice(mistaken, "verified", PROMISE)?;
         let others = without(&club.members(), mistaken);
         self.talk(&others, PROMISE)?;
 

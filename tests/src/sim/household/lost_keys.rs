@@ -140,7 +140,7 @@ impl HouseholdRun<'_> {
         self.morning(&[NAMESAKE]);
         self.run_line(NAMESAKE, format!("!j {invitation}"));
         for host in self.friends_of(NAMESAKE) {
-            self.confirm_code(host, NAMESAKE)?;
+            self.recognise(host, NAMESAKE, self.setup.name(NAMESAKE))?;
         }
         self.world.run_for(Duration::from_secs(10));
         // If it is on alone, the lost computer takes the user's place.

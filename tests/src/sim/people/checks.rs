@@ -170,11 +170,12 @@ impl<'a> End<'a> {
                 .rosters
                 .values()
                 .flat_map(|roster| roster.values())
-                .find(|it| it.ticket.is_some() && gone.contains(&host_of(it.name)));
+                .find(|it| it.ticket.is_some() && gone.contains(&host_of(it.name.first_handle())));
             require(kept.is_none(), "removal", || format!("{host} still stores messages for {kept:?}"))?;
             for &other in &self.members {
-                let nick =
-                    |of: &Restored| of.people.iter().find(|it| it.name == name(other))?.display_name.clone();
+                let nick = |of: &Restored| {
+                    of.people.iter().find(|it| it.name.is_of(name(other)))?.display_name.clone()
+                };
                 let (has, chosen) = (nick(&restored), nick(&self.restored(other)?));
                 require(has == chosen, "display names", || {
                     format!("{host} calls {other} {has:?}, not {chosen:?}")

@@ -55,7 +55,7 @@ impl Ledger {
         if let StoreTask::Append(JournalRecord::Person(person)) = task
             && person.is_blocked
         {
-            self.blocks.insert((user, Chat::User(person.name)));
+            self.blocks.insert((user, Chat::User(person.name.first_handle())));
         }
         self.received.extend(copies_in(user, task));
     }

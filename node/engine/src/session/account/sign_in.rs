@@ -43,7 +43,7 @@ impl SignInStatus {
         let user = core.config.name;
         core.sign_in_due = Instant::ZERO;
         // The account may be with a thief's key, or the tracker may be too old to move it.
-        let has_new_key = core.people.keys.is_successor(core.me) || core.people.keys.is_retired(core.me);
+        let has_new_key = core.people.is_successor(core.me) || core.people.is_retired(core.me);
         if is_adopted || self.signed_in_before || core.has_optional_tracker || has_new_key {
             log::warn!("the tracker refused to sign {user} in: {refusal}");
             match refusal {

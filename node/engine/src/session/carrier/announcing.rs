@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use decury::base::id::UserName;
 use decury::identity::UserKey;
+use decury_model::Login;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_tracker::client::QuestionFailure;
@@ -13,6 +13,7 @@ use decury_tracker::client::QuestionFailure;
 use super::{Carrier, node_of};
 use crate::session::context::{Core, Effect};
 use crate::session::mail::Outbox;
+use crate::session::people::People;
 
 /// Begins the id of each such parcel.
 pub(super) const ANNOUNCEMENT: [u8; 4] = *b"note";
@@ -25,10 +26,10 @@ pub(super) struct Posting {
 }
 
 impl Carrier {
-    pub(crate) fn announce_to(&mut self, core: &mut Core, name: UserName, key: UserKey, note: &Note) {
+    pub(crate) fn announce_to(&mut self, core: &mut Core, name: Login, key: UserKey, note: &Note) {
         // The mailbox is found by the name.
         core.update_people(|people| people.know(name, key));
-        self.dispatch(core, name, key, &ParcelContent::Note(note.encode()));
+        self.dispatch(core, core.people.name_of(name, key), key, &ParcelContent::Note(note.encode()));
     }
 
     pub(crate) fn handle_signed_in(&mut self, core: &mut Core) {
@@ -42,8 +43,11 @@ impl Carrier {
             return;
         }
         for parcel in self.bag.from(core.me).filter(|parcel| parcel.id().starts_with(&ANNOUNCEMENT)) {
-            let name =
-                core.people.iter().find(|(user, key)| *key == parcel.to && !user.is_marked()).map(|it| it.0);
+            let name = core
+                .people
+                .iter()
+                .find(|(user, key)| *key == parcel.to && People::owns_name(*user))
+                .map(|it| it.0);
             if let Some(name) = name
                 && node_of(core, parcel.to).is_none()
                 && self.posting.tried.insert(parcel.id())

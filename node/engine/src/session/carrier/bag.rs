@@ -30,6 +30,8 @@ pub(super) enum NotCarried {
     Unwelcome,
     #[error("its receiver's key is retired")]
     Retired,
+    #[error("a visitor takes no parcels")]
+    ForVisitor,
     #[error("this node cannot save it")]
     Unsaved,
     #[error("another sender's parcel has its id")]

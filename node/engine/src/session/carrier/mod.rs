@@ -86,7 +86,7 @@ fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Op
     }
     let mut sealed = core.letters.seal(core.config.name, user, to, &encoded)?;
     sealed.extend(&id[..size_of::<ParcelId>()]);
-    Some(Parcel { from: core.me, name: core.config.name, to, sealed: sealed.into() })
+    Some(Parcel { from: core.me, name: core.config.name.into(), to, sealed: sealed.into() })
 }
 
 fn contact<'a>(contacts: &'a mut BTreeMap<Incarnation, Contact>, node: &Correspondent) -> &'a mut Contact {
@@ -152,9 +152,10 @@ impl Carrier {
             }
         }
         for (user, messages) in waiting {
-            let Some(to) = core.people.key(*user).filter(|_| !core.people.has_retired_key(*user)) else {
+            let Some(to) = core.people.key(*user) else { continue };
+            if core.people.awaits_trust(*user) || core.is_visitor(to) {
                 continue;
-            };
+            }
             for key in core.rosters.companions(to) {
                 if let Some(node) = node_of(core, key) {
                     self.entrust_messages(core, &node, (*user, to), messages);
@@ -222,8 +223,10 @@ impl Carrier {
         let answer = match note {
             CarrierNote::Hold(parcel) => {
                 let id = parcel.id();
-                let taken = if core.people.keys.is_retired(parcel.to) {
+                let taken = if core.people.is_retired(parcel.to) {
                     Err(NotCarried::Retired)
+                } else if core.is_visitor(parcel.to) {
+                    Err(NotCarried::ForVisitor)
                 } else if !is_member || parcel.from != key || core.people.is_blocked(node.name, Some(key)) {
                     Err(NotCarried::Unwelcome)
                 } else if core.config.is_guest || core.journal.is_in_trouble() {
@@ -297,6 +300,7 @@ impl Carrier {
 
 /// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
 fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option<Parcel>, Unopened> {
+    core.meet_absent(core.people.name_of(parcel.name, parcel.from));
     let (from, key) = (core.people.name_of(parcel.name, parcel.from), parcel.from);
     let opened = core.letters.open(from, key, core.config.name, parcel.letter()).ok_or(Unopened::Seal)?;
     match ParcelContent::decode(&opened).ok_or(Unopened::Malformed)? {
@@ -305,7 +309,7 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
             return Err(Unopened::Early);
         }
         ParcelContent::Message { id, text, .. } => {
-            core.update_people(|people| people.meet(parcel.name, key));
+            core.meet(parcel.name, key);
             core.accept_private(Origin::Stored, from, id, text);
             core.push(Effect::Post(from, key, Box::new(Note::Receipt(id))));
             return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
@@ -313,7 +317,7 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
         ParcelContent::Note(note) => {
             core.push(Effect::Note(from, key, Box::new(Note::decode(&note).ok_or(Unopened::Malformed)?)));
         }
-        _ if core.people.keys.is_retired(key) => return Err(Unopened::Retired),
+        _ if core.people.is_retired(key) => return Err(Unopened::Retired),
         ParcelContent::Receipt(id) => core.push(Effect::Receipt(from, id)),
         ParcelContent::Holding(holding) => {
             core.push(Effect::Note(from, key, Box::new(Note::Holding(Box::new(holding)))))

@@ -100,7 +100,10 @@ impl Core {
     pub(crate) fn watch_cards(&mut self) {
         let mut users = &self.cards.receivers | &self.cards.relayed;
         if self.config.lists_nearby && self.timeline.has_screens() {
-            let strangers = self.endpoint.certificates().filter(|its| self.people.key(its.name).is_none());
+            let strangers = self
+                .endpoint
+                .certificates()
+                .filter(|its| its.user != self.me && !self.people.is_known(its.name, its.user));
             users.extend(strangers.map(|its| its.user).take(STRANGERS_MAX));
         }
         self.endpoint.watch_users(self.now, users);
@@ -173,7 +176,7 @@ impl Core {
         let (host, is_unattended, now) =
             (HostTag::from_card(card), Stamp::is_unattended(card), self.time_of_day());
         // A stranger in reach must not fill the table.
-        if its.user == self.me || self.people.key(self.people.name_of(its.name, its.user)) != Some(its.user) {
+        if !self.people.is_known(its.name, its.user) {
             return;
         }
         self.update_people(|people| {

@@ -89,7 +89,7 @@ impl Core {
     pub(crate) fn find_renewed(&self, identity: &GroupIdentity) -> Option<GroupName> {
         let is_replaced = |old: &GroupIdentity| {
             let founder = old.charter.as_ref().map(Charter::founder);
-            old.is_same(identity) && founder.is_some_and(|founder| self.people.keys.is_retired(founder))
+            old.is_same(identity) && founder.is_some_and(|founder| self.people.is_retired(founder))
         };
         let has_replaced = |known: &Conversation| {
             known.predecessor.as_ref().is_some_and(is_replaced) && !known.identity.is_same(identity)

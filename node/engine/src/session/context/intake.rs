@@ -55,7 +55,7 @@ impl Core {
         for (message, times) in &mut messages {
             *times = self.place(chat, origin, message, *times);
         }
-        if !self.people.keys.is_empty() {
+        if !self.people.retired().is_empty() {
             messages.retain_mut(|(message, times)| self.is_in_time(chat, message, *times));
         }
         if messages.is_empty() {
@@ -124,15 +124,20 @@ impl Core {
     fn is_in_time(&self, chat: Chat, message: &mut StoredMessage, times: Times) -> bool {
         let (people, from) = (&self.people, message.from);
         let signer = message.proof.as_ref().filter(|_| message.proven).map(|proof| proof.author);
-        let named = || people.keys.iter().find(|it| from == people.name_of(it.name, it.old)).map(|it| it.old);
-        let Some((key, cutoff)) = signer.or_else(named).and_then(|key| Some((key, people.keys.cutoff(key)?)))
+        let named =
+            || people.retirements().find(|it| from == people.name_of(it.name, it.old)).map(|it| it.old);
+        let Some((key, cutoff)) = signer.or_else(named).and_then(|key| Some((key, people.cutoff(key)?)))
         else {
             return true;
         };
-        if chat.group().is_some() {
+        let is_early = key == self.me || times.sort_time.or(times.written).is_some_and(|time| time <= cutoff);
+        let Chat::Group(group) = chat else { return is_early };
+        if is_early {
             message.from = people.heir_of(from, key).unwrap_or(from);
         }
-        key == self.me || times.sort_time.or(times.written).is_some_and(|time| time <= cutoff)
+        // The user's word alone takes no one out of a group. While the others read that key's lines, the user does too.
+        let is_member = self.secrets.is_entitled(group, key) || self.rosters.is_here(group, key);
+        is_early || (is_member && !people.has_statement(key))
     }
 
     /// Returns a message as the user sees it, if at all. The store reports what an amendment changes.

@@ -3,7 +3,7 @@
 use decury::base::id::{GroupId, UserName};
 use decury::identity::{UserKey, UserSecret};
 use decury::noise::{open_letter, seal_letter};
-use decury_model::{Subscription, Ticket};
+use decury_model::{Login, Subscription, Ticket};
 
 /// The keys for letters in both directions.
 #[derive(Clone, Debug)]
@@ -41,5 +41,5 @@ impl LetterKeys {
 
 /// Returns the names that a letter is bound to. Marks are local, so they are left out.
 fn purpose(from: UserName, to: UserName) -> String {
-    format!("{} {}", from.unmarked(), to.unmarked())
+    format!("{} {}", Login::from(from), Login::from(to))
 }

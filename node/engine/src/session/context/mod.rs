@@ -44,8 +44,8 @@ use decury_model::messages::times::Times;
 use decury_model::payload::group_codec;
 use decury_model::timeline::{Timeline, lines};
 use decury_model::{
-    Arrival, Chat, ErrorCode, Invitation, JournalRecord, Notice, Origin, Restored, Sentence, SessionEvent,
-    Title,
+    Arrival, Chat, ErrorCode, Invitation, JournalRecord, Login, Notice, Origin, Restored, Sentence,
+    SessionEvent, Title,
 };
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
@@ -168,7 +168,7 @@ impl Core {
         let tokens = std::mem::take(&mut restored.tracker_tokens);
         let tracker = TrackerClient::new(tracker, now)
             .with_tokens(config.tracker_token, tokens)
-            .with_key_changes(people.keys.leading_to(restored.user.key()));
+            .with_key_changes(people.leading_to(restored.user.key()));
         let has_optional_tracker = match config.tracker_choice {
             TrackerChoice::Remembered => true,
             TrackerChoice::Open => restored.adopted.is_some_and(|at| config.trackers.contains(&at.into())),
@@ -213,6 +213,7 @@ impl Core {
     /// Changes what is known about people, and passes on what follows.
     pub(crate) fn update_people<T>(&mut self, change: impl FnOnce(&mut People) -> T) -> T {
         let result = change(&mut self.people);
+        self.people.ask_about_strangers(|key| !own_nodes::is_in_reach(&self.endpoint, &self.devices, key));
         self.has_people_changed |= self.people.refresh();
         let mut effects = Vec::new();
         while let Some(output) = self.people.poll_output() {
@@ -232,8 +233,14 @@ impl Core {
     /// Notes that the user behind a node has been in contact.
     pub(crate) fn meet_node(&mut self, node: Incarnation) {
         if let Some(&its) = self.endpoint.certificate(node) {
-            self.update_people(|people| people.meet(its.name, its.user));
+            self.meet(its.name, its.user);
         }
+    }
+
+    /// Notes that a user has been in contact. A member of that name whom this node has never met keeps the plain handle.
+    pub(crate) fn meet(&mut self, name: impl Into<Login> + Copy, key: UserKey) {
+        self.meet_absent(self.people.name_of(name, key));
+        self.update_people(|people| people.meet(name, key));
     }
 
     /// Takes the place of the context of the user's former key, for the driver, the store and the front ends.

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
-use decury::endpoint::Correspondent;
+use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
 use decury::wire::{IDENTITIES, PEOPLE, SYNC};
+use decury_model::Login;
 use decury_model::payload::device::{Status, is_key_request};
 
 use super::Core;
@@ -51,7 +52,37 @@ impl OwnNodes {
     }
 }
 
+/// Whether a key has a node in reach, in a view, or in a view of another computer of the user.
+pub(super) fn is_in_reach(endpoint: &Endpoint, own: &OwnNodes, key: UserKey) -> bool {
+    let views = endpoint.groups().into_iter().filter_map(|group| endpoint.view(group));
+    let mut elsewhere =
+        own.nodes.values().flat_map(|node| &node.status).flat_map(|status| status.groups.iter());
+    !endpoint.nodes_of(key).is_empty()
+        || views.flat_map(|view| view.members).any(|member| member.key == Some(key))
+        || elsewhere.any(|(_, users)| users.contains(&key))
+}
+
 impl Core {
+    pub(crate) fn is_in_reach(&self, key: UserKey) -> bool {
+        is_in_reach(&self.endpoint, &self.devices, key)
+    }
+
+    /// Gives each peer a handle that is no one else's.
+    pub(crate) fn sight_peers(&mut self) {
+        let mut peers = Vec::new();
+        for its in Vec::from_iter(self.endpoint.certificates().copied()) {
+            if !self.rosters.lists(its.user) {
+                self.meet_absent(self.people.name_of(its.name, its.user));
+            }
+            // A guest has another key at each start, and its former node is no second person.
+            let is_taken = self.people.key(its.name).is_some();
+            if is_taken || (!is_key_request(its.name) && self.is_in_reach(its.user)) {
+                peers.push((its.name.into(), its.user));
+            }
+        }
+        self.update_people(|people| people.sight_all(&peers));
+    }
+
     /// Whether a node syncs. One of the library has the capability too, but no card; its program would get notes as messages.
     pub(crate) fn is_capable(&self, node: Incarnation) -> bool {
         self.endpoint.card(node).is_some()
@@ -72,17 +103,21 @@ impl Core {
 
     /// Whether nothing may be sent to a node, or taken from it.
     pub(crate) fn is_retired_node(&self, node: Incarnation) -> bool {
-        !self.people.keys.is_empty()
-            && self.endpoint.certificate(node).is_some_and(|its| self.people.keys.is_retired(its.user))
+        !self.people.retired().is_empty()
+            && self.endpoint.certificate(node).is_some_and(|its| self.people.is_retired(its.user))
     }
 
     /// Returns another user in reach who has chosen the name of this one, and about whom a script must be told.
     ///
-    /// A person has the question on the screen, and messages wait for the answer.
+    /// A person's messages wait for the known user.
     pub(crate) fn namesake_in_reach(&self, user: UserName) -> Option<UserName> {
         let mut present = self.users_in_reach().into_iter();
-        present
-            .find(|other| other.unmarked() == user && self.people.is_asked_about(*other) && !self.is_attended)
+        present.find(|other| {
+            *other != user
+                && Login::from(user).is_of(*other)
+                && self.people.is_doubtful(*other)
+                && !self.is_attended
+        })
     }
 
     /// Whether a program in reach may keep two users of one name apart. Without protection, all do.
@@ -94,8 +129,7 @@ impl Core {
 
     /// Whether another user in reach has the name of this node's user.
     pub(crate) fn has_namesake_in_reach(&self) -> bool {
-        let is_other =
-            |key| key != self.me && !self.people.keys.is_retired(key) && !self.people.keys.is_successor(key);
+        let is_other = |key| key != self.me && !self.people.is_retired(key) && !self.people.is_successor(key);
         let mut namesakes =
             self.endpoint.certificates().filter(|its| its.name == self.config.name && is_other(its.user));
         namesakes.any(|its| !self.endpoint.nodes_of(its.user).is_empty())

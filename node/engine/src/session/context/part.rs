@@ -12,7 +12,7 @@ use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_model::people::retirement::Retirement;
-use decury_model::{Chat, FileNote, FileOffer};
+use decury_model::{Chat, FileNote, FileOffer, Login};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 use super::Core;
@@ -102,7 +102,7 @@ pub(crate) enum Effect {
         by: UserName,
     },
     /// Members must take this to the user with this login name and key.
-    Dispatch(UserName, UserKey, Box<ParcelContent>),
+    Dispatch(Login, UserKey, Box<ParcelContent>),
     /// The user's other computers may not know who has subscribed to a group.
     ShareSubscribers,
     /// A member of this group has got a floor, or a lower one.
@@ -110,7 +110,7 @@ pub(crate) enum Effect {
     /// This node must leave a group's view for a moment: for another computer of the user, or to be rid of a shunned member.
     StepAside(GroupName),
     /// This note must reach the user with this login name and key, by whichever route comes first.
-    Announce(UserName, UserKey, Box<Note>),
+    Announce(Login, UserKey, Box<Note>),
     /// This note may go to the mailbox of the user with this login name and key. It is lost if no tracker takes it now.
     Post(UserName, UserKey, Box<Note>),
     /// The members of the group with this id have refused this node, because one of them has its name.
@@ -122,7 +122,7 @@ pub(crate) enum Effect {
     /// What waits for the user with this name and key must not arrive.
     Recall(UserName, UserKey, Recall),
     /// The user with this login name and key must learn of being removed from the group that had this id.
-    TellRemoved(GroupName, UserName, UserKey, GroupId),
+    TellRemoved(GroupName, Login, UserKey, GroupId),
     /// The user has not named a successor in time.
     LeaveDue(GroupName),
 }

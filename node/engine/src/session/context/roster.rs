@@ -13,10 +13,11 @@ use decury::order::Order;
 use decury_model::groups::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
 use decury_model::people::retirement::Retirement;
 use decury_model::records::journal_record::StoredGroup;
-use decury_model::{AccountNotice, Chat, JournalRecord, Notice, Restored, Ticket};
+use decury_model::{AccountNotice, Chat, JournalRecord, Login, Notice, Restored, Ticket};
 
 use super::sort_times::SortTimes;
 use super::{Core, Effect};
+use crate::session::people::People;
 
 /// The interval at which the store learns who is still here, in case this node crashes.
 const SEEN_EVERY: Duration = Duration::from_secs(15 * 60);
@@ -50,6 +51,8 @@ pub(super) struct GroupRoster {
     departing: BTreeMap<UserKey, MemberId>,
     /// The users whose last word is that they have left.
     departed: BTreeSet<UserKey>,
+    /// The members who are visitors.
+    visitors: BTreeSet<UserKey>,
     /// The view that this node has first given up for each key that only its own user has retired.
     avoided: BTreeMap<UserKey, ViewId>,
     /// Whether the user has come back after leaving for good, and has not caught up since.
@@ -80,6 +83,7 @@ impl GroupRoster {
             doubted: BTreeMap::new(),
             departing: BTreeMap::new(),
             departed: BTreeSet::new(),
+            visitors: BTreeSet::new(),
             avoided: BTreeMap::new(),
             is_rejoined: false,
             is_behind: false,
@@ -150,6 +154,16 @@ impl Rosters {
         self.0.entry(group).and_modify(|known| known.departed = users);
     }
 
+    pub(crate) fn set_visitors(&mut self, group: GroupName, users: BTreeSet<UserKey>) {
+        self.0.entry(group).and_modify(|known| known.visitors = users);
+    }
+
+    /// Returns when a member with this name and key was last in any group.
+    pub(crate) fn last_seen(&self, name: Login, key: UserKey) -> Option<u64> {
+        let entries = self.0.values().filter_map(|known| known.entries.get(&key));
+        entries.filter(|entry| entry.name == name).map(|entry| entry.seen).max()
+    }
+
     /// Notes that this node gives up the present view for the sake of these keys.
     pub(crate) fn avoid(&mut self, group: GroupName, keys: &BTreeSet<UserKey>) {
         if let Some(GroupRoster { view: Some(view), avoided, .. }) = self.0.get_mut(&group) {
@@ -197,7 +211,7 @@ impl Rosters {
     }
 
     /// Returns that user's login name.
-    pub(crate) fn name_of(&self, key: UserKey) -> Option<UserName> {
+    pub(crate) fn name_of(&self, key: UserKey) -> Option<Login> {
         self.0.values().find_map(|known| Some(known.entries.get(&key)?.name))
     }
 
@@ -240,18 +254,24 @@ impl Core {
         self.rosters.0.contains_key(&group)
     }
 
+    /// Whether a profile or a group says that a key is a visitor's.
+    pub(crate) fn is_visitor(&self, key: UserKey) -> bool {
+        self.people.get(key).is_some_and(|person| person.host.is_some())
+            || self.rosters.0.values().any(|known| known.visitors.contains(&key))
+    }
+
     /// Returns the users whom a group must neither hear nor answer.
     ///
     /// These are the retired keys. While one of them has a secret group's key, a thief could also enter with its successor.
     /// And they are the users who have left, unless a program of theirs could not say that they are back.
     pub(crate) fn shunned(&self, group: GroupName) -> BTreeSet<UserKey> {
-        let keys = &self.people.keys;
-        let mut shunned = keys.retired().clone();
-        for &key in keys.retired() {
-            if self.rosters.is_tolerated(group, key) && !keys.has_statement(key) {
+        let people = &self.people;
+        let mut shunned = people.retired().clone();
+        for &key in people.retired() {
+            if self.rosters.is_tolerated(group, key) && !people.has_statement(key) {
                 shunned.remove(&key);
-            } else if self.secrets.is_entitled(group, key) && keys.has_statement(key) {
-                shunned.extend(keys.successors(key));
+            } else if self.secrets.is_entitled(group, key) && people.has_statement(key) {
+                shunned.extend(people.successors(key));
             }
         }
         let can_answer =
@@ -263,7 +283,7 @@ impl Core {
 
     /// Whether such a user is in a group's view.
     pub(crate) fn has_shunned_member(&self, group: GroupName) -> bool {
-        !self.people.keys.is_empty()
+        !self.people.retired().is_empty()
             && self.shunned(group).into_iter().any(|key| self.rosters.is_here(group, key))
     }
 
@@ -272,7 +292,7 @@ impl Core {
         debug_assert!(key != self.me);
         let before = self.rosters.get(group, key);
         if let Some(entry) = &mut entry {
-            if self.people.keys.is_retired(key) {
+            if self.people.is_retired(key) {
                 return;
             }
             entry.has_left |= self.rosters.departed(group).any(|departed| departed == key);
@@ -291,7 +311,7 @@ impl Core {
             self.tell_namesakes_apart(group, entry.name);
         }
         if let Some(entry) = entry.filter(|entry| !entry.has_left) {
-            self.meet_addressee(entry.name);
+            self.meet_addressee(self.people.name_of(entry.name, key));
         }
         if entry.is_some_and(|entry| entry.floor != before.and_then(|before| before.floor)) {
             self.push(Effect::ShareFloors(group));
@@ -302,12 +322,28 @@ impl Core {
     }
 
     /// Gives the members of one name their handles, which they would otherwise share until they are met.
-    fn tell_namesakes_apart(&mut self, group: GroupName, name: UserName) {
+    fn tell_namesakes_apart(&mut self, group: GroupName, name: Login) {
         let mut namesakes = Vec::from_iter(self.rosters.entries(group).filter(|(_, it)| it.name == name));
-        namesakes.sort_by_key(|(key, entry)| (self.people.keys.is_successor(*key), entry.met));
-        if namesakes.len() > 1 {
-            self.update_people(|people| namesakes.iter().for_each(|(key, _)| people.know(name, *key)));
+        namesakes.sort_by_key(|(key, entry)| (self.people.is_successor(*key), entry.met));
+        if let [(key, _)] = namesakes[..]
+            && People::owns_name(self.people.name_of(name, key))
+        {
+            return;
         }
+        let met = BTreeMap::from_iter(namesakes.iter().map(|(key, entry)| (*key, entry.met)));
+        // A view notices a crash sooner than anything else does.
+        let mut present = BTreeSet::from_iter(self.company_elsewhere(group));
+        present.extend(met.keys().filter(|key| self.rosters.is_here(group, **key)));
+        let peers = self.endpoint.certificates().filter(|its| name.is_of(its.name)).map(|its| its.user);
+        present.extend(peers.filter(|key| !met.contains_key(key) && self.is_in_reach(*key)));
+        self.update_people(|people| {
+            namesakes.iter().for_each(|(key, _)| people.know(name, *key));
+            for (key, entry) in namesakes {
+                // A newcomer hears of the absent members all at once, and has known none of them before another.
+                let is_earlier = |other| met.get(&other).is_none_or(|at| *at < entry.met);
+                people.note_member(name, key, |other| is_earlier(other) && !present.contains(&other));
+            }
+        });
     }
 
     fn make_room(&mut self, group: GroupName, new: (UserKey, RosterEntry)) -> bool {
@@ -332,7 +368,7 @@ impl Core {
     }
 
     /// Notes that another user was in a group at this time of day, unless a later one is known.
-    pub(crate) fn note_member(&mut self, group: GroupName, key: UserKey, name: UserName, seen: u64) {
+    pub(crate) fn note_member(&mut self, group: GroupName, key: UserKey, name: Login, seen: u64) {
         if key != self.me {
             let known = self.rosters.get(group, key).unwrap_or(RosterEntry::new(name, 0));
             self.set_entry(group, key, Some(RosterEntry { seen: known.seen.max(seen), ..known }));
@@ -356,16 +392,18 @@ impl Core {
         known.view = view.map(|view| CurrentView { id: view.id, users, is_settled: false, seen_at });
         for (key, member) in others {
             if before.remove(&key) != Some(member.id) {
-                let entry = self.rosters.get(group, key).unwrap_or(RosterEntry::new(member.name, today));
+                let entry =
+                    self.rosters.get(group, key).unwrap_or(RosterEntry::new(member.name.into(), today));
                 self.set_entry(
                     group,
                     key,
-                    Some(RosterEntry { name: member.name.unmarked(), seen: today, ..entry }),
+                    Some(RosterEntry { name: member.name.into(), seen: today, ..entry }),
                 );
                 self.rosters
                     .0
                     .entry(group)
                     .and_modify(|known| _ = known.unrecognised.insert(key, member.id.incarnation));
+                self.tell_namesakes_apart(group, member.name.into());
             }
         }
         for key in before.into_keys() {
@@ -528,10 +566,9 @@ impl Core {
     /// Ends the entries of a retired key. Its successor inherits the floors, but is not expected before it is let in.
     pub(crate) fn pass_entries_on(&mut self, retirement: &Retirement) {
         let Retirement { old, new, .. } = *retirement;
-        let rivals = self.people.keys.descendants(old);
+        let rivals = self.people.descendants(old);
         for group in Vec::from_iter(self.rosters.0.keys().copied()) {
-            let own =
-                self.rosters.get(group, old).filter(|it| !it.has_left || self.people.keys.is_successor(old));
+            let own = self.rosters.get(group, old).filter(|it| !it.has_left || self.people.is_successor(old));
             // An earlier statement has ended the old entry already.
             let inherited = own.or_else(|| {
                 let others = rivals.iter().filter(|rival| **rival != new);
@@ -574,7 +611,8 @@ impl Core {
     pub(crate) fn meet_absent(&mut self, user: UserName) {
         let mut entries = self.rosters.0.values().flat_map(|known| &known.entries);
         if self.people.key(user).is_none()
-            && let Some((&key, _)) = entries.find(|(_, entry)| entry.name == user && !entry.has_left)
+            && let Some((&key, _)) =
+                entries.find(|(key, entry)| self.people.name_of(entry.name, **key) == user && !entry.has_left)
         {
             self.update_people(|people| people.know(user, key));
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
 use decury_model::groups::roster::RosterEntry;
-use decury_model::{AccountNotice, JournalRecord, Subscription, Ticket};
+use decury_model::{AccountNotice, JournalRecord, Login, Subscription, Ticket};
 
 use super::Core;
 
@@ -38,9 +38,9 @@ impl Core {
 
     /// Begins, renews or ends a user's subscription. Returns whether that has changed anything.
     pub(crate) fn subscribe(&mut self, group: GroupName, user: UserName, wish: Option<Subscription>) -> bool {
-        let (before, name) = (self.subscription(group, user), user.unmarked());
+        let (before, name) = (self.subscription(group, user), Login::from(user));
         let wish = wish.and_then(|wish| self.secrets.renewed(group, wish));
-        if wish == before || wish.is_some_and(|wish| self.people.keys.is_retired(wish.key)) {
+        if wish == before || wish.is_some_and(|wish| self.people.is_retired(wish.key)) {
             return false;
         }
         let Some(Subscription { key, .. }) = wish.or(before) else { return false };

@@ -8,6 +8,7 @@ use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::{JournalRecord, Person, Restored};
 
 use crate::session::context::Core;
+use crate::session::people::People;
 
 /// The decisions by subject.
 #[derive(Clone, Debug, Default)]
@@ -28,10 +29,10 @@ fn of_person(me: UserKey, person: &Person) -> Choice {
 
 /// Release 0.4.0 gives the name to the key, so it must not hear of one with a mark.
 fn of_verified(core: &Core, user: UserName) -> Option<Choice> {
-    if user.is_marked() || !core.people.is_verified(user) {
+    if !People::owns_name(user) || !core.people.is_verified(user) {
         return None;
     }
-    Some(Choice::Verified(user, core.people.key(user)?))
+    Some(Choice::Verified(user.into(), core.people.key(user)?))
 }
 
 impl Choices {
@@ -39,6 +40,11 @@ impl Choices {
     pub(crate) fn new(core: &Core, restored: &Restored) -> Choices {
         let mut made: BTreeMap<String, DatedChoice> =
             restored.choices.iter().map(|dated| (dated.choice.subject(), dated.clone())).collect();
+        // A new key has ended what other computers have said about codes.
+        made.retain(|_, dated| match dated.choice {
+            Choice::Verified(name, key) => core.people.is_verified(core.people.name_of(name, key)),
+            _ => true,
+        });
         let mut holding = Vec::new();
         for dated in &restored.choices {
             if let Choice::Group(group, _) = dated.choice

@@ -19,6 +19,7 @@ use decury_model::groups::subscription::SUBSCRIPTIONS_MAX;
 use decury_model::messages::rows::Receipt;
 use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupChoice, Status};
 use decury_model::people::choice::{Choice, DatedChoice};
+use decury_model::people::person::PersonFact;
 use decury_model::{Chat, DeviceNotice, JournalRecord, Restored};
 
 use crate::session::context::{Core, Effect, OwnNode, Part};
@@ -65,7 +66,11 @@ struct Link {
 impl Link {
     fn new(core: &Core, node: Incarnation, choices: &Choices) -> Link {
         let facts = if core.knows_people(node) { core.people.facts() } else { Vec::new() };
-        let people = facts.chunks(FACTS_MAX).map(|some| DeviceNote::People(some.iter().cloned().collect()));
+        // Release 0.5.0 drops a whole note for one unknown fact.
+        let (newer, older) =
+            facts.split_at(facts.partition_point(|fact| matches!(fact, PersonFact::Namesake(_))));
+        let chunks = newer.chunks(FACTS_MAX).chain(older.chunks(FACTS_MAX));
+        let people = chunks.map(|some| DeviceNote::People(some.iter().cloned().collect()));
         Link { told: None, unsent: people.chain(notes(core, node, choices.all())).collect() }
     }
 }
@@ -206,10 +211,12 @@ impl Devices {
                 self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
             }
             JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered } => {
+                // The note has no key, so a namesake must tell that computer himself.
                 if core.devices.contains(range.sender.incarnation)
+                    && core.people.only_person(user.into()) == Some(user)
                     && let Some(id) = core.groups.id(group)
                 {
-                    self.share(core, &DeviceNote::Delivered(id, user, range));
+                    self.share(core, &DeviceNote::Delivered(id, user.into(), range));
                 }
             }
             _ => self.choices.handle_record(core, record),
@@ -229,7 +236,7 @@ impl Devices {
                     .subscribers(group)
                     .into_iter()
                     .take(SUBSCRIPTIONS_MAX)
-                    .map(|(user, it)| (user.unmarked(), it));
+                    .map(|(user, it)| (user.into(), it));
                 self.share(core, &DeviceNote::Subscribers(id, subscribers.collect()));
             }
         }

@@ -110,8 +110,9 @@ impl Facts {
             let Some(id) = core.secrets.present_id(group).filter(|_| core.is_signed_in()) else { continue };
             let entitled = known.entitled();
             let gone = known.stored.facts.charter.iter().flat_map(|charter| charter.gone());
-            let statements = Vec::from_iter(gone.filter_map(|key| core.people.keys.statement_about(key)));
+            let statements = Vec::from_iter(gone.filter_map(|key| core.people.statement_about(key)));
             for (&key, &name) in known.stored.unposted.iter().filter(|(key, _)| entitled.contains(key)) {
+                let name = core.people.name_of(name, key);
                 // Whoever found the new key first would take a retirement for a removal.
                 for &statement in &statements {
                     outbox.post_note(core, (name, key), None, &Note::KeyChange(Box::new(statement)));

@@ -59,7 +59,7 @@ impl KnownGroup {
     /// Returns the offer that this node takes without asking: its founder's, also under an accepted new key, or one that the
     /// user has chosen before. A node without a person also follows the majority.
     fn due_offer(&self, core: &Core, group: GroupName) -> Option<UserKey> {
-        let (keys, founder) = (&core.people.keys, self.stored.facts.charter.as_ref().map(Charter::founder));
+        let (people, founder) = (&core.people, self.stored.facts.charter.as_ref().map(Charter::founder));
         let is_due = |by: &UserKey| {
             let terms = self.stored.terms.get(by);
             // Another group's admin must not choose this one's founder, so the user must have compared the code.
@@ -67,7 +67,7 @@ impl KnownGroup {
                 .rosters
                 .name_of(*by)
                 .is_some_and(|name| core.people.is_verified(core.people.name_of(name, *by)));
-            let is_heir = founder.is_some_and(|founder| keys.has_replaced(*by, founder)) && is_verified;
+            let is_heir = founder.is_some_and(|founder| people.has_replaced(*by, founder)) && is_verified;
             let has_followed = founder == Some(*by) && self.stored.predecessor.is_some() && terms.is_some();
             match terms {
                 Some(terms) if terms.is_wanted => !self.invites_removed(core, group, terms),
@@ -216,9 +216,11 @@ impl Facts {
         let offers: Vec<_> =
             known.offers().filter_map(named).filter(|(_, name)| user.is_none_or(|it| it == *name)).collect();
         let founder = known.stored.facts.charter.as_ref().map(Charter::founder);
-        match (&offers[..], founder.and_then(|key| core.rosters.get(group, key))) {
+        match (
+            &offers[..],
+            founder.and_then(|key| Some(core.people.name_of(core.rosters.get(group, key)?.name, key))),
+        ) {
             (&[(by, name)], _) if core.people.is_unaccepted(name, by) => {
-                let name = name.unmarked();
                 let text = Sentence::advising(
                     sentence!("{name} continues {group} with a new key"),
                     format!("compare codes, and accept it with !trust {name}"),
@@ -228,7 +230,7 @@ impl Facts {
             (&[(by, _)], _) => self.take_offer(core, re, group, by),
             // This node may have been quicker than its user.
             ([], Some(founder)) if known.stored.predecessor.is_some() && user.is_none() => {
-                core.notice(re, MembershipNotice::Followed(group, founder.name));
+                core.notice(re, MembershipNotice::Followed(group, founder));
             }
             ([], _) => {
                 let who = user.map_or("no one".into(), |user| sentence!("no one called {user}"));

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::{GroupKey, UserKey};
+use decury_model::Login;
 use decury_model::groups::charter::{Charter, ROSTER_MAX};
 use decury_model::groups::handover::Handover;
 use decury_model::payload::note::Note;
@@ -21,12 +22,11 @@ fn merge_removals(origin: &mut Charter, theirs: &Charter) -> BTreeSet<UserKey> {
 
 impl KnownGroup {
     /// Offers the continuation to a member. One who is new to this computer must first learn whose key this is.
-    pub(super) fn send_offer(&self, core: &mut Core, group: GroupName, name: UserName, key: UserKey) {
+    pub(super) fn send_offer(&self, core: &mut Core, group: GroupName, name: Login, key: UserKey) {
         // Release 0.4.0 has kept no founding.
         let first_key =
             self.stored.founding.as_ref().map(|founding| founding.key).or(core.secrets.key(group));
-        let statements =
-            core.people.keys.leading_to(core.me).into_iter().map(|it| Note::KeyChange(Box::new(it)));
+        let statements = core.people.leading_to(core.me).into_iter().map(|it| Note::KeyChange(Box::new(it)));
         if let Some(offer) = first_key.and_then(|first_key| self.offer(core, group, first_key)) {
             statements.chain([offer]).for_each(|note| core.push(Effect::Announce(name, key, Box::new(note))));
         }
@@ -42,7 +42,7 @@ impl Facts {
         for (&group, known) in &self.groups {
             let is_meant = known.stored.facts.charter.as_ref().is_some_and(|it| it.blank() == founded);
             if is_meant && known.entitled().contains(&key) {
-                known.send_offer(core, group, user.unmarked(), key);
+                known.send_offer(core, group, user.into(), key);
             }
         }
     }
@@ -68,7 +68,7 @@ impl Facts {
         }
         for &(key, entry) in handover.members.iter() {
             let is_known = key == core.me || entitled.contains(&key) || founding.passed_over.contains(&key);
-            if !is_known && !core.people.keys.is_retired(key) && founding.latecomers.len() < ROSTER_MAX {
+            if !is_known && !core.people.is_retired(key) && founding.latecomers.len() < ROSTER_MAX {
                 founding.latecomers.entry(key).or_insert(entry);
             }
         }

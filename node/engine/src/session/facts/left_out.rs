@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
-use decury_model::PeopleNotice;
+use decury_model::{Login, PeopleNotice};
 
 use super::{Facts, KnownGroup};
 use crate::session::context::{Core, Effect};
 
 impl KnownGroup {
     /// Returns the members who are neither removed nor promised the key, if this node's user may decide about them.
-    pub(super) fn left_out(&self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
+    pub(super) fn left_out(&self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let charter = self.stored.facts.charter.as_ref();
         let Some(charter) = charter.filter(|it| it.may_remove(core.me)) else { return Vec::new() };
         let overlooked =
@@ -21,10 +21,10 @@ impl KnownGroup {
         let mut members =
             BTreeMap::from_iter(overlooked.chain(latecomers).map(|(key, entry)| (key, entry.name)));
         if !members.is_empty() {
-            let (decided, keys) = (&self.entitled() | &self.with_visitors(charter.gone()), &core.people.keys);
+            let (decided, people) = (&self.entitled() | &self.with_visitors(charter.gone()), &core.people);
             // A key that claims another's place gets in by the question about it, and by no other.
             members.retain(|key, _| {
-                !decided.contains(key) && !keys.is_successor(*key) && !keys.is_retired(*key)
+                !decided.contains(key) && !people.is_successor(*key) && !people.is_retired(*key)
             });
         }
         members.into_iter().collect()
@@ -45,7 +45,7 @@ impl Facts {
     }
 
     /// Returns the first group in which a typed name means such a member, with that member's login name and key.
-    pub(crate) fn find_left_out(&self, core: &Core, typed: &str) -> Option<(GroupName, UserName, UserKey)> {
+    pub(crate) fn find_left_out(&self, core: &Core, typed: &str) -> Option<(GroupName, Login, UserKey)> {
         let is_meant =
             |user: UserName| typed.parse() == Ok(user) || core.people.names().called(typed) == [user];
         self.groups.iter().find_map(|(&group, known)| {
@@ -61,7 +61,7 @@ impl Facts {
         &mut self,
         core: &mut Core,
         re: Option<u64>,
-        (group, name, key): (GroupName, UserName, UserKey),
+        (group, name, key): (GroupName, Login, UserKey),
     ) {
         let known = self.groups.entry(group).or_default();
         known.enrol(core, group, name, key);
@@ -70,6 +70,9 @@ impl Facts {
             core.merge_roster(group, core.me, &[(key, entry)]);
             core.expect_back(group, key, true);
             known.publish(core, group);
+        }
+        // The user may still be in the group that this one continues.
+        if known.stored.founding.is_some() {
             known.send_offer(core, group, name, key);
         }
         known.told.clear();

@@ -6,6 +6,7 @@
 mod exchange;
 mod following;
 mod handover;
+mod hearsay;
 mod left_out;
 mod presence;
 mod removal;
@@ -27,6 +28,7 @@ use decury_model::{JournalRecord, Restored, Title};
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use exchange::ReceivedFacts;
 pub(crate) use following::Move;
+pub(crate) use hearsay::Acceptance;
 pub(crate) use presence::{PRESENCE, send_presence};
 pub(crate) use removal::Request;
 
@@ -40,8 +42,8 @@ pub(crate) struct Facts {
     posting: BTreeSet<(GroupName, UserKey)>,
     /// What the user has called the groups that this node is joining, by the names that were derived from it.
     suggested: VecDeque<(GroupName, Title)>,
-    /// Friends, each with the key whose place this user has there.
-    predecessors: VecDeque<(UserKey, UserKey)>,
+    /// The answers of others that may still have an effect here, the latest first.
+    hearsay: VecDeque<Acceptance>,
     /// The time of day at which the offers were last looked at.
     looked_at: u64,
 }
@@ -63,6 +65,8 @@ struct KnownGroup {
     has_overflowed: bool,
     /// Whether the user knows of being removed. Several members may bring that news.
     is_expelled: bool,
+    /// Whether the user has been asked about being the founder.
+    is_taken_for_founder: bool,
     /// The users without the key, and the retired ones with it, about whom the user has been told.
     asked_about: BTreeSet<UserKey>,
 }
@@ -80,6 +84,8 @@ impl KnownGroup {
         core.secrets.set_lineage(group, self.stored.facts.earlier.iter().copied().collect(), self.entitled());
         let departed = self.stored.presences.values().filter(|presence| !presence.is_in);
         core.rosters.set_departed(group, departed.map(|presence| presence.user).collect());
+        core.rosters.set_visitors(group, self.stored.facts.details.visits.keys().copied().collect());
+        self.publish_replacements(core);
     }
 
     fn save(&mut self, core: &mut Core, group: GroupName) {
@@ -126,7 +132,9 @@ impl Facts {
         for (group, stored) in std::mem::take(&mut restored.facts) {
             core.titles.extend(stored.facts.title.1.map(|title| (group, title)));
         }
-        Facts { groups, ..Facts::default() }
+        let mut facts = Facts { groups, ..Facts::default() };
+        facts.dismiss_discarded(core, restored);
+        facts
     }
 
     /// Forgets a group that the user has left.
@@ -142,7 +150,7 @@ impl Facts {
         let entitled = known.entitled();
         let gone = known.stored.facts.charter.as_ref().map(Charter::gone).unwrap_or_default();
         // A successor waits for an admin's decision.
-        let waiting: BTreeSet<UserKey> = core.people.keys.iter().map(|it| it.new).collect();
+        let waiting: BTreeSet<UserKey> = core.people.retirements().map(|it| it.new).collect();
         let is_undecided = |key: &UserKey| !gone.is_empty() || waiting.contains(key);
         core.strike_off(group, |key| !entitled.contains(key) && (gone.contains(key) || !is_undecided(key)));
     }

@@ -7,6 +7,7 @@ use decury_model::groups::group_facts::EARLIER_MAX;
 use decury_model::groups::presence::Presence;
 use decury_model::groups::roster::ROSTER_ENTRIES;
 use decury_model::payload::note::Note;
+use decury_model::{JournalRecord, Restored};
 
 use super::{Facts, KnownGroup, reader};
 use crate::session::context::{Core, Effect};
@@ -80,6 +81,30 @@ impl Facts {
             core.note_departure(group, user, None, 0);
         }
         core.push(Effect::ShareFacts);
+    }
+
+    /// Lets the key that this computer had before it was paired leave its groups, and makes the user's earlier lines her own.
+    pub(super) fn dismiss_discarded(&mut self, core: &mut Core, restored: &Restored) {
+        let Some(secret) = &restored.discarded else { return };
+        let (key, me) = (secret.key(), core.config.name);
+        if let Some(stranger) = restored.known_users.iter().find(|known| known.key == core.me) {
+            for &group in restored.former.keys() {
+                core.append(JournalRecord::Trusted(group, stranger.user, me));
+            }
+        }
+        for group in restored.groups.iter().map(|place| place.group) {
+            let charter = self.groups.get(&group).and_then(|known| known.stored.facts.charter.as_ref());
+            // The place of a retired key goes to its successor, and a group still needs its admin's key.
+            let is_needed = core.people.is_retired(key) || charter.is_some_and(|it| it.may_remove(key));
+            if key != core.me
+                && !is_needed
+                && let Some(id) = core.rosters.id(group)
+            {
+                core.note_member(group, key, me.into(), 0);
+                self.take_presence(core, group, Presence::signed(secret, id, core.latest_time(), false));
+            }
+        }
+        core.append(JournalRecord::DiscardedKeyGone);
     }
 
     /// Whether a user has come back to a group after the last departure that is known here.

@@ -8,7 +8,7 @@ use decury_model::groups::group_facts::GroupFacts;
 use decury_model::groups::invitation_line;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::ParcelContent;
-use decury_model::{ErrorCode, KeyNotice, PeopleNotice};
+use decury_model::{ErrorCode, KeyNotice, Login, PeopleNotice};
 use decury_model::{Sentence, sentence};
 
 use super::{Facts, KnownGroup, reader};
@@ -30,9 +30,9 @@ pub(super) fn invite(core: &mut Core, Request { group, view, .. }: &Request, use
 
 impl Request {
     /// Returns the members of the view, and then the absent ones.
-    fn users(&self, facts: &GroupFacts) -> Vec<(UserKey, UserName)> {
+    fn users(&self, facts: &GroupFacts) -> Vec<(UserKey, Login)> {
         let mut users: Vec<_> =
-            self.view.members.iter().filter_map(|it| Some((it.key?, it.name.unmarked()))).collect();
+            self.view.members.iter().filter_map(|it| Some((it.key?, it.name.into()))).collect();
         let absent =
             facts.roster.iter().filter(|(key, _)| self.view.members.iter().all(|it| it.key != Some(**key)));
         users.extend(absent.map(|(key, name)| (*key, *name)));
@@ -117,7 +117,7 @@ impl Facts {
                 core.report_change(re, PeopleNotice::Admin(group, user))
             }
             Ok((mut charter, key)) => {
-                charter.decide(core.letters.user(), Decision::Admin(key, user.unmarked()));
+                charter.decide(core.letters.user(), Decision::Admin(key, user.into()));
                 self.adopt(core, (re, group), charter);
             }
         }
@@ -126,7 +126,7 @@ impl Facts {
     /// Removes a user, and gives all other members the group's new key.
     pub(crate) fn remove(&mut self, core: &mut Core, outbox: &mut Outbox, request: &Request, user: UserName) {
         match self.check(core, request, user) {
-            Ok((charter, key)) => self.remove_key(core, outbox, request, charter, (user, key)),
+            Ok((charter, key)) => self.remove_key(core, outbox, request, charter, (user.into(), key)),
             Err((code, text)) => core.error(request.re, code, text),
         }
     }
@@ -138,7 +138,7 @@ impl Facts {
         outbox: &mut Outbox,
         request: &Request,
         mut charter: Charter,
-        (user, key): (UserName, UserKey),
+        (name, key): (Login, UserKey),
     ) {
         let Request { re, group, .. } = *request;
         let known = self.groups.entry(group).or_default();
@@ -147,12 +147,11 @@ impl Facts {
         let mut stay = request.users(&known.stored.facts);
         stay.retain(|(other, _)| !out.contains(other));
         stay.truncate(ROSTER_MAX);
-        let (name, left, secret) =
-            (user.unmarked(), core.group_id(group, request.view.order), core.secrets.random());
+        let (left, secret) = (core.group_id(group, request.view.order), core.secrets.random());
         let (keys, gone) = (stay.iter().map(|(key, _)| *key).collect(), charter.removed_so_far());
         let mut removal = Removal { key, name, left, secret, stay: keys, gone };
-        if core.people.keys.is_retired(key) {
-            removal.set_replacement();
+        if core.people.is_retired(key) {
+            removal.set_replacement(|other| core.people.has_replaced(other, key));
         }
         charter.decide(core.letters.user(), Decision::Removal(removal));
         let visitors = known.dismiss_visitors(core, group, &charter);
@@ -174,7 +173,7 @@ impl Facts {
                 invite(core, request, core.people.name_of(name, key));
             }
         }
-        if core.people.keys.is_retired(key) {
+        if core.people.is_retired(key) {
             return;
         }
         // As effects, these follow the recall, which would take them along.
@@ -189,14 +188,15 @@ impl Facts {
         core: &mut Core,
         outbox: &mut Outbox,
         group: GroupName,
-        (name, key): (UserName, UserKey),
+        (name, key): (Login, UserKey),
         left: GroupId,
     ) {
         let note = Note::Removed(left);
-        if let Some((node, _)) = reader(core, core.people.name_of(name, key)) {
+        let user = core.people.name_of(name, key);
+        if let Some((node, _)) = reader(core, user) {
             _ = core.send_private(&node, note.encode());
         } else {
-            outbox.post_note(core, (name, key), Some(group), &note);
+            outbox.post_note(core, (user, key), Some(group), &note);
         }
     }
 
@@ -222,7 +222,7 @@ impl Facts {
         let own = known.stored.facts.charter.as_ref();
         let mut charter = own.cloned().unwrap_or_else(|| other.blank());
         // A thief may have signed them. A newcomer needs all, in order to arrive at the key that it has.
-        let other = &other.without(|by| own.is_some() && core.people.keys.is_retired(by));
+        let other = &other.without(|by| own.is_some() && core.people.is_retired(by));
         if !charter.merge(other) && !std::mem::replace(&mut known.has_overflowed, true) {
             core.report_change(None, PeopleNotice::CharterFull(group));
         }
@@ -314,9 +314,10 @@ impl Facts {
         let is_new = |removal: &Removal| before.removals().all(|(_, known)| known != removal);
         for (by, removal) in charter.removals().filter(|(_, it)| is_new(it) && unreported.remove(&it.key)) {
             let user = core.people.name_of(removal.name, removal.key);
-            if core.people.keys.is_retired(removal.key) || removal.is_replacement() {
-                if removal.name != core.config.name {
-                    core.report_change(re, KeyNotice::Rekeyed(group, removal.name));
+            if core.people.is_retired(removal.key) || removal.is_replacement() {
+                let person = core.people.person_of(removal.name, removal.key);
+                if !core.people.is_own(removal.key) && removal.successor() != Some(core.me) {
+                    core.report_change(re, KeyNotice::Rekeyed(group, person));
                 }
             } else {
                 core.report_change(re, PeopleNotice::Removed(group, user));

@@ -8,7 +8,7 @@ use decury::identity::UserKey;
 use decury_model::groups::charter::{Charter, ROSTER_MAX};
 use decury_model::groups::group_facts::GroupFacts;
 use decury_model::people::visit::{HostTag, Visit};
-use decury_model::{MembershipNotice, PeopleNotice};
+use decury_model::{Login, MembershipNotice, PeopleNotice};
 
 use super::{Facts, KnownGroup};
 use crate::session::context::Core;
@@ -60,7 +60,7 @@ impl KnownGroup {
         let GroupFacts { roster, details, .. } = &mut self.stored.facts;
         for member in &view.members {
             if let Some(key) = member.key {
-                roster.entry(key).or_insert(member.name.unmarked());
+                roster.entry(key).or_insert(member.name.into());
             }
         }
         if let Some(host) = core.config.host {
@@ -75,7 +75,7 @@ impl KnownGroup {
     }
 
     /// Notes a user who is promised the key.
-    pub(super) fn enrol(&mut self, core: &mut Core, group: GroupName, name: UserName, key: UserKey) {
+    pub(super) fn enrol(&mut self, core: &mut Core, group: GroupName, name: Login, key: UserKey) {
         self.stored.facts.roster.insert(key, name);
         core.note_member(group, key, name, core.time_of_day());
         for user in self.trim_roster(core, group) {
@@ -94,7 +94,7 @@ impl KnownGroup {
         let roster = &mut self.stored.facts.roster;
         let before = roster.clone();
         for (&key, &name) in theirs.roster.iter().filter(|(key, _)| counts(key)) {
-            roster.entry(key).or_insert(name.unmarked());
+            roster.entry(key).or_insert(name);
             if let Some(seen) = theirs.details.seen.get(&key) {
                 // A clock that is ahead must not keep a user here for ever.
                 core.note_member(group, key, name, core.time_of_day().min(seen.saturating_mul(SECOND)));
@@ -108,7 +108,7 @@ impl KnownGroup {
     }
 
     /// Drops the users who have been away longest until the roster fits, and returns them.
-    fn trim_roster(&mut self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
+    fn trim_roster(&mut self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let GroupFacts { roster, charter, .. } = &mut self.stored.facts;
         let rank = |&key: &UserKey| {
             let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(key));
@@ -125,7 +125,7 @@ impl KnownGroup {
     }
 
     /// Tells a user who may remove others that the next key may miss someone. Visitors come and go without a word.
-    fn report_dropped(&self, core: &mut Core, group: GroupName, (key, name): (UserKey, UserName)) {
+    fn report_dropped(&self, core: &mut Core, group: GroupName, (key, name): (UserKey, Login)) {
         let may_remove =
             self.stored.facts.charter.as_ref().is_some_and(|charter| charter.may_remove(core.me));
         if may_remove && !self.is_visitor(key) {

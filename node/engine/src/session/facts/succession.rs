@@ -15,7 +15,7 @@ use decury_model::groups::handover::Founding;
 use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::payload::note::Note;
 use decury_model::people::visit::HostTag;
-use decury_model::{ErrorCode, PeopleNotice};
+use decury_model::{ErrorCode, Login, PeopleNotice};
 use decury_model::{Sentence, sentence};
 
 use super::removal::invite;
@@ -24,7 +24,7 @@ use crate::session::context::{Core, Effect, Refusal};
 
 impl KnownGroup {
     /// Returns the members who are expected back and have keys of their own, in the order in which they have joined.
-    pub(super) fn remaining(&self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
+    pub(super) fn remaining(&self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let entitled = self.entitled();
         let mut members: Vec<_> = core.rosters.entries(group).collect();
         members.retain(|(key, entry)| !entry.has_left && entitled.contains(key) && !self.is_visitor(*key));
@@ -50,8 +50,7 @@ impl KnownGroup {
             let promised =
                 facts.roster.iter().filter(|(key, _)| entitled.contains(key) && !self.is_visitor(**key));
             absent.extend(promised.map(|(&key, &name)| core.people.name_of(name, key)));
-            let successors =
-                core.rosters.entries(group).filter(|(key, _)| core.people.keys.is_accepted(*key));
+            let successors = core.rosters.entries(group).filter(|(key, _)| core.people.is_accepted(*key));
             absent.extend(
                 successors
                     .filter(|(key, _)| !self.entitled().contains(key))
@@ -69,7 +68,7 @@ impl KnownGroup {
     }
 
     /// Returns those of them who can answer questions.
-    pub(super) fn people(&self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
+    pub(super) fn people(&self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let mut members = self.remaining(core, group);
         members.retain(|(key, _)| !core.people.is_unattended(*key));
         members
@@ -87,7 +86,7 @@ impl KnownGroup {
 
 impl Facts {
     /// Returns the members who could take over, the first to have joined first. There are none unless the user is the last admin.
-    pub(crate) fn heirs(&self, core: &Core, group: GroupName) -> Vec<(UserKey, UserName)> {
+    pub(crate) fn heirs(&self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let Some(known) = self.groups.get(&group).filter(|known| !known.is_expelled) else {
             return Vec::new();
         };
@@ -127,7 +126,7 @@ impl Facts {
         let is_managed = if charter.founder() == core.me {
             charter.has_room()
         } else {
-            let has_lost_office = core.people.keys.retired().iter().any(|key| charter.may_remove(*key));
+            let has_lost_office = core.people.retired().iter().any(|key| charter.may_remove(*key));
             !has_lost_office && known.entitled().iter().any(|key| charter.may_remove(*key) && is_here(key))
         };
         if is_managed {
@@ -189,7 +188,7 @@ impl Facts {
         let mut staying = BTreeMap::new();
         for &user in invited.iter().take(ROSTER_MAX - 1) {
             core.meet_absent(user);
-            staying.extend(core.people.key(user).map(|key| (key, user.unmarked())));
+            staying.extend(core.people.key(user).map(|key| (key, user.into())));
         }
         staying.retain(|key, _| !known.is_visitor(*key));
         let key = Charter::first_key(core.me, core.secrets.random());
@@ -197,6 +196,10 @@ impl Facts {
         let mut founding = earlier.unwrap_or_else(|| Founding::new(key, former));
         let members = core.rosters.entries(group).map(|(key, _)| key).chain(known.entitled());
         founding.passed_over.extend(members.filter(|key| !staying.contains_key(key)));
+        // A member who has a new key too comes along once the user has accepted it.
+        founding.latecomers.extend(
+            core.rosters.entries(group).filter(|(key, entry)| core.people.is_claim(entry.name, *key)),
+        );
         let ids = core.known_ids(group);
         let to = Continuation { id: key.group(view.order), key: Some(key) };
         let note = Note::Moved(ids, to, Some(staying.iter().map(|(key, name)| (*key, *name)).collect()));
@@ -222,13 +225,12 @@ impl Facts {
         group: GroupName,
         (key, order): (GroupKey, Order),
         founder: UserKey,
-        staying: BTreeMap<UserKey, UserName>,
+        staying: BTreeMap<UserKey, Login>,
     ) {
         let known = self.groups.entry(group).or_default();
         known.stored.predecessor = core.conversation(group).map(|former| former.identity);
         // The user may have trusted a thief's key, and can then still follow the founder's.
-        let is_rival =
-            |by: &UserKey| core.people.keys.is_successor(founder) && core.people.keys.is_successor(*by);
+        let is_rival = |by: &UserKey| core.people.is_successor(founder) && core.people.is_successor(*by);
         known.stored.continuations.retain(|by, _| *by != founder && is_rival(by));
         known.stored.terms.retain(|by, _| known.stored.continuations.contains_key(by));
         known.stored.founding = None;
@@ -237,7 +239,7 @@ impl Facts {
         let facts = &mut known.stored.facts;
         facts.charter = Charter::founded(founder, key);
         facts.roster = staying;
-        facts.roster.insert(core.me, core.config.name);
+        facts.roster.insert(core.me, core.config.name.into());
         // The new charter needs half of the room for its own ids.
         let earlier = std::mem::replace(&mut facts.earlier, [core.group_id(group, order)].into());
         known.succeed(earlier);

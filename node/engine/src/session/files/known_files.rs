@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{Incarnation, UserName};
 use decury::endpoint::ViewMember;
-use decury_model::{Chat, FileHash, FileOffer, FileReport, FileState};
+use decury_model::{Chat, FileHash, FileOffer, FileReport, FileState, Login};
 
 use super::FILES_MAX;
 use super::packet::OfferTag;
@@ -83,7 +83,7 @@ impl KnownFiles {
             Chat::Group(_) => file.is_there() || is_cached,
             Chat::User(to) => {
                 let asker = core.endpoint.name_of(node);
-                file.is_there() && asker.is_some_and(|user| user.unmarked() == to.unmarked())
+                file.is_there() && asker.is_some_and(|user| Login::from(to).is_of(user))
             }
         };
         let is_elsewhere = |file: &FileReport| {

@@ -1,7 +1,7 @@
 //! The datagrams that nodes exchange about files.
 
 use bytes::Bytes;
-use decury_model::{Chat, FileHash, FileReport};
+use decury_model::{Chat, FileHash, FileReport, Login};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +49,7 @@ impl OfferTag {
             Chat::User(_) => "",
         };
         let hash =
-            digest(&SHA256, format!("{}/{group}/{}", file.from.unmarked(), file.offer.name).as_bytes());
+            digest(&SHA256, format!("{}/{group}/{}", Login::from(file.from), file.offer.name).as_bytes());
         OfferTag(std::array::from_fn(|n| hash.as_ref()[n]))
     }
 }

@@ -18,7 +18,9 @@ use decury::endpoint::{Cause, SendError, ViewInfo};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
-use decury_model::{Chat, ErrorCode, JournalRecord, Notice, PeopleNotice, Restored, SessionEvent, sentence};
+use decury_model::{
+    Chat, ErrorCode, JournalRecord, Login, Notice, PeopleNotice, Restored, SessionEvent, sentence,
+};
 use decury_tracker::protocol::messages::GroupReport;
 
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
@@ -369,10 +371,10 @@ impl Groups {
     }
 
     /// Shows the views whose members have other names from now on.
-    pub(crate) fn show_renamed(&self, core: &mut Core, name: UserName) {
+    pub(crate) fn show_renamed(&self, core: &mut Core, name: Login) {
         for group in core.groups.joined() {
             let view = core.endpoint.view(group);
-            if let Some(view) = view.filter(|view| view.names().any(|member| member.unmarked() == name)) {
+            if let Some(view) = view.filter(|view| view.names().any(|member| name.is_of(member))) {
                 let (joined, left, cause) = (Vec::new(), Vec::new(), Cause::Join);
                 core.emit(SessionEvent::View { group, view, joined, left, cause });
             }

@@ -98,7 +98,7 @@ impl Groups {
             let is_member = !entry.has_left || core.company_elsewhere(group).any(|other| other == key);
             // A user gets a floor by entering the group. Only a new key inherits one.
             let had_floor = before.get(&key).is_some_and(|known| known.floor.is_some());
-            let has_entered = entry.floor.is_some() && !had_floor && !core.people.keys.is_successor(key);
+            let has_entered = entry.floor.is_some() && !had_floor && !core.people.is_successor(key);
             let has_joined = !was_member && (has_entered || !entry.has_left);
             if has_joined {
                 core.append(JournalRecord::Line { group, line: SystemLine::Joined(user) });

@@ -63,7 +63,7 @@ impl KeepChecks {
             return Some(obstacle.map_or(Ok(()), Err));
         }
         for user in others {
-            let question = TrackerQuestion::Find { user: user.unmarked() };
+            let question = TrackerQuestion::Find { user };
             self.asked.insert(core.ask(Asker::KeepChecks, question), group);
         }
         None

@@ -27,7 +27,9 @@ use decury_model::messages::rows::MessageRange;
 use decury_model::messages::times::Times;
 use decury_model::payload::{group_codec, private_codec};
 use decury_model::records::journal_record::StoreTrouble;
-use decury_model::{Backlog, ErrorCode, Origin, Restored, SessionEvent, StoreTask, Subscription, sentence};
+use decury_model::{
+    Backlog, ErrorCode, Login, Origin, Restored, SessionEvent, StoreTask, Subscription, sentence,
+};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -71,14 +73,14 @@ impl Keeper {
         &mut self,
         core: &mut Core,
         group: GroupName,
-        theirs: &[(UserName, Subscription)],
+        theirs: &[(Login, Subscription)],
     ) {
         let mut changes = BTreeMap::new();
         if theirs.len() < SUBSCRIPTIONS_MAX {
             changes.extend(core.names_elsewhere(group).into_iter().map(|user| (user, None)));
         }
         for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
-            changes.insert(core.people.name_of(name.unmarked(), subscription.key), Some(subscription));
+            changes.insert(core.people.name_of(name, subscription.key), Some(subscription));
         }
         for (user, subscription) in changes {
             self.subscribe(core, group, user, subscription);
@@ -92,10 +94,10 @@ impl Keeper {
         &mut self,
         core: &mut Core,
         group: GroupName,
-        theirs: &[(UserName, Subscription)],
+        theirs: &[(Login, Subscription)],
     ) {
         for &(name, subscription) in theirs {
-            let user = core.people.name_of(name.unmarked(), subscription.key);
+            let user = core.people.name_of(name, subscription.key);
             let is_away = subscription.key != core.me && !core.rosters.is_here(group, subscription.key);
             let is_missing = |entry: RosterEntry| entry.ticket.is_none() && !entry.has_left;
             if is_away && core.rosters.get(group, subscription.key).is_none_or(is_missing) {

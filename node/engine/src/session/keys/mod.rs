@@ -2,7 +2,7 @@
 
 mod renewal;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{Incarnation, UserName};
 use decury::endpoint::Correspondent;
@@ -26,7 +26,8 @@ struct Told {
     user: UserName,
     /// The number of retirements that this node has gone through for it.
     count: usize,
-    relies_on_others: bool,
+    /// Its fellow members, if it relies on this user for their keys. A new one may make an earlier answer matter.
+    companions: BTreeSet<UserKey>,
 }
 
 /// Whether a user cannot compare codes: an unattended node, or a visitor of this user.
@@ -41,14 +42,14 @@ fn relies_on_others(core: &Core, user: UserKey) -> bool {
 /// a user who has started afresh learns the own former key, while that key learns that it is shut out.
 fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Note> {
     let Retirement { name, old, new, statement, .. } = *retirement;
-    if core.people.keys.is_retired(reader) && old != reader {
+    if core.people.is_retired(reader) && old != reader {
         return None;
     }
     if let Some(statement) = statement {
         return Some(Note::KeyChange(Box::new(statement)));
     }
     let is_advice = relies_on_others(core, reader) && core.rosters.companions(reader).contains(&new);
-    let is_shut_out = reader == old && new != core.me && !core.people.keys.has_statement(old);
+    let is_shut_out = reader == old && new != core.me && !core.people.has_statement(old);
     (is_advice || is_shut_out || reader == new).then_some(Note::Accepted(name, old, new))
 }
 
@@ -60,7 +61,7 @@ fn reads_news(core: &Core, node: Incarnation) -> bool {
 impl KeyNews {
     /// Sends the news to the known users in reach.
     pub(crate) fn share(&mut self, core: &mut Core) {
-        if core.people.keys.is_empty() {
+        if core.people.retired().is_empty() {
             return;
         }
         self.0.retain(|node, _| reads_news(core, *node));
@@ -70,16 +71,18 @@ impl KeyNews {
             let Some(key) = core.endpoint.certificate(node.incarnation).map(|its| its.user) else { continue };
             let is_known = core.people.key(node.name) == Some(key)
                 || core.rosters.lists(key)
-                || core.people.keys.is_retired(key);
+                || core.people.is_retired(key);
             if !is_known || !reads_news(core, node.incarnation) {
                 continue;
             }
-            let new = Told { user: node.name, count: 0, relies_on_others: relies_on_others(core, key) };
+            let companions =
+                if relies_on_others(core, key) { core.rosters.companions(key) } else { BTreeSet::new() };
+            let new = Told { user: node.name, count: 0, companions };
             let told = self.0.entry(node.incarnation).or_insert(new.clone());
-            if told.relies_on_others != new.relies_on_others {
+            if !told.companions.is_superset(&new.companions) {
                 *told = new;
             }
-            for retirement in Vec::from_iter(core.people.keys.iter().skip(told.count).copied()) {
+            for retirement in Vec::from_iter(core.people.retirements().skip(told.count).copied()) {
                 if let Some(note) = note_for(core, key, &retirement)
                     && core.endpoint.send_private(core.now, &node, note.encode()).is_err()
                 {
@@ -106,10 +109,10 @@ pub(crate) fn spread(core: &mut Core, &Retirement { old, new, statement, .. }: &
     }
     if new == core.me {
         let correspondents = core.sort_times.correspondents().take(CORRESPONDENTS_MAX);
-        readers.extend(correspondents.filter_map(|user| Some((core.people.key(user)?, user.unmarked()))));
+        readers.extend(correspondents.filter_map(|user| Some((core.people.key(user)?, user.into()))));
     }
     for (key, reader) in readers {
-        if key != new && !core.people.keys.is_retired(key) && core.capable_nodes(key).is_empty() {
+        if key != new && !core.people.is_retired(key) && core.capable_nodes(key).is_empty() {
             core.push(Effect::Announce(reader, key, Box::new(Note::KeyChange(Box::new(statement)))));
         }
     }

@@ -262,6 +262,7 @@ impl Inbox {
         if core.people.is_claim(from, key) {
             return OpenedLetter::Stays;
         }
+        core.meet_absent(core.people.name_of(from, key));
         core.update_people(|people| people.sight(from, key));
         let from = core.people.name_of(from, key);
         if after.is_some_and(|after| after != id && !core.intake.private.contains(from, after)) {

@@ -7,8 +7,8 @@ use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
-use decury_model::Notice;
 use decury_model::payload::note::Note;
+use decury_model::{Login, Notice};
 
 use crate::session::context::{Core, Part};
 
@@ -57,9 +57,10 @@ fn report(core: &mut Core, group: GroupName, user: UserName) {
 impl NameConflicts {
     /// Reports such a note, if another user has its sender's name in that group.
     pub(crate) fn handle_note(&mut self, core: &mut Core, from: UserName, key: UserKey, id: GroupId) {
-        let (Some(group), user) = (core.groups.with_id(id), from.unmarked()) else { return };
+        let Some(group) = core.groups.with_id(id) else { return };
         let mut members = core.view(group).into_iter().flat_map(|view| view.members);
-        if members.any(|member| member.name.unmarked() == user && member.key != Some(key))
+        let namesake = members.find(|member| Login::from(from).is_of(member.name) && member.key != Some(key));
+        if let Some(user) = namesake.map(|member| member.name)
             && core.has_older_peer()
             && self.0.insert((group, user), None) != Some(None)
         {

@@ -24,6 +24,7 @@ use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion, has_answer
 use decury_tracker::protocol::messages::{FoundUser, TrackerContact};
 
 use crate::session::context::{Answer, Asker, Core, Effect, Part, Whereabouts};
+use crate::session::people::People;
 
 /// Additional time after the suspicion time until the user is informed.
 const GRACE: Duration = Duration::from_millis(250);
@@ -174,7 +175,7 @@ impl Reachability {
             Ok(Reply::Found(found)) => {
                 let its = core.endpoint.certificate(found.contact.incarnation);
                 let user = its.map(|its| core.people.name_of(its.name, its.user));
-                (user.filter(UserName::is_marked), Some(&found.contact))
+                (user.filter(|user| !People::owns_name(*user)), Some(&found.contact))
             }
             _ => (core.namesake_in_reach(name), None),
         };

@@ -52,8 +52,9 @@ fn summary(core: &Core, notice: &Notice) -> Option<String> {
             format!("{} continues {} as its new founder", name(user), place(group))
         }
         Notice::Device(DeviceNotice::Asking(_)) => "A computer asks for your key".to_owned(),
-        Notice::KeyChanged { user } => {
-            format!("Someone with another key is called {}", name(user.unmarked()))
+        Notice::KeyChanged { user, .. } => format!("Is {} someone you know?", name(user)),
+        Notice::Key(KeyNotice::TakenForFounder { group, by, .. }) => {
+            format!("{} takes you for the founder of {}", name(by), place(group))
         }
         Notice::Key(KeyNotice::KeyRetired(user, _) | KeyNotice::KeyConflict(user, _)) => {
             format!("{} has a new key", name(user))

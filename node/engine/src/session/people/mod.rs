@@ -5,40 +5,41 @@
 //! - Each key has a *handle* from its first contact on. The first key under a login name gets that name, and later ones get
 //!   it with a mark, as in `bob~7f3a91c2`. The rest of the session knows people by handles, and the endpoint translates.
 //! - The keys that the user has accepted for each other are one *person*. The handle of its first key leads to its current one.
-//! - A key that has no answer yet is asked about (`questions`), and is a person of its own until then.
+//! - A key that has no answer yet is a person of its own. `strangers` and `questions` ask about it, and `answers` has the replies.
 
+#![allow(clippy::disallowed_methods, reason = "handles are made here")]
+
+mod answers;
+mod keys;
 mod profiles;
 mod questions;
 mod retirements;
 mod screen_names;
+mod strangers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use decury::base::id::UserName;
 use decury::base::recent::Recent;
 use decury::endpoint::Handles;
-use decury::identity::{KeyChange, UserKey};
+use decury::identity::UserKey;
 use decury_model::people::person::{KnownUser, PersonFact};
 use decury_model::people::retirement::Retirement;
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
-use decury_model::{JournalRecord, KeyNotice, PeopleNotice, SessionEvent};
-use thiserror::Error;
+use decury_model::{JournalRecord, KeyNotice, Login, PeopleNotice, SessionEvent};
 
+pub(crate) use answers::Reply;
+pub(crate) use keys::BadStatement;
 use profiles::Profiles;
 use questions::Questions;
-pub(crate) use questions::Reply;
 use retirements::Retirements;
 
 /// The number of keys under one login name that contact alone makes known.
 const NAMESAKES_MAX: usize = 32;
-/// The number of statements for one key. The second one already shows the conflict.
-const CLAIMS_MAX: usize = 2;
 /// The number of statements under one name. Beyond that, only a key that the user relies on can be retired.
 const STATEMENTS_MAX: usize = 16;
 /// The number of retirements under all names. Beyond that, only the key of a member or of a verified user can be retired.
 const RETIREMENTS_MAX: usize = 512;
-/// How far the time in a statement may be ahead of all that this node knows, in microseconds: an hour.
-const AHEAD_MAX: u64 = 3_600 * 1_000_000;
 
 /// All that this node knows about people.
 #[derive(Clone, Debug)]
@@ -47,8 +48,16 @@ pub(crate) struct People {
     name: UserName,
     me: UserKey,
     /// The keys that have been in contact, by login name.
-    known: BTreeMap<(UserName, UserKey), KnownUser>,
-    pub(crate) keys: Retirements,
+    known: BTreeMap<(Login, UserKey), KnownUser>,
+    /// The keys that have come beside the others of their name.
+    namesakes: BTreeSet<UserKey>,
+    keys: Retirements,
+    /// The genuine statements for which there was no room, by their new keys. The user may yet accept one.
+    surplus: Recent<UserKey, Retirement>,
+    /// What admins say about known keys. The charters have it, so it is not stored here.
+    replaced: BTreeMap<UserKey, strangers::Replacement>,
+    /// Strangers of one name who have come into reach together. One of them has the plain handle while any is there.
+    lent: BTreeMap<Login, BTreeSet<UserKey>>,
     profiles: Profiles,
     handles: Handles,
     questions: Questions,
@@ -72,19 +81,6 @@ pub(crate) enum Output {
     Renamed(UserName, UserName),
 }
 
-/// The reason why a statement changes nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub(crate) enum BadStatement {
-    #[error("it has come before")]
-    Repeated,
-    #[error("neither of its keys is known under its name")]
-    Stranger,
-    #[error("there are too many for its key or its name")]
-    TooMany,
-    #[error("its signatures are not genuine")]
-    Forged,
-}
-
 impl People {
     /// Restores the facts of a former run.
     pub(crate) fn new(name: UserName, me: UserKey, stored: impl IntoIterator<Item = PersonFact>) -> People {
@@ -92,7 +88,11 @@ impl People {
             name,
             me,
             known: BTreeMap::new(),
+            namesakes: BTreeSet::new(),
             keys: Retirements::default(),
+            surplus: Recent::new(NAMESAKES_MAX),
+            replaced: BTreeMap::new(),
+            lent: BTreeMap::new(),
             profiles: Profiles::default(),
             handles: Handles::default(),
             questions: Questions::default(),
@@ -101,7 +101,15 @@ impl People {
             outputs: VecDeque::new(),
         };
         people.give(name, Some(me));
-        stored.into_iter().for_each(|fact| people.learn(fact));
+        for mut fact in stored {
+            // The computer that has said so may be the reason why the user has a new key.
+            if let PersonFact::Known(known) = &mut fact
+                && known.verified_under.is_some_and(|own| own != me)
+            {
+                (known.is_verified, known.verified_under) = (false, None);
+            }
+            people.learn(fact);
+        }
         people.outputs.retain(|output| matches!(output, Output::Handle(..)));
         // A crash may have come between a retirement and its consequences.
         let unhandled = people.keys.iter().filter(|retirement| !retirement.is_handled);
@@ -123,7 +131,7 @@ impl People {
             // This computer may have met the user's key before it got it.
             PersonFact::Known(new) if new.key == self.me => return,
             PersonFact::Known(new) => {
-                let place = (new.user.unmarked(), new.key);
+                let place = (Login::from(new.user), new.key);
                 let before = self.known.get(&place).copied();
                 let known = before.map_or(new, |before| before.merged(new));
                 if before == Some(known) {
@@ -141,12 +149,19 @@ impl People {
                 retirement.name
             }
             PersonFact::Profile(person) => return self.merge_profile(person),
+            PersonFact::Namesake(key) => {
+                if self.namesakes.len() < KNOWN_USERS_MAX && self.namesakes.insert(key) {
+                    self.outputs.push_back(Output::Record(JournalRecord::Namesake(key)));
+                }
+                let Some(&(name, _)) = self.known.keys().find(|known| known.1 == key) else { return };
+                name
+            }
         };
         self.arrange(name);
     }
 
     /// Works out to which keys the handles of a login name lead.
-    fn arrange(&mut self, name: UserName) {
+    fn arrange(&mut self, name: Login) {
         let persons = self.persons(name);
         let before = Vec::from_iter(persons.iter().map(|(_, key)| self.given(name, *key)));
         // A later key keeps its own handle too, so that no other one gets it.
@@ -160,6 +175,24 @@ impl People {
         }
         self.questions.note_change(name);
         self.profiles.is_stale = true;
+        if cfg!(debug_assertions) {
+            self.assert_invariants(name);
+        }
+    }
+
+    fn assert_invariants(&self, name: Login) {
+        assert_eq!(self.key(self.name), Some(self.me), "another key has the user's handle");
+        let persons = self.persons(name);
+        for &(handle, key) in &persons {
+            assert_eq!(self.key(handle), Some(key), "{handle} does not lead to its person's current key");
+        }
+        for known in self.bearers(name) {
+            assert!(name.is_of(known.user) && known.key != self.me);
+            assert!(known.is_verified || known.verified_under.is_none());
+            let current = self.keys.current(known.key);
+            let owners = persons.iter().filter(|(_, key)| *key == current).count();
+            assert_eq!(owners, usize::from(current != self.me), "{} is not one person", known.user);
+        }
     }
 
     fn give(&mut self, handle: UserName, key: Option<UserKey>) {
@@ -168,17 +201,17 @@ impl People {
     }
 
     /// Returns the handle of a key, if it has been given one.
-    fn given(&self, name: UserName, key: UserKey) -> Option<UserName> {
+    fn given(&self, name: Login, key: UserKey) -> Option<UserName> {
         Some(self.name_of(name, key)).filter(|handle| self.key(*handle) == Some(key))
     }
 
     /// Returns the known keys under a login name.
-    fn bearers(&self, name: UserName) -> impl Iterator<Item = &KnownUser> {
+    fn bearers(&self, name: Login) -> impl Iterator<Item = &KnownUser> {
         self.known.range((name, UserKey([0; 32]))..=(name, UserKey([u8::MAX; 32]))).map(|(_, known)| known)
     }
 
     /// Returns the persons under a login name, each with its handle and its current key.
-    fn persons(&self, name: UserName) -> Vec<(UserName, UserKey)> {
+    fn persons(&self, name: Login) -> Vec<(UserName, UserKey)> {
         let mut bearers = Vec::from_iter(self.bearers(name));
         bearers.sort_by_cached_key(|it| (it.user.is_marked(), self.keys.ancestors(it.key).len(), it.user));
         let mut taken = BTreeSet::new();
@@ -187,8 +220,43 @@ impl People {
     }
 
     /// Returns what this node calls the user with this login name and this key.
-    pub(crate) fn name_of(&self, name: UserName, key: UserKey) -> UserName {
-        self.handles.of(name.unmarked(), key)
+    pub(crate) fn name_of(&self, name: impl Into<Login>, key: UserKey) -> UserName {
+        self.handles.of(name.into().first_handle(), key)
+    }
+
+    /// Returns the person who has this key, or has had it.
+    pub(crate) fn person_of(&self, name: Login, key: UserKey) -> UserName {
+        match (self.given(name, self.keys.current(key)), &self.persons(name)[..]) {
+            (Some(person), _) | (None, &[(person, _)]) => person,
+            (None, _) => self.heir_of(name, key).unwrap_or(self.name_of(name, key)),
+        }
+    }
+
+    /// Returns the person with a login name, unless that could mean several.
+    pub(crate) fn only_person(&self, name: Login) -> Option<UserName> {
+        (self.persons(name).len() + usize::from(name.is_of(self.name)) <= 1).then_some(name.first_handle())
+    }
+
+    /// Whether another known key has this user's login name.
+    fn is_ambiguous(&self, user: UserName) -> bool {
+        user.is_marked() || self.bearers(user.into()).nth(1).is_some()
+    }
+
+    /// Whether a user has had the login name first. Trackers and release 0.4.0 know only one user of each name.
+    pub(crate) fn owns_name(user: UserName) -> bool {
+        !user.is_marked()
+    }
+
+    /// Whether a key has been in contact.
+    pub(crate) fn is_known(&self, name: impl Into<Login>, key: UserKey) -> bool {
+        self.known.contains_key(&(name.into(), key))
+    }
+
+    /// Whether a key is the user's, has been, or claims the place of such a one.
+    pub(crate) fn is_own(&self, key: UserKey) -> bool {
+        let mut own = self.keys.ancestors(self.me);
+        own.insert(self.me);
+        own.contains(&key) || !own.is_disjoint(&self.keys.ancestors(key))
     }
 
     /// Returns the key to which a handle leads.
@@ -211,7 +279,7 @@ impl People {
 
     /// Whether both users have compared a code.
     pub(crate) fn is_verified(&self, user: UserName) -> bool {
-        let known = self.key(user).and_then(|key| self.known.get(&(user.unmarked(), key)));
+        let known = self.key(user).and_then(|key| self.known.get(&(user.into(), key)));
         known.is_some_and(|known| known.is_verified)
     }
 
@@ -227,27 +295,35 @@ impl People {
 
     /// Notes that a user has accepted another key in the place of this user's. That concerns only the two of them.
     pub(crate) fn note_refusal(&mut self, user: UserName, key: UserKey) {
-        if self.known.contains_key(&(user.unmarked(), key)) && self.refusers.insert(key) {
+        if self.is_known(user, key) && self.refusers.insert(key) {
             self.report(KeyNotice::OwnKeyRefused(user));
         }
     }
 
     /// Makes a key known. A connection alone must not do that, or one node could claim any number of names.
-    pub(crate) fn know(&mut self, name: UserName, key: UserKey) {
-        let name = name.unmarked();
-        if key == self.me || self.known.contains_key(&(name, key)) {
+    pub(crate) fn know(&mut self, name: impl Into<Login>, key: UserKey) {
+        let name = name.into();
+        let first = name.first_handle();
+        if key == self.me || self.is_known(name, key) {
             return;
+        }
+        // A lent handle becomes permanent together with the marks that set others apart from it.
+        if let Some(owner) = self.key(first).filter(|owner| *owner != key) {
+            self.know(name, owner);
         }
         if self.known.len() < KNOWN_USERS_MAX && self.bearers(name).count() < NAMESAKES_MAX {
             self.learn(PersonFact::Known(KnownUser::new(self.name_of(name, key), key)));
-        } else if self.key(name).is_none() && !self.refused.contains(&name) {
-            self.refused.insert(name, ());
-            self.report(PeopleNotice::KeysFull(name));
+            if self.lent.get(&name).is_some_and(|together| together.contains(&key)) {
+                self.note_namesake(name, key);
+            }
+        } else if self.key(first).is_none() && !self.refused.contains(&first) {
+            self.refused.insert(first, ());
+            self.report(PeopleNotice::KeysFull(first));
         }
     }
 
     /// Notes a common group or a private message.
-    pub(crate) fn meet(&mut self, name: UserName, key: UserKey) {
+    pub(crate) fn meet(&mut self, name: impl Into<Login> + Copy, key: UserKey) {
         self.know(name, key);
         self.sight(name, key);
     }
@@ -256,71 +332,14 @@ impl People {
         self.outputs.push_back(Output::Event(SessionEvent::Notice { re: None, notice: notice.into() }));
     }
 
-    /// Retires the key that a statement names, by whichever route and from whomever that has come.
-    ///
-    /// `is_member` says that the old key is in a group of the user, and `latest` is a time after all messages so far.
-    pub(crate) fn take_statement(
-        &mut self,
-        statement: KeyChange,
-        is_member: bool,
-        latest: u64,
-    ) -> Result<(), BadStatement> {
-        let KeyChange { name, old, new, at, .. } = statement;
-        let retirement =
-            Retirement { cutoff: at.min(latest.saturating_add(AHEAD_MAX)), ..Retirement::of(statement) };
-        if self.keys.has(&retirement) {
-            return Err(BadStatement::Repeated);
-        }
-        let statements = || self.keys.iter().filter(|it| it.name == name && it.statement.is_some());
-        let is_known = |key| self.known.contains_key(&(name, key)) || self.key(name) == Some(key);
-        let is_named = statements().any(|it| [it.old, it.new].contains(&old));
-        if !(is_member || is_named || is_known(old) || is_known(new)) {
-            return Err(BadStatement::Stranger);
-        }
-        let is_relied_on = self.key(name) == Some(old) || self.is_distinct(name, old);
-        let is_close = is_member || self.known.get(&(name, old)).is_some_and(|known| known.is_verified);
-        if statements().filter(|it| it.old == old).count() >= CLAIMS_MAX
-            || (self.keys.iter().count() >= RETIREMENTS_MAX && !is_close)
-            || (statements().count() >= STATEMENTS_MAX && !is_relied_on)
-        {
-            return Err(BadStatement::TooMany);
-        }
-        if !statement.is_genuine() {
-            return Err(BadStatement::Forged);
-        }
-        self.retire(retirement);
-        Ok(())
-    }
-
-    /// Adds a retirement. The name must not fall to whoever shows a key first, and the user must be able to name the new key.
-    fn retire(&mut self, retirement: Retirement) {
-        let Retirement { name, old, new, .. } = retirement;
-        if self.key(name).is_none() {
-            self.know(name, old);
-        }
-        self.learn(PersonFact::Known(KnownUser::new(self.name_of(name, new), new)));
-        self.learn(retirement.into());
-    }
-
-    /// Retires a key that the user had before starting afresh, on a friend's word. It must not be known under another name.
-    pub(crate) fn retire_own(&mut self, old: UserKey, latest: u64) {
-        let (name, new) = (self.name, self.me);
-        if old != new && self.known.keys().all(|known| known.1 != old || known.0 == name) {
-            self.retire(Retirement { name, old, new, cutoff: latest, statement: None, is_handled: false });
-        }
-    }
-
-    /// Notes that the session has drawn the consequences of a retirement.
-    pub(crate) fn set_handled(&mut self, retirement: Retirement) {
-        self.learn(Retirement { is_handled: true, ..retirement }.into());
-    }
-
     /// Returns all facts, for another computer of the user. In this order, a new one gives the same handles and asks nothing.
     pub(crate) fn facts(&self) -> Vec<PersonFact> {
         let known = |is_marked| self.known.values().filter(move |known| known.user.is_marked() == is_marked);
         let known = |is_marked| known(is_marked).copied().map(PersonFact::Known);
         let retired = self.keys.iter().copied().map(PersonFact::from);
-        known(false)
+        let namesakes = self.namesakes.iter().copied().map(PersonFact::Namesake);
+        namesakes
+            .chain(known(false))
             .chain(known(true))
             .chain(retired)
             .chain(self.profiles().cloned().map(PersonFact::Profile))
@@ -332,8 +351,9 @@ impl People {
         match fact {
             PersonFact::Known(known) => {
                 self.know(known.user, known.key);
-                if self.known.contains_key(&(known.user, known.key)) {
-                    self.learn(PersonFact::Known(known));
+                if self.is_known(known.user, known.key) {
+                    let verified_under = known.is_verified.then_some(self.me);
+                    self.learn(PersonFact::Known(KnownUser { verified_under, ..known }));
                 }
             }
             PersonFact::Retired(retirement) if self.may_adopt(&retirement) => {
@@ -346,6 +366,7 @@ impl People {
             }
             PersonFact::Retired(_) => log::info!("ignored a retirement from another computer"),
             PersonFact::Profile(person) => self.adopt_profile(person),
+            PersonFact::Namesake(_) => self.learn(fact),
         }
     }
 
@@ -353,17 +374,20 @@ impl People {
     fn may_adopt(&self, retirement: &Retirement) -> bool {
         let Retirement { name, old, new, statement, .. } = *retirement;
         let is_genuine = match statement {
-            Some(signed) => (signed.name, signed.old, signed.new) == (name, old, new) && signed.is_genuine(),
-            None => name != self.name && old != new && ![old, new].contains(&self.me),
+            Some(signed) => {
+                (signed.name.into(), signed.old, signed.new) == (name, old, new) && signed.is_genuine()
+            }
+            None => old != new && !self.is_own(old) && !self.is_own(new),
         };
         self.keys.has(retirement) || (is_genuine && self.keys.iter().count() < 2 * RETIREMENTS_MAX)
     }
 
     /// Returns the handle under which a retired key's earlier group messages stand, if they stay with its person.
-    pub(crate) fn heir_of(&self, name: UserName, retired: UserKey) -> Option<UserName> {
-        let name = name.unmarked();
-        if self.key(name).is_some_and(|key| self.keys.successors(retired).contains(&key)) {
-            return Some(name);
+    pub(crate) fn heir_of(&self, name: impl Into<Login>, retired: UserKey) -> Option<UserName> {
+        let name = name.into();
+        let first = name.first_handle();
+        if self.key(first).is_some_and(|key| self.keys.successors(retired).contains(&key)) {
+            return Some(first);
         }
         let current = self.keys.current(retired);
         (current != retired).then(|| self.name_of(name, current))

@@ -6,7 +6,7 @@ use decury::base::id::UserName;
 use decury::identity::UserKey;
 use decury_model::people::visit::HostTag;
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
-use decury_model::{DisplayName, JournalRecord, Names, Person, SessionEvent, looks};
+use decury_model::{DisplayName, JournalRecord, Login, Names, Person, SessionEvent, looks};
 
 use super::{Output, People};
 
@@ -74,8 +74,8 @@ impl People {
     }
 
     /// Changes a profile, and stores it unless only its date has changed.
-    pub(crate) fn edit(&mut self, name: UserName, key: UserKey, change: impl FnOnce(&mut Person)) {
-        let before = self.get(key).cloned().unwrap_or_else(|| Person::new(name.unmarked(), key));
+    pub(crate) fn edit(&mut self, name: impl Into<Login>, key: UserKey, change: impl FnOnce(&mut Person)) {
+        let before = self.get(key).cloned().unwrap_or_else(|| Person::new(name, key));
         let mut person = before.clone();
         change(&mut person);
         let is_news = person != Person { named_at: person.named_at, ..before };

@@ -9,7 +9,7 @@ use super::STATEMENTS_MAX;
 
 /// The statements and the user's decisions, in the order in which this node has heard of them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Retirements {
+pub(super) struct Retirements {
     all: Vec<Retirement>,
     retired: BTreeSet<UserKey>,
 }
@@ -30,12 +30,8 @@ fn reached(start: UserKey, steps: impl Iterator<Item = (UserKey, UserKey)> + Clo
 }
 
 impl Retirements {
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Retirement> + Clone {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Retirement> + Clone {
         self.all.iter()
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.all.is_empty()
     }
 
     pub(super) fn has(&self, retirement: &Retirement) -> bool {
@@ -55,36 +51,36 @@ impl Retirements {
         (*known != before).then_some(*known)
     }
 
-    pub(crate) fn is_retired(&self, key: UserKey) -> bool {
+    pub(super) fn is_retired(&self, key: UserKey) -> bool {
         self.retired.contains(&key)
     }
 
-    pub(crate) fn retired(&self) -> &BTreeSet<UserKey> {
+    pub(super) fn retired(&self) -> &BTreeSet<UserKey> {
         &self.retired
     }
 
     /// Returns a statement that retires this key.
-    pub(crate) fn statement_about(&self, key: UserKey) -> Option<KeyChange> {
+    pub(super) fn statement_about(&self, key: UserKey) -> Option<KeyChange> {
         self.iter().filter(|retirement| retirement.old == key).find_map(|retirement| retirement.statement)
     }
 
     /// Whether a key claims the place of another, or has it.
-    pub(crate) fn is_successor(&self, key: UserKey) -> bool {
+    pub(super) fn is_successor(&self, key: UserKey) -> bool {
         self.iter().any(|retirement| retirement.new == key)
     }
 
     /// Whether the user has accepted a key in the place of another, and it is not retired itself.
-    pub(crate) fn is_accepted(&self, key: UserKey) -> bool {
+    pub(super) fn is_accepted(&self, key: UserKey) -> bool {
         !self.is_retired(key) && self.acceptances().any(|acceptance| acceptance.new == key)
     }
 
     /// Whether the user has accepted a key in the place of this very one. A statement alone can link any stolen key to it.
-    pub(crate) fn has_replaced(&self, new: UserKey, old: UserKey) -> bool {
+    pub(super) fn has_replaced(&self, new: UserKey, old: UserKey) -> bool {
         new != old && self.is_accepted(new) && self.of_person(new).contains(&old)
     }
 
     /// Whether a key is retired for all who hear of it, and not only by the user's word.
-    pub(crate) fn has_statement(&self, key: UserKey) -> bool {
+    pub(super) fn has_statement(&self, key: UserKey) -> bool {
         self.statement_about(key).is_some()
     }
 
@@ -93,12 +89,12 @@ impl Retirements {
     }
 
     /// Returns the keys that have claimed this one's place, also by way of others.
-    pub(crate) fn descendants(&self, key: UserKey) -> BTreeSet<UserKey> {
+    pub(super) fn descendants(&self, key: UserKey) -> BTreeSet<UserKey> {
         reached(key, self.iter().map(|it| (it.old, it.new)))
     }
 
     /// Returns those of them that are not retired themselves.
-    pub(crate) fn successors(&self, key: UserKey) -> BTreeSet<UserKey> {
+    pub(super) fn successors(&self, key: UserKey) -> BTreeSet<UserKey> {
         &self.descendants(key) - &self.retired
     }
 
@@ -124,7 +120,7 @@ impl Retirements {
     /// Returns the time up to which the messages of a retired key count.
     ///
     /// A thief can put a key of its own before the stolen one, so a key that is no person's outlasts none that has followed it.
-    pub(crate) fn cutoff(&self, key: UserKey) -> Option<u64> {
+    pub(super) fn cutoff(&self, key: UserKey) -> Option<u64> {
         let own = self.own_cutoff(key)?;
         if self.of_person(key).len() > 1 {
             return Some(own);
@@ -136,7 +132,8 @@ impl Retirements {
     fn own_cutoff(&self, key: UserKey) -> Option<u64> {
         let all = self.iter().filter(|retirement| retirement.old == key);
         let owners = all.clone().filter(|it| it.statement.is_some() && self.leads_to_accepted(it.new, key));
-        owners.map(|it| it.cutoff).min().or_else(|| all.map(|it| it.cutoff).min())
+        let dates = owners.filter_map(|it| Some(it.cutoff.min(it.statement?.at)));
+        dates.min().or_else(|| all.map(|it| it.cutoff).min())
     }
 
     /// Whether a key is accepted, or is followed by one that is, without a way back to `former`.
@@ -146,7 +143,7 @@ impl Retirements {
     }
 
     /// Returns the statements that lead to this key, the oldest first.
-    pub(crate) fn leading_to(&self, key: UserKey) -> Vec<KeyChange> {
+    pub(super) fn leading_to(&self, key: UserKey) -> Vec<KeyChange> {
         let mut statements: Vec<KeyChange> = Vec::new();
         while statements.len() < STATEMENTS_MAX
             && let new = statements.last().map_or(key, |last| last.old)

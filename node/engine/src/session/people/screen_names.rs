@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::UserName;
+use decury::identity::UserKey;
 use decury_model::people::screen_names::{is_hashed_login, is_word};
 use decury_model::{DisplayName, ScreenNames, looks};
 
@@ -29,7 +30,8 @@ impl People {
         for (&(name, key), known) in &self.known {
             let person = self.name_of(name, self.keys.current(key));
             // Earlier releases have stored no marked names.
-            let handle = if known.user.is_marked() { known.user } else { name.marked(key.mark()) };
+            let handle =
+                if known.user.is_marked() { known.user } else { name.first_handle().marked(key.mark()) };
             let was_used = known.user.is_marked() || known.is_verified || self.keys.is_retired(key);
             if was_used && handle != person && self.key(handle).is_none_or(|owner| owner == key) {
                 former.insert(handle, person);
@@ -45,9 +47,16 @@ impl People {
 
     /// Returns the names of all known people, and of `others`, each with what its card says, if that is at hand.
     pub(crate) fn screen_names(&self, mut others: BTreeMap<UserName, Option<String>>) -> ScreenNames {
-        let (former, retired) = (self.former_names(), self.retired_names());
-        let is_person =
-            |user: &UserName| !former.contains_key(user) && (!user.is_marked() || !retired.contains(user));
+        let (mut owners, retired) = (self.former_names(), self.retired_names());
+        // A retired key that has only claimed a place stands under the person whose place that was.
+        for it in self.keys.iter().filter(|it| it.old != self.me) {
+            let user = self.name_of(it.name, it.old);
+            if user.is_marked()
+                && let Some(owner) = self.claimed_or_heir(user, it.old)
+            {
+                owners.entry(user).or_insert(owner);
+            }
+        }
         let mut known: BTreeMap<_, _> =
             self.profiles().map(|it| (self.name_of(it.name, it.key), it.key)).collect();
         known.extend(self.iter().chain([(self.name, self.me)]));
@@ -74,7 +83,8 @@ impl People {
                 None if goes_by_login => user.unmarked().to_string(),
                 None => self.guessed_name(user),
             };
-            let is_in_question = || self.is_asked_about(user) || self.is_unaccepted(user, key);
+            let is_in_question =
+                || !self.is_known(user, key) || self.is_doubtful(user) || self.is_unaccepted(user, key);
             let is_newcomer = user.is_marked() && (!is_renamed || is_in_question());
             bearers.push(Bearer { user, name, is_newcomer, has_own_login: is_renamed && is_word(user) });
         }
@@ -82,24 +92,44 @@ impl People {
             let name = name.unwrap_or_else(|| self.guessed_name(user));
             bearers.push(Bearer { user, name, is_newcomer: true, has_own_login: false });
         }
-        bearers.retain(|bearer| is_person(&bearer.user));
+        bearers.retain(|bearer| !owners.contains_key(&bearer.user));
 
         let mut names = ScreenNames::default();
         for (user, name) in told_apart(&bearers) {
             names.set_name(user, name);
         }
-        for &user in former.keys().chain(&retired).filter(|user| !is_person(user)) {
-            let person = former.get(&user).copied().unwrap_or(user.unmarked());
+        for (user, person) in owners {
             let age = if retired.contains(&user) { "old" } else { "new" };
             names.set_name(user, format!("{} ({age} key)", names.of(person)));
         }
         names
     }
 
-    /// Returns a name for a user whose own is unknown. A namesake goes by that of the known person.
+    /// Returns the person with whom statements link a key that is no person's.
+    fn claimed_or_heir(&self, user: UserName, key: UserKey) -> Option<UserName> {
+        if self.is_own(key) {
+            return Some(self.name);
+        }
+        if self.is_known(user, key) && !self.is_unaccepted(user, key) {
+            return None;
+        }
+        let linked = &self.keys.ancestors(key) | &self.keys.descendants(key);
+        let mut persons = self.persons(user.into());
+        persons.retain(|&(person, its)| {
+            !self.is_unaccepted(person, its) && !self.keys.of_person(its).is_disjoint(&linked)
+        });
+        persons.first().map(|(person, _)| *person)
+    }
+
+    /// Returns a name for a user whose own is unknown: that of an earlier key, or the one behind the login name.
     fn guessed_name(&self, user: UserName) -> String {
-        match self.names().shown().get(&user.unmarked()) {
-            Some(name) => name.chosen().to_string(),
+        let chosen = |key| self.get(key).filter(|it| !it.is_blocked)?.display_name.clone();
+        let earlier = self.key(user).into_iter().flat_map(|key| self.keys.ancestors(key)).filter_map(chosen);
+        // The rest of a namesake's name is not this user's.
+        let origin =
+            self.key(user.unmarked()).and_then(chosen).filter(|name| name.login() == Some(user.unmarked()));
+        match earlier.chain(origin).next() {
+            Some(name) => name.to_string(),
             None if is_hashed_login(user) => ScreenNames::UNNAMED.to_owned(),
             None => user.unmarked().to_string(),
         }

@@ -1,7 +1,7 @@
 //! Tests of the facts about people, without a session.
 
 use decury::base::rng::Rng;
-use decury::identity::UserSecret;
+use decury::identity::{KeyChange, UserSecret};
 use decury_model::{Notice, Person};
 
 use super::*;
@@ -34,11 +34,11 @@ fn statement(old: u8, new: u8, at: u64) -> KeyChange {
 }
 
 fn take(people: &mut People, statement: KeyChange) -> Result<(), BadStatement> {
-    people.take_statement(statement, false, NOW)
+    people.take_statement(statement, None, NOW)
 }
 
 fn trust(people: &mut People, number: u8) {
-    people.answer(people.name_of(bob(), key(number)), Reply::Trust(None), NOW).unwrap();
+    people.answer(people.name_of(bob(), key(number)), Reply::Trust(None), None, NOW).unwrap();
 }
 
 fn notices(people: &mut People) -> Vec<Notice> {
@@ -76,7 +76,13 @@ fn draw_facts(rng: &mut Rng, keys: &[UserKey], signed: KeyChange) -> Vec<PersonF
         let user = if place == 0 { bob() } else { bob().marked(key.mark()) };
         for _ in 0..=rng.below(2) {
             let (is_verified, is_distinct) = (rng.chance(1, 4), rng.chance(1, 6));
-            facts.push(PersonFact::Known(KnownUser { user, key, is_verified, is_distinct }));
+            facts.push(PersonFact::Known(KnownUser {
+                user,
+                key,
+                is_verified,
+                is_distinct,
+                verified_under: None,
+            }));
             let display_name = format!("Bob {}", rng.below(3)).parse().ok();
             let said = Person {
                 display_name,
@@ -95,7 +101,7 @@ fn draw_facts(rng: &mut Rng, keys: &[UserKey], signed: KeyChange) -> Vec<PersonF
         let [old, new] = [0; 2].map(|_| keys[rng.below(keys.len() as u64) as usize]);
         let statement = Some(signed).filter(|_| rng.chance(1, 2));
         facts.extend((old != new).then_some(PersonFact::from(Retirement {
-            name: bob(),
+            name: bob().into(),
             old,
             new,
             cutoff: rng.below(5),
@@ -134,8 +140,9 @@ fn computers_that_have_met_two_namesakes_in_turn_keep_their_handles_and_ask_once
     desktop.meet(bob(), key(2));
     laptop.meet(bob(), key(2));
     laptop.meet(bob(), key(1));
+    laptop.ask_about_strangers(|_| true);
     assert_eq!(notices(&mut laptop).len(), 1);
-    desktop.answer(desktop.name_of(bob(), key(2)), Reply::Other(None), NOW).unwrap();
+    desktop.answer(desktop.name_of(bob(), key(2)), Reply::Other(None), None, NOW).unwrap();
     for fact in desktop.facts() {
         laptop.adopt(postcard::from_bytes(&postcard::to_stdvec(&fact).unwrap()).unwrap());
     }
@@ -167,10 +174,12 @@ fn a_thiefs_statements_neither_crowd_out_the_owner_nor_move_the_cutoff() {
     for thiefs in [statement(1, 8, 0), statement(1, 9, NOW)] {
         take(&mut people, thiefs).unwrap();
     }
-    assert_eq!(take(&mut people, statement(1, 2, 500)), Err(BadStatement::TooMany));
     people.sight(bob(), key(2));
-    assert!(people.is_asked_about(people.name_of(bob(), key(2))));
+    assert_eq!(take(&mut people, statement(1, 2, 500)), Err(BadStatement::TooMany));
+    people.ask_about_strangers(|_| false);
+    assert!(notices(&mut people).iter().any(|notice| notice.kind() == "key_changed"));
     trust(&mut people, 2);
+    assert_eq!(people.cutoff(key(1)), Some(500));
     assert_eq!(people.key(bob()), Some(key(2)));
     assert!(
         [8, 9]
@@ -222,8 +231,8 @@ fn a_code_names_the_whole_key_although_a_thief_has_the_owners_mark() {
     let owners = people.name_of(bob(), key(2));
     assert_ne!(owners, people.name_of(bob(), thiefs));
     assert!(choices.iter().any(|choice| choice.command == format!("!trust {owners} {code}")), "{choices:?}");
-    assert!(people.answer(bob().marked(key(2).mark()), Reply::Trust(Some(&code)), NOW).is_err());
-    people.answer(bob(), Reply::Trust(Some(&code)), NOW).unwrap();
+    assert!(people.answer(bob().marked(key(2).mark()), Reply::Trust(Some(&code)), None, NOW).is_err());
+    people.answer(bob(), Reply::Trust(Some(&code)), None, NOW).unwrap();
     assert_eq!(people.key(bob()), Some(key(2)));
 }
 
@@ -232,10 +241,10 @@ fn the_new_key_of_a_second_bob_continues_his_conversation_however_often_it_is_ac
     let mut people = ann();
     people.meet(bob(), key(2));
     let second = people.name_of(bob(), key(2));
-    people.answer(second, Reply::Other(None), NOW).unwrap();
+    people.answer(second, Reply::Other(None), None, NOW).unwrap();
     take(&mut people, statement(2, 3, NOW)).unwrap();
     for _ in 0..2 {
-        people.answer(second, Reply::Trust(None), NOW).unwrap();
+        people.answer(second, Reply::Trust(None), None, NOW).unwrap();
         assert_eq!([bob(), second].map(|user| people.key(user)), [Some(key(1)), Some(key(3))]);
     }
 }
@@ -244,7 +253,7 @@ fn the_new_key_of_a_second_bob_continues_his_conversation_however_often_it_is_ac
 fn another_computer_cannot_retire_this_ones_key_or_forge_a_statement() {
     let mut people = ann();
     let decision = Retirement {
-        name: people.name,
+        name: people.name.into(),
         old: key(0),
         new: key(9),
         cutoff: 0,
@@ -253,12 +262,12 @@ fn another_computer_cannot_retire_this_ones_key_or_forge_a_statement() {
     };
     for retirement in [
         decision,
-        Retirement { name: bob(), ..decision },
+        Retirement { name: bob().into(), ..decision },
         Retirement { old: key(0), ..Retirement::of(statement(1, 2, 0)) },
     ] {
         people.adopt(PersonFact::from(retirement));
     }
-    assert!(people.keys.is_empty());
+    assert!(people.retired().is_empty());
 }
 
 #[test]
@@ -272,4 +281,15 @@ fn a_flood_of_namesakes_fills_no_table() {
     assert_eq!(people.known.len(), NAMESAKES_MAX);
     assert_eq!([0, 99].map(|mark| people.key(bob().marked(mark)).is_some()), [true, false]);
     assert_eq!(people.key(bob()), Some(key(1)));
+}
+
+#[test]
+fn a_statement_voids_nothing_from_before_the_last_meeting_unless_its_key_is_accepted() {
+    let mut people = ann();
+    for (new, at) in [(9, 0), (2, 500)] {
+        people.take_statement(statement(1, new, at), Some(700), NOW).unwrap();
+    }
+    assert_eq!(people.cutoff(key(1)), Some(700));
+    trust(&mut people, 2);
+    assert_eq!(people.cutoff(key(1)), Some(500));
 }

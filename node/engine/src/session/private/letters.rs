@@ -35,7 +35,7 @@ impl PrivateMessages {
             let waits = Notice::from(AccountNotice::MessageWaits { user: to });
             core.notice(
                 None,
-                if core.people.has_retired_key(to) { KeyNotice::TrustNeeded(to).into() } else { waits },
+                if core.people.awaits_trust(to) { KeyNotice::TrustNeeded(to).into() } else { waits },
             );
         }
         self.queues.pause(core.now, to);
@@ -59,12 +59,12 @@ impl PrivateMessages {
 
     /// Gives the tracker the messages to a user who is away, one after the other.
     pub(crate) fn write_letters(&mut self, core: &mut Core, outbox: &mut Outbox, to: UserName, key: UserKey) {
-        if core.people.has_retired_key(to) {
+        if core.people.awaits_trust(to) {
             return self.hold(core, to);
         }
         core.update_people(|people| people.meet(to, key));
         if core.people.key(to).is_some_and(|known| known != key) {
-            if core.is_attended || !core.people.is_asked_about(core.people.name_of(to, key)) {
+            if core.is_attended || !core.people.is_doubtful(core.people.name_of(to, key)) {
                 return self.hold(core, to);
             }
             let text = sentence!(

@@ -52,6 +52,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::session::context::{Core, Effect, Part, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
+use crate::session::people::People;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 
 /// Time after which the endpoint is tried again if it had no room and has not reported any since.
@@ -172,11 +173,11 @@ impl PrivateMessages {
 
     /// Sends the queued messages if the user can be reached, and has the user located otherwise.
     fn look_for(&mut self, core: &mut Core, to: UserName) {
-        if core.people.has_retired_key(to) {
+        if core.people.awaits_trust(to) {
             self.hold(core, to);
         } else if let Some(node) = core.endpoint.find(to) {
             self.send(core, &node);
-        } else if core.config.trackers.is_empty() || to.is_marked() {
+        } else if core.config.trackers.is_empty() || !People::owns_name(to) {
             // Trackers know names without marks only.
             self.await_receiver(core, to);
         } else if self.queues.must_yield(to) {
@@ -197,7 +198,8 @@ impl PrivateMessages {
         if let Some(until) = sought.filter(|&until| until > core.now) {
             self.queues.set_stage(to, QueueStage::Seeking { until });
         } else if let Some(other) = core.namesake_in_reach(to) {
-            self.refuse_unsent(core, to, other_key(to, other));
+            let refusal = other_key(core, to, other);
+            self.refuse_unsent(core, to, refusal);
         } else if core.people.key(to).is_some() {
             self.hold(core, to);
         } else {
@@ -263,7 +265,7 @@ impl PrivateMessages {
             return;
         }
         let refusal = match whereabouts {
-            _ if core.people.has_retired_key(to) => return self.hold(core, to),
+            _ if core.people.awaits_trust(to) => return self.hold(core, to),
             Whereabouts::InReach(node) => return self.send(core, &node),
             Whereabouts::Away(key) | Whereabouts::OutOfReach(Some(key), Silent | CutOff(_)) => {
                 return self.write_letters(core, outbox, to, key);
@@ -276,10 +278,10 @@ impl PrivateMessages {
             Whereabouts::Unknown(QuestionFailure::Unavailable) if core.keeps_unsent() => {
                 return self.hold(core, to);
             }
-            Whereabouts::Namesake(other) if core.is_attended || !core.people.is_asked_about(other) => {
+            Whereabouts::Namesake(other) if core.is_attended || !core.people.is_doubtful(other) => {
                 return self.hold(core, to);
             }
-            Whereabouts::Namesake(other) => other_key(to, other),
+            Whereabouts::Namesake(other) => other_key(core, to, other),
             Whereabouts::OutOfReach(_, Unreachable(obstacle) | CutOff(obstacle)) => {
                 (ErrorCode::Unreachable, sentence!("cannot reach {to}; message not sent: {obstacle}"))
             }
@@ -464,7 +466,11 @@ fn may_show_card(core: &Core, node: Incarnation) -> bool {
         && core.endpoint.shared_capabilities(node).is_none_or(|shared| shared.has(CARDS))
 }
 
-fn other_key(to: UserName, other: UserName) -> Refusal {
+/// Refuses a script's message, and asks about the key that is the reason.
+fn other_key(core: &mut Core, to: UserName, other: UserName) -> Refusal {
+    if let Some(key) = core.people.key(other) {
+        core.meet(other, key);
+    }
     let text = Sentence::advising(
         sentence!("{other} has a different key from the {to} you know; message not sent"),
         sentence!("Write to {other:#} if you mean that user, or compare codes with !verify {other:#}"),

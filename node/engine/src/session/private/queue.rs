@@ -14,6 +14,7 @@ use decury::base::id::{MemberId, MessageId, UserName};
 use decury::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::Login;
 use decury_model::records::journal_record;
 use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
 
@@ -158,12 +159,12 @@ impl PrivateQueues {
 
     /// Returns the id of the next message. `sender` provides a unique sender.
     pub(super) fn next_id(&mut self, to: UserName, sender: impl FnOnce() -> MemberId) -> MessageId {
-        // A user with a marked name may later get the messages that wait for the plain name. After a higher number of
-        // the same sender, they would count as duplicates.
-        let plain = self.queues.get(&to.unmarked()).filter(|_| to.is_marked());
-        if plain
-            .and_then(|queue| queue.messages.back())
-            .is_some_and(|last| Some(last.id.sender) == self.sender)
+        // A user may later get the messages that wait for a namesake. After a higher number of the same sender, they would
+        // count as duplicates.
+        let namesakes = self.queues.iter().filter(|(user, _)| **user != to && Login::from(to).is_of(**user));
+        if namesakes
+            .filter_map(|(_, queue)| queue.messages.back())
+            .any(|last| Some(last.id.sender) == self.sender)
         {
             self.sender = None;
         }

@@ -101,7 +101,11 @@ impl Holdings {
                     is_echo: false,
                     ranges: ranges.into_iter().rev().take(RANGES_MAX).collect(),
                 };
-                core.push(Effect::Post(entry.name, key, Box::new(Note::Holding(Box::new(holding.clone())))));
+                core.push(Effect::Post(
+                    core.people.name_of(entry.name, key),
+                    key,
+                    Box::new(Note::Holding(Box::new(holding.clone()))),
+                ));
                 core.push(Effect::Dispatch(entry.name, key, Box::new(ParcelContent::Holding(holding))));
             }
         }

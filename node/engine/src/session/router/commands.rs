@@ -127,9 +127,13 @@ impl Session {
                 self.peers.try_address(core, re, address);
             }
             Command::Peer { host: HostName::Name(name) } => self.lookups.try_name(core, re, name),
-            Command::Verify { user, code } => self.answer(re, user, Reply::Verify(code.as_deref())),
-            Command::Trust { user, code } => self.answer(re, user, Reply::Trust(code.as_deref())),
-            Command::TellApart { user, code } => self.answer(re, user, Reply::Other(code.as_deref())),
+            Command::Verify { user, code, person } => {
+                self.answer(re, user, Reply::Verify(code.as_deref()), person)
+            }
+            Command::Trust { user, code, person } => {
+                self.answer(re, user, Reply::Trust(code.as_deref()), person)
+            }
+            Command::TellApart { user, code } => self.answer(re, user, Reply::Other(code.as_deref()), None),
             Command::NewKey => self.renew_key(re),
             Command::Device(command) => self.pairing.execute(core, re, command),
             Command::Upkeep(task) => core.emit(SessionEvent::Upkeep { re, task }),
@@ -182,6 +186,10 @@ impl Session {
     /// Writes a private message. It is sent, queued or refused.
     pub(crate) fn write(&mut self, re: Option<u64>, to: UserName, text: Bytes) {
         self.core.meet_absent(to);
+        // A lent handle must mean the same stranger after a restart.
+        if let Some(key) = self.core.people.key(to) {
+            self.core.update_people(|people| people.know(to, key));
+        }
         let to = self.core.people.current_name(to);
         if let Some(text) = self.private.write(&mut self.core, re, to, text) {
             self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });

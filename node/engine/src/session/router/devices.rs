@@ -50,9 +50,11 @@ impl Session {
             DeviceNote::People(facts) => {
                 core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
             }
-            DeviceNote::Delivered(id, user, range) => {
+            DeviceNote::Delivered(id, name, range) => {
                 let is_own = range.sender.incarnation == core.endpoint.incarnation();
-                if let Some(group) = core.groups.with_id(id).filter(|_| is_own) {
+                if is_own
+                    && let Some((group, user)) = core.groups.with_id(id).zip(core.people.only_person(name))
+                {
                     core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
                     self.keeper.settle(core, group, user, range);
                 }
@@ -124,7 +126,9 @@ impl Session {
                     self.keeper.set_own(core, group, None);
                 }
             }
-            Choice::Block(name, key, is_on) => self.set_blocked(None, name, key, is_on),
+            Choice::Block(name, key, is_on) => {
+                self.set_blocked(None, self.core.people.name_of(name, key), key, is_on)
+            }
             Choice::Verified(name, key) => {
                 let latest = core.latest_time();
                 core.update_people(|people| people.adopt_verified(name, key, latest));

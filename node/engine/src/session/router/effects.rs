@@ -10,6 +10,7 @@ use crate::session::Session;
 use crate::session::context::{Effect, Label};
 use crate::session::facts::Facts;
 use crate::session::network::name_conflicts;
+use crate::session::people::People;
 
 impl Session {
     /// Does everything that follows from an input. Each public method that takes input ends with this.
@@ -86,14 +87,15 @@ impl Session {
             }
             Effect::Announce(name, key, note) => self.carrier.announce_to(core, name, key, &note),
             Effect::Post(name, key, note) => {
-                let has_mailbox =
-                    core.people.key(name.unmarked()) == Some(key) && !core.people.keys.is_retired(key);
+                let has_mailbox = People::owns_name(name)
+                    && core.people.key(name) == Some(key)
+                    && !core.people.is_retired(key);
                 if has_mailbox
                     && core.is_signed_in()
                     && core.config.host.is_none()
                     && core.capable_nodes(key).is_empty()
                 {
-                    outbox.post_note(core, (name.unmarked(), key), None, &note);
+                    outbox.post_note(core, (name, key), None, &note);
                 }
             }
             Effect::Retired(retirement) => self.handle_retired(*retirement),
@@ -147,7 +149,9 @@ impl Session {
                 self.carrier.post(core, outbox);
             }
             Effect::Carried { to, id, by } => self.private.handle_carried(core, to, id, by),
-            Effect::Dispatch(user, key, content) => self.carrier.dispatch(core, user, key, &content),
+            Effect::Dispatch(name, key, content) => {
+                self.carrier.dispatch(core, core.people.name_of(name, key), key, &content)
+            }
             Effect::NameTaken(id) => name_conflicts::tell_members(core, id),
             Effect::ShareFloors(group) => self.sync.share_floors(core, group),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
@@ -168,8 +172,7 @@ impl Session {
     fn handle_peer_changes(&mut self) {
         let core = &mut self.core;
         self.groups.handle_peer_changes(core);
-        let peers = Vec::from_iter(core.endpoint.certificates().copied());
-        core.update_people(|people| peers.iter().for_each(|its| people.sight(its.name, its.user)));
+        core.sight_peers();
         core.push(Effect::ShareFacts);
         self.peers.update(core);
         self.nearby.update(core);

@@ -7,11 +7,11 @@ use decury_model::payload::extra::Extra;
 use decury_model::payload::parcel::ParcelContent;
 use decury_model::people::retirement::Retirement;
 use decury_model::records::journal_record::StoreTrouble;
-use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Restored};
+use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored};
 use decury_tracker::client::TrackerQuestion;
 
 use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
-use crate::session::people::Reply;
+use crate::session::people::{People, Reply};
 use crate::session::{Session, keys};
 
 impl Session {
@@ -21,7 +21,7 @@ impl Session {
         keys::spread(core, &retirement);
         core.pass_entries_on(&retirement);
         self.carrier.recall(core, old);
-        if !core.people.keys.has_statement(old) {
+        if !core.people.has_statement(old) {
             // The carriers don't know, so they get empty parcels in the place of those that they have.
             let (person, waiting) =
                 (core.people.name_of(name, retirement.new), self.private.queues.stranded());
@@ -29,11 +29,12 @@ impl Session {
                 waiting.into_iter().filter(|(user, _)| *user == person).flat_map(|(_, messages)| messages)
             {
                 let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
-                self.carrier.dispatch(core, name, old, &content);
+                self.carrier.dispatch(core, person, old, &content);
             }
         }
-        if core.people.key(name) == Some(old) {
-            self.recall_letters(name);
+        let user = core.people.name_of(name, old);
+        if core.people.key(user) == Some(old) {
+            self.recall_letters(user);
         }
         let core = &mut self.core;
         core.update_people(|people| people.set_handled(retirement));
@@ -46,26 +47,39 @@ impl Session {
     /// Takes back the letters that a user's retired key could fetch. They are sent again once there is another one.
     fn recall_letters(&mut self, user: UserName) {
         self.private.queues.forget_copies(user);
-        if self.core.tracker.can_recall() && user != self.core.config.name {
+        if self.core.tracker.can_recall() && People::owns_name(user) && user != self.core.config.name {
             self.core.ask(Asker::Recall(user, 0), TrackerQuestion::Recall { to: user });
         }
     }
 
-    /// Takes what the user says about another one's key.
-    pub(super) fn answer(&mut self, re: Option<u64>, user: UserName, reply: Reply<'_>) {
+    /// Takes what the user says about another one's key, which may be that of `person`.
+    pub(super) fn answer(
+        &mut self,
+        re: Option<u64>,
+        user: UserName,
+        reply: Reply<'_>,
+        person: Option<UserName>,
+    ) {
         self.look_up(user);
-        let (core, name) = (&mut self.core, user.unmarked());
-        let (latest, before) = (core.latest_time(), core.people.key(name));
-        let was_in_use = !core.people.has_retired_key(name);
-        match core.update_people(|people| people.answer(user, reply, latest)) {
-            Ok(notice) => core.report_change(re, notice),
+        let core = &mut self.core;
+        let latest = core.latest_time();
+        let mut notice = match core.update_people(|people| people.answer(user, reply, person, latest)) {
+            Ok(notice) => notice,
             Err((code, text)) => return core.error(re, code, text),
-        }
+        };
         // Letters wait for the answer.
         self.inbox.rewind(core);
-        if was_in_use && core.people.key(name) != before {
-            self.recall_letters(name);
+        core.push(Effect::ShareFacts);
+        match notice {
+            Notice::VerifyCode { replaces: Some(ref mut replaced), .. } => {
+                let old = core.people.key(replaced.person);
+                replaced.is_online =
+                    old.is_some_and(|key| core.is_in_reach(key) && !core.people.is_retired(key));
+            }
+            Notice::Verified { user, former: Some(_) } => self.recall_letters(user),
+            _ => self.private.look_again(core, |other, _| Login::from(user).is_of(other)),
         }
+        self.core.report_change(re, notice);
     }
 
     /// Makes someone known whom the user names, and who is only a member or a peer so far.
@@ -78,31 +92,6 @@ impl Session {
         }
     }
 
-    /// Handles that another user has accepted a key: this user's own, one in its place, or a member's if no one here can
-    /// compare codes.
-    pub(super) fn handle_accepted(
-        &mut self,
-        (from, by): (UserName, UserKey),
-        name: UserName,
-        old: UserKey,
-        new: UserKey,
-    ) {
-        let core = &mut self.core;
-        let is_open = !core.people.keys.is_retired(new) && !core.people.keys.is_accepted(new);
-        // A visitor's host can read and write all of its messages, so the host's word adds no risk.
-        let is_host = core.config.host == Some(by);
-        let is_admin_of_pi = core.is_unattended() && self.facts.is_admin_over(by, old);
-        if new == core.me {
-            self.facts.note_predecessor(by, old);
-            core.push(Effect::ShareFacts);
-        } else if old == core.me {
-            core.update_people(|people| people.note_refusal(from, by));
-        } else if name != core.config.name && is_open && (is_host || is_admin_of_pi) {
-            let latest = core.latest_time();
-            core.update_people(|people| people.accept_after(name, old, new, latest));
-        }
-    }
-
     /// Passes on that a key has got the handle of a known person.
     pub(super) fn rename(&mut self, from: UserName, to: UserName) {
         let core = &mut self.core;
@@ -112,7 +101,7 @@ impl Session {
         self.private.queues.rename(from, to);
         self.private.look_again(core, |user, _| user == to);
         self.carrier.renew(core, to);
-        self.groups.show_renamed(core, to.unmarked());
+        self.groups.show_renamed(core, to.into());
         self.inbox.rewind(core);
         self.nearby.update(core);
         self.devices.handle_renamed(core, to);
@@ -137,7 +126,7 @@ impl Session {
         if why == Recall::Blocked && deleted.is_empty() {
             return;
         }
-        if core.tracker.can_recall() && !user.is_marked() {
+        if core.tracker.can_recall() && People::owns_name(user) {
             core.ask(Asker::Recall(user, deleted.len()), TrackerQuestion::Recall { to: user });
             self.private.queues.forget_copies(user);
         } else {

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
+use decury_model::Login;
 use decury_model::groups::presence::Presence;
 use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
@@ -82,9 +83,9 @@ impl Session {
         let Some(group) = self.core.group_with(ids, key) else {
             return log::info!("dropped a farewell of {from}: it is for none of the user's groups");
         };
-        let (core, keys) = (&self.core, &self.core.people.keys);
-        if keys.is_successor(key)
-            && !keys.is_accepted(key)
+        let (core, people) = (&self.core, &self.core.people);
+        if people.is_successor(key)
+            && !people.is_accepted(key)
             && !core.secrets.is_entitled(group, key)
             && core.secrets.contains(group)
         {
@@ -92,7 +93,7 @@ impl Session {
         }
         match StoredMessage::decode_all(words) {
             Some(messages) if messages.is_empty() => {}
-            Some(messages) if messages.iter().all(|message| message.from == from.unmarked()) => {
+            Some(messages) if messages.iter().all(|message| Login::from(from).is_of(message.from)) => {
                 self.group_mail.take_last_words(group, messages);
             }
             _ => log::warn!("dropped the last words of {from}: they are malformed, or another user's"),

@@ -14,7 +14,7 @@ use decury_model::{Sentence, sentence};
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
 use crate::session::context::{DAY, Effect, Part as _, Recall};
-use crate::session::facts::{Move, ReceivedFacts, Request};
+use crate::session::facts::{Acceptance, Move, ReceivedFacts, Request};
 use crate::session::people::BadStatement;
 use crate::session::receipts::holdings::Holdings;
 
@@ -92,9 +92,9 @@ impl Session {
     /// Retires the key that a statement names.
     fn take_statement(&mut self, from: UserName, statement: KeyChange) {
         let core = &mut self.core;
-        let (is_member, latest) =
-            (core.rosters.name_of(statement.old) == Some(statement.name), core.latest_time());
-        match core.update_people(|people| people.take_statement(statement, is_member, latest)) {
+        let (seen, latest) =
+            (core.rosters.last_seen(statement.name.into(), statement.old), core.latest_time());
+        match core.update_people(|people| people.take_statement(statement, seen, latest)) {
             Ok(()) | Err(BadStatement::Repeated) => {}
             Err(why) => {
                 log::info!("ignored the news from {from} that {} has a new key: {why}", statement.name)
@@ -230,7 +230,7 @@ impl Session {
         let core = &mut self.core;
         match note {
             Note::KeyChange(statement) => self.take_statement(from, *statement),
-            _ if core.people.keys.is_retired(key) => {
+            _ if core.people.is_retired(key) => {
                 log::info!("dropped a note from the retired key of {from}")
             }
             Note::Farewell(ids, words, presence) => {
@@ -250,7 +250,9 @@ impl Session {
                 core.take_stamp(from, key, Stamp { micros: core.time_of_day(), name: Some(name) });
             }
             Note::Name(_) => {}
-            Note::Accepted(name, old, new) => self.handle_accepted((from, key), name, old, new),
+            Note::Accepted(name, old, new) => {
+                self.facts.handle_acceptance(core, Acceptance { from, by: key, name, old, new })
+            }
             Note::Facts(id, facts) => self.facts.receive(core, ReceivedFacts { from: key, id, facts }),
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }

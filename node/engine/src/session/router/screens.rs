@@ -103,8 +103,9 @@ impl Session {
         lacking.retain(|&(.., receipt)| receipt != Receipt::Delivered);
         let members = |&group| (group, own_members(core, group, self.reachability.absent_from(group)));
         let verified = core.people.iter().filter(|(user, _)| core.people.is_verified(*user));
-        let claims =
-            core.people.iter().filter(|&(user, key)| user.is_marked() && core.people.is_claim(user, key));
+        let claims = core.people.iter().filter(|&(user, key)| core.people.is_claim(user, key));
+        let users = core.people.iter().map(|(user, _)| user).chain(core.users_in_reach());
+        let candidates = users.map(|user| (user, core.people.candidates(user)));
         let nearby = core.endpoint.known_groups().into_iter();
         let present = Present {
             me: core.config.name,
@@ -119,6 +120,7 @@ impl Session {
             former_names: core.people.former_names(),
             retired: core.people.retired_names(),
             claims: claims.map(|(user, _)| user).collect(),
+            candidates: candidates.filter(|(_, persons)| !persons.is_empty()).collect(),
             hosts: core
                 .people
                 .iter()

@@ -10,7 +10,7 @@ use decury_model::messages::rows::Receipt;
 use decury_model::messages::times::{self, Times};
 use decury_model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
 use decury_model::payload::{self, group_codec, private_codec};
-use decury_model::{Chat, JournalRecord, Origin};
+use decury_model::{Chat, JournalRecord, Login, Origin};
 
 use crate::session::context::Core;
 
@@ -32,7 +32,7 @@ fn author(
     run: &Run,
 ) -> Option<(UserName, bool)> {
     if scope.is_own() {
-        let name = run.name.unmarked();
+        let name = run.name;
         let from = match (chat, run.author()) {
             (_, Some(key)) => core.people.name_of(name, key),
             (Chat::User(user), None) => user,
@@ -40,7 +40,7 @@ fn author(
         };
         return Some((from, run.is_proven));
     }
-    let is_sources = run.author() == Some(key) && run.name == source.unmarked();
+    let is_sources = run.author() == Some(key) && Login::from(source).is_of(run.name);
     let (Chat::Group(group), Scope::Group(id, _)) = (chat, scope) else {
         return Some(if is_sources { (source, true) } else { (core.config.name, false) });
     };
@@ -48,7 +48,7 @@ fn author(
     if members.iter().any(|member| member.id == run.sender && member.key != run.author()) {
         return None;
     }
-    let name = run.name.unmarked();
+    let name = run.name;
     let lineage = [&[id], core.secrets.earlier(group)].concat();
     Some((
         run.author().map_or(name, |key| core.people.name_of(name, key)),

@@ -222,7 +222,7 @@ impl StoreSync {
             && !self.peers.contains_key(&id)
             && self.announced.len() < KNOWN_USERS_MAX
         {
-            core.update_people(|people| people.know(name.unmarked(), key));
+            core.update_people(|people| people.know(name, key));
             self.announced.insert(user);
             self.look(core);
         }

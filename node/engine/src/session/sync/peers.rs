@@ -82,9 +82,7 @@ impl Peer {
 /// Returns how the user with this key names a conversation, unless this node is between two views or two keys.
 pub(super) fn scope_of(core: &Core, chat: Chat, with: UserKey) -> Option<Scope> {
     match chat {
-        Chat::User(user) if with == core.me => {
-            Some(Scope::OwnPrivate(user.unmarked(), core.people.key(user)?))
-        }
+        Chat::User(user) if with == core.me => Some(Scope::OwnPrivate(user.into(), core.people.key(user)?)),
         Chat::User(_) => Some(Scope::Private),
         Chat::Group(group) => {
             let (id, view) = (core.groups.id(group)?, core.view(group)?.id);
@@ -109,7 +107,9 @@ pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) 
     let has_visitor = core.config.host.is_some() || core.host_tag(node).is_some();
     let is_known = core.people.key(user) == Some(key) && key != core.me;
     // Such a key may have a copy of the known person's conversation.
-    let awaits_trust = core.people.is_unaccepted(user, key) || core.people.is_asked_about(user);
+    let awaits_trust = core.people.is_unaccepted(user, key)
+        || core.people.is_doubtful(user)
+        || core.people.awaits_trust(user);
     (is_known && !has_visitor && !awaits_trust && !core.people.is_blocked(user, Some(key))).then_some(key)
 }
 
@@ -144,7 +144,7 @@ pub(super) fn in_reach(core: &Core, announced: &BTreeSet<UserName>) -> BTreeMap<
             peer.pull.take_if(|_| !is_member && !core.sort_times.has_messages(id.0));
             // The other user may have asked before, and was not told what has come from another computer since.
             // Or the user was refused, for a new key that was not trusted yet.
-            if core.devices.has_met_any() || core.people.keys.is_successor(key) {
+            if core.devices.has_met_any() || core.people.is_successor(key) {
                 schedule(&mut peer.news, core.now + PAUSE, News::since(0));
             }
             peers.insert(id, peer);

@@ -121,11 +121,10 @@ fn bounded(mut query: Query) -> Query {
     query
 }
 
-/// Replaces this node's name for an author with the login name and the key.
+/// Adds an author's key, since a name loses its mark on the wire.
 fn translate(core: &Core, run: &mut Run) {
     let key = if run.name == core.config.name { Some(core.me) } else { core.people.key(run.name) };
     run.key = key.filter(|_| run.proof.is_none());
-    run.name = run.name.unmarked();
 }
 
 impl Source {

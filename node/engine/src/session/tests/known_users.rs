@@ -54,12 +54,9 @@ fn two_bobs_after(lines: &[&str]) -> (SessionWorld, usize, usize, String) {
         world.pass(60 * SECOND);
     }
     let other = start(&mut world, "bob");
-    let other_bob = match world.wait(ann, |event| is_notice(event, "key_changed")) {
-        SessionEvent::Notice { notice, .. } => notice.user().unwrap(),
-        other => panic!("{other:?}"),
-    };
-    assert_eq!(other_bob.unmarked().as_str(), "bob");
-    (world, ann, other, other_bob.to_string())
+    world.pass(2 * SECOND);
+    let other_bob = super::new_key::marked(&world, other);
+    (world, ann, other, other_bob)
 }
 
 fn last_view(world: &SessionWorld, node: usize) -> Vec<String> {

@@ -1,3 +1,5 @@
+#![allow(clippy::disallowed_methods, reason = "tests predict handles")]
+
 mod account;
 mod closed_tracker;
 mod combined;
@@ -38,6 +40,7 @@ mod succession;
 mod sync_limits;
 mod timeline;
 mod tracker_trouble;
+mod two_of_a_name;
 mod who_is_who;
 mod world;
 

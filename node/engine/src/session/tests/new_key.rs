@@ -35,7 +35,7 @@ fn the_owner_keeps_name_groups_and_history_and_the_lost_computer_gets_nothing() 
         run(&mut world, BOB, "waiting");
         assert_eq!(code(&run(&mut world, laptop, "!p ann help")), Some(ErrorCode::NotAllowed));
         // A thief's program ignores the news.
-        world.nodes[laptop].session.core.people.keys = Default::default();
+        world.nodes[laptop].session.core.people.forget_retirements();
         run(&mut world, laptop, "forged");
         run(&mut world, laptop, "!p ann forged");
         assert_eq!(typed(&mut world, BOB, "#camp"), ["before", "waiting"]);

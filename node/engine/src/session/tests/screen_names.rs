@@ -58,7 +58,9 @@ fn an_absent_member_has_her_name_after_a_restart_on_a_second_computer_and_when_b
 
 #[test]
 fn a_namesake_gets_a_number_and_the_buttons_still_work() {
-    let (mut world, _) = family();
+    let (mut world, fang) = family();
+    run(&mut world, fang, "!p ann bye");
+    stop(&mut world, fang);
     world.peers = vec![address(ANN)];
     let other = start(&mut world, "u8ac954", None);
     run(&mut world, other, "!nick 王芳");

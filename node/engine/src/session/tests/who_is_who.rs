@@ -40,12 +40,12 @@ pub(super) fn last_words(world: &SessionWorld, node: usize, kind: &str) -> Strin
     }
 }
 
-fn code_between(world: &SessionWorld, one: usize, other: usize) -> String {
+pub(super) fn code_between(world: &SessionWorld, one: usize, other: usize) -> String {
     world.nodes[one].session.core.me.safety_code(&world.nodes[other].session.core.me)
 }
 
 /// Starts another user called bob, who knows where Ann is.
-fn second_bob(world: &mut SessionWorld) -> usize {
+pub(super) fn second_bob(world: &mut SessionWorld) -> usize {
     world.peers = vec![address(ANN)];
     let other = start(world, "bob", None);
     world.pass(5 * SECOND);
@@ -123,6 +123,7 @@ fn a_founder_who_starts_afresh_continues_the_group_and_carriers_give_the_laptop_
     accept(&mut world, fresh, &invitation);
     world.pass(5 * SECOND);
     accept_key(&mut world, BOB, "ann");
+    press(&mut world, fresh, "That was me");
     let laptop = come_back(&mut world, ANN, None);
     accept_key(&mut world, CID, "ann");
     run(&mut world, fresh, "after");
@@ -135,8 +136,9 @@ fn a_founder_who_starts_afresh_continues_the_group_and_carriers_give_the_laptop_
 #[test]
 fn a_member_who_accepts_a_key_before_the_admin_stays_in_the_group_and_is_told_of_the_old_one() {
     let mut world = camp();
-    enter(&mut world, "bob", ANN, None);
-    accept_key(&mut world, CID, "bob");
+    let fresh = enter(&mut world, "bob", ANN, None);
+    let line = format!("!trust {}", marked(&world, fresh));
+    run(&mut world, CID, &line);
     let views = |world: &SessionWorld| {
         world.nodes[ANN].events.iter().filter(|it| matches!(it, SessionEvent::View { .. })).count()
     };
@@ -160,7 +162,7 @@ fn a_removed_member_is_not_let_in_by_a_new_key() {
 }
 
 #[test]
-fn a_finders_new_key_is_asked_about_with_a_code_also_after_the_founder_was_away() {
+fn a_finders_new_key_is_doubtful_with_a_code_also_after_the_founder_was_away() {
     let mut world = super::routes::camp();
     let laptop = second(&mut world, BOB);
     stop(&mut world, BOB);
@@ -246,7 +248,7 @@ fn where_an_older_member_keeps_namesakes_apart_all_who_can_act_are_told() {
 }
 
 /// Lets a computer without a person join.
-fn pi(world: &mut SessionWorld) -> usize {
+pub(super) fn pi(world: &mut SessionWorld) -> usize {
     let pi = enter(world, "pi", ANN, None);
     world.nodes[pi].session.set_unattended();
     world.pass(5 * SECOND);
@@ -340,7 +342,8 @@ fn a_second_computer_knows_all_that_the_first_does_about_people_and_reports_no_p
     accept_key(&mut world, ANN, "cid");
     let other = second_bob(&mut world);
     run(&mut world, other, "!p ann hello");
-    press(&mut world, ANN, "Someone else");
+    let line = format!("!verify {} --other", marked(&world, other));
+    run(&mut world, ANN, &line);
     stop(&mut world, pia);
 
     let laptop = second(&mut world, ANN);
@@ -357,7 +360,7 @@ fn a_second_computer_knows_all_that_the_first_does_about_people_and_reports_no_p
 }
 
 /// Lets Bob start afresh while his laptop is off. Only Ann accepts the new key.
-fn start_afresh(world: &mut SessionWorld, ann: usize) -> usize {
+pub(super) fn start_afresh(world: &mut SessionWorld, ann: usize) -> usize {
     let invitation = invite(world, ann);
     let fresh = start(world, "bob", None);
     accept(world, fresh, &invitation);

@@ -93,8 +93,12 @@ CREATE TABLE users (
     name TEXT PRIMARY KEY,
     key BLOB NOT NULL,
     verified INTEGER NOT NULL,
-    is_distinct INTEGER NOT NULL DEFAULT 0
+    is_distinct INTEGER NOT NULL DEFAULT 0,
+    verified_under BLOB
 ) WITHOUT ROWID;
+
+-- The keys that have come beside the others of their name (`PersonFact::Namesake`).
+CREATE TABLE namesakes (key BLOB PRIMARY KEY) WITHOUT ROWID;
 
 -- The last private message from each run of another user's node.
 CREATE TABLE heard (

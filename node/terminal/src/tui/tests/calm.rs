@@ -101,8 +101,10 @@ fn only_danger_looks_like_a_warning() {
     stage.knocks("zoe", "Zoë", None);
     stage.key(KeyCode::Escape);
     assert!(!has_warning(&stage));
-    for danger in [Notice::KeyChanged { user: user("bob") }, decury_model::DeviceNotice::Asking(None).into()]
-    {
+    for danger in [
+        Notice::KeyChanged { user: user("bob"), candidates: Vec::new() },
+        decury_model::DeviceNotice::Asking(None).into(),
+    ] {
         stage.scene.notices = vec![Standing { severity: danger.severity(), ..standing(3, None, "careful") }];
         stage.settle();
         stage.shows("! careful");

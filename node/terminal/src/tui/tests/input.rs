@@ -346,7 +346,10 @@ fn the_menu_offers_the_choices_of_a_standing_question() {
     stage.shows("It is bob");
     stage.shows("Someone else");
     stage.types("\t\r");
-    assert_eq!(*stage.last_command(), Command::Verify { user: user("bob~7f3a91c2"), code: None });
+    assert_eq!(
+        *stage.last_command(),
+        Command::Verify { user: user("bob~7f3a91c2"), code: None, person: None }
+    );
 }
 
 #[test]

@@ -117,6 +117,7 @@ impl Stage {
             downloads: || Ok("Downloads".into()),
         };
         let people = PEOPLE.map(|name| Person {
+            could_be: Vec::new(),
             user: user(name),
             name: name.to_owned(),
             is_nearby: false,

@@ -66,7 +66,7 @@ fn a_notice_stands_until_its_state_is_over() {
 fn a_changed_key_stands_until_the_codes_are_compared() {
     let mut test = started();
     let (ann, bob, other) = (name("ann"), name("bob"), name("bob~7f3a91c2"));
-    test.happens(notice(Notice::KeyChanged { user: other }));
+    test.happens(notice(Notice::KeyChanged { user: other, candidates: vec![other.unmarked()] }));
     test.happens(view(2, &[ann, other]));
     test.happens(view(3, &[ann]));
     test.happens(view(4, &[ann, other]));

@@ -1,0 +1,109 @@
+//! What another person's answer about a key may do here. That answer may be wrong, so it never costs a member the place.
+
+use decury::base::id::UserName;
+use decury::identity::UserKey;
+use decury_model::{KeyNotice, Login};
+
+use super::{Facts, KnownGroup};
+use crate::session::context::{Core, Effect};
+
+/// The number of answers that wait for a common group, or for a removal.
+const HEARSAY_MAX: usize = 32;
+
+/// Another user has accepted a key in the place of an older one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Acceptance {
+    pub(crate) from: UserName,
+    pub(crate) by: UserKey,
+    pub(crate) name: Login,
+    pub(crate) old: UserKey,
+    pub(crate) new: UserKey,
+}
+
+impl Acceptance {
+    fn adopt(self, core: &mut Core) {
+        let Acceptance { name, old, new, .. } = self;
+        let is_open = !core.people.is_retired(new) && !core.people.is_accepted(new);
+        if is_open && !core.people.is_own(old) && !core.people.is_own(new) {
+            let latest = core.latest_time();
+            core.update_people(|people| people.accept_after(name, old, new, latest));
+        }
+    }
+}
+
+impl KnownGroup {
+    /// Tells `People` which keys the group has shut out for their successors, so that private messages wait for the user's answer.
+    pub(super) fn publish_replacements(&self, core: &mut Core) {
+        let facts = &self.stored.facts;
+        for (_, removal) in facts.charter.iter().flat_map(|charter| charter.removals()) {
+            if removal.is_replacement() && !facts.roster.contains_key(&removal.key) {
+                core.update_people(|people| {
+                    people.note_replacement(removal.name, removal.key, removal.successor())
+                });
+            }
+        }
+    }
+}
+
+impl Facts {
+    pub(crate) fn handle_acceptance(&mut self, core: &mut Core, said: Acceptance) {
+        let Acceptance { from, by, old, new, .. } = said;
+        if old == core.me {
+            core.update_people(|people| people.note_refusal(from, by));
+        } else if core.config.host == Some(by) {
+            // A visitor's host can read and write all of its messages, so the host's word adds no risk.
+            said.adopt(core);
+        } else if new == core.me || (core.is_unattended() && self.is_admin_over(by, old)) {
+            self.hearsay.retain(|other| (other.by, other.new) != (by, new));
+            self.hearsay.truncate(HEARSAY_MAX - 1);
+            self.hearsay.push_front(said);
+            core.push(Effect::ShareFacts);
+        }
+    }
+
+    /// Whether a user may remove members from a group of this node in which this key is, or has been.
+    fn is_admin_over(&self, admin: UserKey, key: UserKey) -> bool {
+        self.groups.values().any(|known| {
+            let charter = known.stored.facts.charter.as_ref().filter(|charter| charter.may_remove(admin));
+            charter.is_some_and(|charter| known.entitled().contains(&key) || charter.gone().contains(&key))
+        })
+    }
+
+    pub(super) fn apply_hearsay(&mut self, core: &mut Core) {
+        for said in std::mem::take(&mut self.hearsay) {
+            if said.new == core.me {
+                self.ask_about_founder(core, said);
+            } else if self.is_shut_out(core, said.old) {
+                said.adopt(core);
+                continue;
+            }
+            self.hearsay.push_back(said);
+        }
+    }
+
+    /// Whether a key has no place left to lose. An unattended node takes an admin's word only then.
+    fn is_shut_out(&self, core: &Core, key: UserKey) -> bool {
+        let is_member = self
+            .groups
+            .iter()
+            .any(|(&group, known)| known.entitled().contains(&key) || core.rosters.is_here(group, key));
+        core.people.is_retired(key) || !is_member
+    }
+
+    /// A founder who has started afresh cannot be removed, and must continue the group. Only she knows that it was hers.
+    fn ask_about_founder(&mut self, core: &mut Core, Acceptance { from, by, old, .. }: Acceptance) {
+        let me = core.config.name;
+        for (&group, known) in &mut self.groups {
+            let facts = &known.stored.facts;
+            let is_founder = facts.charter.as_ref().is_some_and(|charter| charter.founder() == old)
+                && facts.roster.get(&old) == Some(&me.into());
+            let is_open = !core.people.is_own(old) && !core.people.is_distinct(me, old);
+            if is_founder && is_open && known.entitled().contains(&by) && !known.is_taken_for_founder {
+                known.is_taken_for_founder = true;
+                core.update_people(|people| people.know(me, old));
+                let founder = core.people.name_of(me, old);
+                core.notice(None, KeyNotice::TakenForFounder { group, by: from, founder, me });
+            }
+        }
+    }
+}

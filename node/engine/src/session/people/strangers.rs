@@ -1,0 +1,169 @@
+//! Keys under a known name that no statement explains: whose they could be, and when that is worth a question.
+//!
+//! Most are simply other people. So the user is asked only about one who has been in contact while a known person of that name
+//! is away, and about one whom a group's admin has accepted in that person's place.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use decury::base::id::UserName;
+use decury::identity::UserKey;
+use decury_model::people::person::PersonFact;
+use decury_model::records::journal_record::KNOWN_USERS_MAX;
+use decury_model::{Login, Notice};
+
+use super::People;
+
+/// What an admin's removal says about a key that the user still relies on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Replacement {
+    By(UserKey),
+    /// The new key was no member yet, or the admin has release 0.5.0.
+    ByUnknown,
+    /// The user has compared codes with the old key since.
+    Refuted,
+}
+
+impl People {
+    /// Gives the keys in reach their handles for this run, also two strangers of one name.
+    pub(crate) fn sight_all(&mut self, peers: &[(Login, UserKey)]) {
+        let mut by_name = BTreeMap::<Login, BTreeSet<UserKey>>::new();
+        for &(name, key) in peers {
+            by_name.entry(name).or_default().insert(key);
+        }
+        for name in Vec::from_iter(self.lent.keys().copied().filter(|name| !by_name.contains_key(name))) {
+            self.lent.remove(&name);
+            if self.bearers(name).next().is_none() {
+                self.give(name.first_handle(), None);
+            }
+        }
+        for (name, keys) in by_name {
+            if keys.len() > 1 && self.key(name.first_handle()).is_none() {
+                self.give(name.first_handle(), keys.first().copied());
+                self.lent.insert(name, keys.clone());
+            }
+            keys.into_iter().for_each(|key| self.sight(name, key));
+        }
+    }
+
+    /// Notes a key that has shown up. Under a known name, it gets a handle for this run.
+    pub(crate) fn sight(&mut self, name: impl Into<Login>, key: UserKey) {
+        let user = self.name_of(name, key);
+        if !user.is_marked() || self.questions.sighted.get(&user).is_some_and(|(known, _)| *known == key) {
+            return;
+        }
+        let oldest = self.questions.sighted.oldest_first().next().map(|(user, (key, _))| (*user, *key));
+        if let Some((oldest, its)) = oldest
+            && self.questions.sighted.keys().count() == KNOWN_USERS_MAX
+            && !self.is_known(oldest, its)
+        {
+            self.give(oldest, None);
+        }
+        self.give(user, Some(key));
+        self.profiles.is_stale = true;
+        self.questions.sighted.insert(user, (key, false));
+    }
+
+    /// Returns the persons whose new key this user's could be.
+    pub(crate) fn candidates(&self, user: UserName) -> Vec<UserName> {
+        let Some(key) = self.key(user) else { return Vec::new() };
+        if !self.is_ambiguous(user) || self.is_retired(key) || self.is_own(key) {
+            return Vec::new();
+        }
+        let mut persons = self.persons(user.into());
+        persons.retain(|&(person, its)| its != key && !self.is_own(its) && !self.is_unaccepted(person, its));
+        persons.into_iter().map(|(person, _)| person).collect()
+    }
+
+    /// Whether nothing says yet if this user is a known person. One with a statement is asked about as a claim.
+    pub(crate) fn is_doubtful(&self, user: UserName) -> bool {
+        let Some(key) = self.key(user) else { return false };
+        if !user.is_marked() || self.is_answered(user, key) || self.is_unaccepted(user, key) {
+            return false;
+        }
+        let is_apart = self.namesakes.contains(&key) || self.is_verified(user);
+        let is_named_by_admin = |person| self.replacement(person) == Some(Replacement::By(key));
+        self.candidates(user).into_iter().any(|person| !is_apart || is_named_by_admin(person))
+    }
+
+    fn is_answered(&self, user: UserName, key: UserKey) -> bool {
+        self.is_accepted(key) || self.is_distinct(user, key)
+    }
+
+    /// Whether a person whom this user could be may have lost a computer.
+    fn has_reason(&self, user: UserName, is_away: impl Fn(UserKey) -> bool) -> bool {
+        let mut persons = self.candidates(user).into_iter();
+        persons.any(|person| self.awaits_trust(person) || self.key(person).is_some_and(&is_away))
+    }
+
+    /// Asks about each doubtful user who has been in contact, if there is a reason.
+    pub(crate) fn ask_about_strangers(&mut self, is_away: impl Fn(UserKey) -> bool) {
+        let unasked = self.questions.sighted.iter().filter(|(_, (_, is_open))| !is_open);
+        let met =
+            unasked.map(|(user, (key, _))| (*user, *key)).filter(|&(user, key)| self.is_known(user, key));
+        for (user, key) in Vec::from_iter(met) {
+            if self.is_doubtful(user) && !self.is_blocked(user, Some(key)) && self.has_reason(user, &is_away)
+            {
+                self.questions.sighted.insert(user, (key, true));
+                self.report(Notice::KeyChanged { user, candidates: self.candidates(user) });
+            }
+        }
+    }
+
+    /// Notes a member of a group. If he has come without a reason for a question, no one's later absence is one.
+    pub(crate) fn note_member(&mut self, name: Login, key: UserKey, was_away: impl Fn(UserKey) -> bool) {
+        let user = self.name_of(name, key);
+        let is_asked = self.questions.sighted.get(&user).is_some_and(|(_, is_open)| *is_open);
+        if self.is_doubtful(user) && !is_asked && !self.has_reason(user, was_away) {
+            self.note_namesake(name, key);
+        }
+    }
+
+    /// The first of that name is noted too, for a computer that has met the two in the other order.
+    pub(super) fn note_namesake(&mut self, name: Login, key: UserKey) {
+        for key in self.key(name.first_handle()).into_iter().chain([key]) {
+            self.learn(PersonFact::Namesake(key));
+        }
+    }
+
+    /// Notes that an admin has shut out a key, because its user has a new one.
+    pub(crate) fn note_replacement(&mut self, name: Login, old: UserKey, new: Option<UserKey>) {
+        if !self.is_known(name, old) || self.is_retired(old) || self.replaced.contains_key(&old) {
+            return;
+        }
+        self.replaced.insert(old, new.map_or(Replacement::ByUnknown, Replacement::By));
+        if let Some(new) = new {
+            self.meet(name, new);
+        }
+    }
+
+    fn replacement(&self, person: UserName) -> Option<Replacement> {
+        self.replaced.get(&self.key(person)?).copied()
+    }
+
+    /// Returns the keys that such an admin may have meant.
+    pub(super) fn heirs(&self, person: UserName) -> Vec<UserKey> {
+        match self.replacement(person) {
+            Some(Replacement::By(key)) => vec![key],
+            Some(Replacement::ByUnknown) => {
+                let others = self
+                    .persons(person.into())
+                    .into_iter()
+                    .filter(|(user, _)| user.is_marked() && *user != person);
+                others.map(|(_, key)| key).filter(|key| !self.namesakes.contains(key)).collect()
+            }
+            Some(Replacement::Refuted) | None => Vec::new(),
+        }
+    }
+
+    /// Whether nothing private may go to a person until the user has answered a question about a new key.
+    pub(crate) fn awaits_trust(&self, person: UserName) -> bool {
+        match self.replacement(person) {
+            _ if self.has_retired_key(person) => true,
+            Some(Replacement::Refuted) | None => false,
+            Some(_) => {
+                let heirs = self.heirs(person);
+                heirs.is_empty() || heirs.iter().any(|&key| !self.is_answered(person, key))
+            }
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! Several people of one name, wrong answers, and keys that change at the same time.
+
+use decury_model::timeline::{Content, Scene};
+
+use super::devices::second;
+use super::invitation::{accept, invite};
+use super::new_key::marked;
+use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, start, stop};
+use super::stories::{away, has_notice, run, typed};
+use super::timeline::open;
+use super::who_is_who::{
+    accept_key, code_between, last_words, pi, press, second_bob, standing, start_afresh,
+};
+use super::world::{SessionWorld, address};
+use super::*;
+
+/// Returns the camp with Bob Miller, the node of Bob Schmidt, and his handle.
+fn two_bobs() -> (SessionWorld, usize, String) {
+    let mut world = camp();
+    let schmidt = enter(&mut world, "bob", ANN, None);
+    run(&mut world, BOB, "!nick Bob Miller");
+    run(&mut world, schmidt, "!nick Bob Schmidt");
+    let handle = marked(&world, schmidt);
+    (world, schmidt, handle)
+}
+
+fn authors(scene: &Scene) -> Vec<&str> {
+    let name = |user| scene.people.iter().find(|it| it.user == user).unwrap().name.as_str();
+    let author = |content: &Content| match content {
+        Content::Message(message) => Some(name(message.author)),
+        _ => None,
+    };
+    scene.items.iter().filter_map(|item| author(&item.content)).collect()
+}
+
+#[test]
+fn the_user_is_asked_which_bob_has_started_afresh() {
+    let (mut world, schmidt, handle) = two_bobs();
+    run(&mut world, ANN, "!p bob for Miller");
+    run(&mut world, ANN, &format!("!p {handle} for Schmidt"));
+    stop(&mut world, schmidt);
+    let fresh = enter(&mut world, "bob", ANN, None);
+    let choices = open(&mut world, ANN, "#camp").notices.remove(0).choices;
+    let labels = Vec::from_iter(choices.into_iter().map(|choice| choice.label));
+    assert_eq!(labels, ["It is Bob Miller", "It is Bob Schmidt", "Someone else"]);
+    for (rest, error) in [("", ErrorCode::KeyMismatch), ("--as cid", ErrorCode::NoSuchUser)] {
+        let line = format!("!trust {} {rest}", marked(&world, fresh));
+        assert_eq!(code(&run(&mut world, ANN, &line)), Some(error));
+    }
+    press(&mut world, ANN, "It is bob");
+    assert!(last_words(&world, ANN, "verify_code").contains("bob is online right now"));
+    accept_key(&mut world, ANN, &handle);
+    assert_eq!(typed(&mut world, fresh, "@ann"), ["for Schmidt"]);
+    assert!(key(&world, BOB) == key(&world, ANN));
+    assert_eq!(noticed(&world, CID, "rekeyed"), [handle]);
+}
+
+#[test]
+fn the_lines_and_the_new_key_of_the_second_bob_stand_under_his_name() {
+    let (mut world, schmidt, _) = two_bobs();
+    run(&mut world, schmidt, "before");
+    run(&mut world, schmidt, "!newkey");
+    for node in [ANN, BOB] {
+        let scene = open(&mut world, node, "#camp");
+        assert_eq!(authors(&scene), ["Bob Schmidt"]);
+        let [question] = &scene.notices[..] else { panic!("{:?}", scene.notices) };
+        assert!(question.text.contains("Call Bob Schmidt,"), "{}", question.text);
+    }
+}
+
+#[test]
+fn a_newcomer_sees_both_bobs_nearby_and_reaches_each() {
+    let (mut world, schmidt, _) = two_bobs();
+    world.peers = vec![address(ANN)];
+    let dee = start(&mut world, "dee", None);
+    world.pass(5 * SECOND);
+    let mut bobs = world.nodes[dee].session.core.users_in_reach();
+    bobs.retain(|user| user.unmarked().as_str() == "bob");
+    for bob in bobs.iter().rev() {
+        run(&mut world, dee, &format!("!p {bob} hello"));
+    }
+    for node in [BOB, schmidt] {
+        assert_eq!(typed(&mut world, node, "@dee"), ["hello"]);
+        stop(&mut world, node);
+        world.pass(10 * SECOND);
+    }
+    assert!(!has_notice(&world, dee, "key_changed"));
+}
+
+#[test]
+fn two_bobs_who_share_a_group_cause_no_question_whoever_is_away() {
+    let (mut world, schmidt, handle) = two_bobs();
+    stop(&mut world, BOB);
+    let dee = enter(&mut world, "dee", ANN, None);
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    second(&mut world, ann);
+    run(&mut world, schmidt, "!p ann hello");
+    let line = format!("!verify {handle} {}", code_between(&world, CID, schmidt));
+    run(&mut world, CID, &line);
+    stop(&mut world, schmidt);
+    let miller = come_back(&mut world, BOB, None);
+    run(&mut world, miller, "!p dee hello");
+    assert_eq!(standing(&mut world, dee), [""; 0]);
+    for node in 0..world.nodes.len() {
+        assert!(!has_notice(&world, node, "key_changed"), "at {node}");
+        assert!(world.nodes[node].session.core.people.retired().is_empty(), "at {node}");
+    }
+}
+
+#[test]
+fn a_stranger_nearby_is_asked_about_only_once_he_writes_and_a_wrong_no_can_be_corrected() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    let other = second_bob(&mut world);
+    assert!(!has_notice(&world, ANN, "key_changed"));
+    run(&mut world, other, "!p ann hello");
+    assert!(open(&mut world, ANN, "#camp").notices[0].page_text.starts_with("Is bob (2) your bob "));
+    press(&mut world, ANN, "Someone else");
+    run(&mut world, ANN, "!p bob a letter");
+    let mut people = open(&mut world, ANN, "#camp").people.into_iter();
+    let stranger = people.find(|person| person.name == "bob (2)").unwrap();
+    run(&mut world, ANN, &stranger.could_be[0].command);
+    press(&mut world, ANN, "The codes match");
+    assert_eq!(typed(&mut world, other, "@ann"), ["hello", "a letter"]);
+}
+
+#[test]
+fn the_button_at_a_waiting_letter_leads_back_to_a_key_that_was_turned_down() {
+    let mut world = camp();
+    run(&mut world, BOB, "!newkey");
+    press(&mut world, CID, "Someone else");
+    run(&mut world, CID, "!p bob a letter");
+    press(&mut world, CID, "Compare codes");
+    press(&mut world, CID, "The codes match");
+    assert_eq!(typed(&mut world, BOB, "@cid"), ["a letter"]);
+}
+
+#[test]
+fn an_admin_who_takes_a_second_ann_for_the_founder_moves_neither_the_pi_nor_her() {
+    let mut world = camp();
+    let pi = pi(&mut world);
+    run(&mut world, ANN, "!admin bob");
+    let other = enter(&mut world, "ann", ANN, None);
+    let line = format!("!trust {}", marked(&world, other));
+    assert!(is_notice(&run(&mut world, BOB, &line), "verified"));
+    assert!(!has_notice(&world, pi, "verified"));
+    assert_eq!(standing(&mut world, other), ["taken_for_founder"]);
+    press(&mut world, other, "Someone else");
+    assert_eq!(standing(&mut world, other), [""; 0]);
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    run(&mut world, ann, "still here");
+    for node in [CID, pi, other] {
+        assert_eq!(typed(&mut world, node, "#camp"), ["still here"], "at {node}");
+        assert!(key(&world, node) == key(&world, ann));
+    }
+}
+
+#[test]
+fn a_new_key_ends_the_marks_that_another_computer_has_given() {
+    let mut world = camp();
+    let stolen = second(&mut world, ANN);
+    for (node, user, other) in [(ANN, "bob", BOB), (stolen, "cid", CID)] {
+        let line = format!("!verify {user} {}", code_between(&world, ANN, other));
+        run(&mut world, node, &line);
+    }
+    let marks = |world: &SessionWorld, node: usize| {
+        ["bob", "cid"].map(|user| world.nodes[node].session.core.people.is_verified(user.parse().unwrap()))
+    };
+    assert_eq!(marks(&world, ANN), [true, true]);
+    run(&mut world, ANN, "!newkey");
+    let next = second(&mut world, ANN);
+    assert_eq!([ANN, next].map(|node| marks(&world, node)), [[true, false]; 2]);
+}
+
+#[test]
+fn a_letter_waits_for_the_answer_once_the_group_has_replaced_its_receivers_key() {
+    for is_bob in [true, false] {
+        let mut world = camp();
+        stop(&mut world, BOB);
+        let fresh = start_afresh(&mut world, ANN);
+        stop(&mut world, CID);
+        let laptop = come_back(&mut world, BOB, None);
+        let gran = come_back(&mut world, CID, None);
+        run(&mut world, gran, "!p bob a letter");
+        assert_eq!([fresh, laptop].map(|node| typed(&mut world, node, "@cid").len()), [0, 0]);
+        press(&mut world, gran, "Compare codes");
+        press(&mut world, gran, if is_bob { "The codes match" } else { "Someone else" });
+        let has_letter = [fresh, laptop].map(|node| typed(&mut world, node, "@cid") == ["a letter"]);
+        assert_eq!(has_letter, [is_bob, !is_bob]);
+    }
+}
+
+#[test]
+fn a_member_with_a_new_key_waits_for_a_founder_with_a_new_key() {
+    for [first, then] in [[ANN, BOB], [BOB, ANN]] {
+        let mut world = camp();
+        run(&mut world, first, "!newkey");
+        run(&mut world, then, "!newkey");
+        let advice = last_words(&world, BOB, "admin_awaited");
+        assert!(advice.contains("your new key: ann"), "{advice}");
+        for (node, user) in [(CID, "ann"), (BOB, "ann"), (ANN, "bob")] {
+            accept_key(&mut world, node, user);
+        }
+        run(&mut world, BOB, "back");
+        assert_eq!([ANN, CID].map(|node| typed(&mut world, node, "#camp")), [["back"]; 2], "after {first}");
+    }
+}
+
+#[test]
+fn the_key_that_pairing_discards_leaves_the_group_and_the_users_lines_are_hers() {
+    let mut world = camp();
+    run(&mut world, BOB, "from the desktop");
+    let invitation = invite(&mut world, ANN);
+    let laptop = start(&mut world, "bob", None);
+    accept(&mut world, laptop, &invitation);
+    run(&mut world, laptop, "from the laptop");
+    stop(&mut world, laptop);
+    let secret = world.nodes[BOB].restored().user;
+    world.nodes[laptop].store.pair(&secret);
+    let laptop = come_back(&mut world, laptop, None);
+    assert_eq!(authors(&open(&mut world, laptop, "#camp")), ["bob", "bob"]);
+    assert_eq!([ANN, BOB, laptop].map(|node| away(&mut world, node).len()), [0; 3]);
+    assert!(world.nodes[laptop].restored().discarded.is_none());
+}
+
+#[test]
+fn no_one_promises_to_carry_a_letter_to_a_visitor() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", BOB, Some(BOB));
+    stop(&mut world, pia);
+    world.pass(10 * SECOND);
+    run(&mut world, ANN, "!p pia a letter");
+    assert!(has_notice(&world, ANN, "message_waits") && !has_notice(&world, ANN, "carried"));
+    let pia = come_back(&mut world, pia, Some(BOB));
+    assert_eq!(typed(&mut world, pia, "@ann"), ["a letter"]);
+}

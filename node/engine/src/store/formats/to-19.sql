@@ -1,0 +1,3 @@
+ALTER TABLE users ADD COLUMN verified_under BLOB;
+
+CREATE TABLE namesakes (key BLOB PRIMARY KEY) WITHOUT ROWID;
