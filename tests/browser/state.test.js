@@ -51,6 +51,23 @@ test('a changed key and a silent inviter are shown for as long as they last', as
   await page.getByRole('status').getByText('Is bob (2) your bob with a new key').waitFor({ state: 'hidden' });
 });
 
+test('a wrong “Someone else” is corrected by mouse, and the conversation goes on', async () => {
+  const ann = await world.node('ann', '--join', 'lobby');
+  const page = await world.page(ann);
+  const [, address] = await ann.says(/"udp":"([^"]+)"/);
+  const startBob = () => world.bareNode('bob', '--no-tracker', '--web', '--data', ':memory:', '--peer', address, '--join', 'lobby');
+  const lost = await startBob();
+  await sees(page, 'ann', 'bob');
+  lost.types('!p ann old times\n!q');
+  await sees(page, 'ann');
+  await startBob();
+  await button(page.getByRole('status'), 'Someone else').click();
+  await button(page.getByRole('navigation'), 'bob (2)').click();
+  await button(page, 'Details').click();
+  for (const words of ['This is someone I know', 'It is bob', 'The codes match']) await button(page.getByRole('dialog'), words).click();
+  await says(page, 'old times');
+});
+
 test('each offer has its own state, which follows the disk', async () => {
   const [[, bob], [page]] = await lobby('ann', 'bob');
   for (const name of ['one.txt', 'two.txt']) {

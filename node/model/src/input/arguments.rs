@@ -116,6 +116,10 @@ impl<'a> Arguments<'a> {
                 "--as" if is_other => return Err(self.unexpected(word)),
                 "--as" => person = Some(self.user()?),
                 "--other" => is_other = true,
+                // These would count as a wrong code, which is an alarm.
+                _ if word.starts_with("--as") || (person.is_some() && word.contains(char::is_alphabetic)) => {
+                    return Err(self.unexpected(word));
+                }
                 _ => digits.push(word),
             }
         }

@@ -368,7 +368,7 @@ static COMMANDS: &[CommandSpec] = &[
                 you were asked about a name with a mark, as in bob~7f3a91c2, CODE says that it is the bob you know with a new key. \
                 --as says which bob it is, and --other that it is someone else",
         example: "!verify bob",
-        user: Some(UserPlace::First),
+        user: Some(UserPlace::FirstAndAs),
         parse: Some(|arguments| arguments.verify()),
         ..PLAIN
     },
@@ -379,7 +379,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "accept the new key of USER, after you have compared the code by phone. The old key then gets nothing more, \
                 and the new one gets your conversation and the secret groups that you manage. For any other USER, this is the same as !verify",
         example: "!trust bob",
-        user: Some(UserPlace::First),
+        user: Some(UserPlace::FirstAndAs),
         parse: Some(|arguments| match arguments.verify()? {
             Command::Verify { user, code, person } => Ok(Command::Trust { user, code, person }),
             other => Ok(other),

@@ -47,7 +47,9 @@ pub(super) struct Naming<'a> {
 pub(super) enum UserPlace {
     /// They begin with a user.
     First,
-    /// The same, and a private text follows, so a doubtful name is refused.
+    /// The same, and they may end with `--as` and another one.
+    FirstAndAs,
+    /// They begin with a user, and a private text follows, so a doubtful name is refused.
     Addressee,
     /// They begin with a user, unless they are one quoted text.
     FirstUnlessQuoted,
@@ -82,6 +84,13 @@ pub(super) struct Resolved {
 impl Naming<'_> {
     /// Resolves the users in the arguments of a command. `None` leaves them as they are.
     pub(super) fn resolve(self, place: UserPlace, arguments: &str) -> Result<Option<Resolved>, CommandError> {
+        if place == UserPlace::FirstAndAs
+            && let Some((before, name)) = arguments.split_once(" --as ")
+            && let Some(person) = self.whole(name)?
+        {
+            let before = self.resolve(UserPlace::First, before)?.map_or(before.to_owned(), |it| it.arguments);
+            return Ok(Some(Resolved { arguments: format!("{before} --as {person}"), group: None }));
+        }
         let (first, rest) = split_word(arguments);
         let (head, text) = match place {
             UserPlace::AuthorAfterGroup if bare(first).starts_with('#') => (first, rest),
@@ -123,7 +132,11 @@ impl Naming<'_> {
     fn may_be_user(self, place: UserPlace, text: &str) -> bool {
         let (word, after_word) = split_word(text);
         match place {
-            UserPlace::First | UserPlace::Addressee | UserPlace::Whole | UserPlace::List => true,
+            UserPlace::First
+            | UserPlace::FirstAndAs
+            | UserPlace::Addressee
+            | UserPlace::Whole
+            | UserPlace::List => true,
             UserPlace::FirstUnlessQuoted => serde_json::from_str::<String>(text).is_err(),
             UserPlace::FirstUnlessRange => {
                 word.parse::<usize>().is_err() && !is_keyword(word, "before") && !is_keyword(word, "after")
@@ -247,6 +260,7 @@ mod tests {
             (UserPlace::Addressee, "Mary - hi", Some(" @mary - hi")),
             (UserPlace::Addressee, "Mary Ann hi", None),
             (UserPlace::Addressee, "\"Mary Lou\" hi", None),
+            (UserPlace::FirstAndAs, "mary 12 --as Mary Ann", Some(" @mary 12 --as mary-ann")),
             (UserPlace::Whole, "Mary Ann", Some(" @mary-ann")),
             (UserPlace::Whole, "李明", Some(" @uaa2271")),
         ] {

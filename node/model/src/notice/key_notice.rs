@@ -137,8 +137,8 @@ impl KeyNotice {
                  thief could have replaced it too"
             ))
             .typing(sentence!(
-                "Call {user}, who must see this code with !verify: {code}. If so, type !trust {user:#}; if \
-                 not, !verify {marked:#} --other"
+                "Call {user}, who must see this code with !verify and your name: {code}. If so, type !trust \
+                 {user:#}; if not, !verify {marked:#} --other"
             ))
             .lasts(Standing),
             Self::KeyConflict(user, claims) => {
@@ -156,6 +156,7 @@ impl KeyNotice {
             }
             Self::OtherPerson(user) => {
                 plain(sentence!("{user} is someone else, and has a conversation of their own"))
+                    .typing(sentence!("if that is wrong, type !verify {user:#} --as NAME"))
             }
             Self::TrustNeeded(user) => {
                 plain(sentence!("{user} has a new key. Your message waits until you have compared codes"))

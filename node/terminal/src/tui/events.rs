@@ -61,6 +61,11 @@ impl App {
                 None => _ = self.state.join_links.remove(&group),
             },
             SessionEvent::Receipt { by, .. } => self.notices.remove(&absence(Some(by))),
+            SessionEvent::Notice { re: Some(_), notice: Notice::Verified { user, former: Some(former) } }
+                if self.state.open == Some(Chat::User(former)) =>
+            {
+                self.switch(Chat::User(user))
+            }
             SessionEvent::PrivateSent { to, id, .. } => self.receivers.insert(id, to),
             SessionEvent::Amended { from, change: Change::Unsend, .. }
                 if self.state.model.me() == Some(from) =>
@@ -127,6 +132,13 @@ impl App {
                     self.state.viewport.jump(first.id);
                 }
             }
+            (
+                SessionEvent::Notice {
+                    notice: notice @ Notice::VerifyCode { code, replaces: Some(_), .. },
+                    ..
+                },
+                _,
+            ) if is_answer => self.show(menus::comparison(&self.state, notice, code)),
             (SessionEvent::Invite { group, text, .. }, _) => {
                 self.show_code(&self.words.invitation(*group, text), text)
             }

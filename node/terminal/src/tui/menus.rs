@@ -3,7 +3,7 @@
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury_model::records::journal_record::FoundMessage;
 use decury_model::timeline::{Delivery, Flag, Membership, Message, Standing};
-use decury_model::{Alerts, Chat, FileState, NoticeChoice, fold};
+use decury_model::{Alerts, Chat, FileState, Notice, NoticeChoice, fold};
 
 use super::details;
 use super::log::summary;
@@ -190,6 +190,14 @@ pub(super) fn question(state: &State, notice: &Standing) -> Menu {
         Some(intro) => Menu::new(kind, "A visitor", intro, items),
         None => Menu::new(kind, "A question", notice.page_text.clone(), items),
     }
+}
+
+/// Shows the code to compare before a key takes a person's place, with the answers.
+pub(super) fn comparison(state: &State, notice: &Notice, code: &str) -> Menu {
+    let answers = notice.choices(state).into_iter().map(|choice| run(&choice.label, choice.command));
+    let items = [item("Decide later", Action::Close)].into_iter().chain(answers).collect();
+    let words = notice.sentence().fact().capitalised().worded(state);
+    Menu::new(Kind::Answer, "Is it the same person?", format!("{words}. The code is {code}"), items)
 }
 
 /// Describes the person who asks to join, if the notice is about one.

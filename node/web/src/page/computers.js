@@ -8,6 +8,7 @@ import { named } from './names.js';
 import { close } from './notices.js';
 import { questionsAbout, scene } from './scene.js';
 import { action, afterClosing, closeSheet, command, confirmFirst, form, labelled, paragraph, report, run, showSheet } from './sheet.js';
+import { open, view } from './view.js';
 
 /** @import { NoticeChoice } from 'timeline' */
 /** @import { Failure } from './link.js' */
@@ -104,8 +105,10 @@ export function askWhoIs(user, choices) {
  * @param {{ user: string, code: string, page_text: string, choices: NoticeChoice[] }} answer
  */
 export function showVerifyCode({ user, code, page_text: text, choices: [yes, other] }) {
+  /** @param {any} answer An accepted key's conversation goes on in that of its person. */
+  const follow = (answer) => answer?.kind === 'verified' && answer.user !== user && view.chat === `@${user}` && open(`@${answer.user}`);
   /** @type {(choice: NoticeChoice, kind?: string) => HTMLElement} */
-  const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line)) }, label);
+  const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line).then(follow)) }, label);
   const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, 'Cancel'));
   showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => {
     // The question that has led here would stand above the dialog, also when it comes again in other words. It stays in the

@@ -81,11 +81,13 @@ impl People {
         let replaces = match (person, &implied[..]) {
             // The user has said so before.
             (Some(person), _) if person == user => None,
-            (Some(person), _) if !self.candidates(user).contains(&person) => {
-                return Err((
-                    ErrorCode::NoSuchUser,
-                    sentence!("{person} is no one you know under the login name of {user}"),
-                ));
+            (Some(person), _)
+                if !self.candidates(user).contains(&person) || ![user, person].contains(&named) =>
+            {
+                let text = sentence!(
+                    "{named} cannot be the new key of {person}; only a later key with the same login name can"
+                );
+                return Err((ErrorCode::NoSuchUser, text));
             }
             (Some(person), _) | (None, &[person]) => Some(person),
             (None, []) => None,
@@ -94,7 +96,13 @@ impl People {
             }
             (None, _) => return Err(ambiguous(user, &implied)),
         };
-        if let (Reply::Verify(None), _) | (Reply::Trust(None), None) = (reply, replaces) {
+        let shows_code = match reply {
+            Reply::Verify(None) => true,
+            // A key that the user has turned down must be named, or have its code confirmed.
+            Reply::Trust(None) => replaces.is_none() || (named != user && self.is_distinct(user, key)),
+            _ => false,
+        };
+        if shows_code {
             let replaces =
                 replaces.map(|person| Replaced { person, is_implied: implied == [person], is_online: false });
             return Ok(Notice::VerifyCode { user, code: self.me.safety_code(&key), replaces });

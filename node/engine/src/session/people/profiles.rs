@@ -114,7 +114,9 @@ impl People {
         }
         let all = self.profiles().map(|person| (self.name_of(person.name, person.key), person));
         // A key that has given its name to a successor is no look-alike of that one.
-        let is_replaced = |user: UserName, key| user.is_marked() && self.keys.is_retired(key);
+        let is_replaced = |user: UserName, key| {
+            user.is_marked() && self.keys.is_retired(key) && self.owner_of_retired(user, key).is_some()
+        };
         let profiles = Vec::from_iter(all.filter(|(user, it)| it.is_blocked || !is_replaced(*user, it.key)));
         let mut logins = Vec::from_iter(self.iter().filter(|&(user, key)| !is_replaced(user, key)));
         logins.extend(profiles.iter().map(|(user, person)| (*user, person.key)));

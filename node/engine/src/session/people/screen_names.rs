@@ -12,13 +12,21 @@ use decury_model::{DisplayName, ScreenNames, looks};
 
 use super::People;
 
+/// Of two people with one login name who look alike, the senior one keeps the plain name.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Seniority {
+    Known,
+    /// The user has answered "someone else", which must not move the number to the known person.
+    ToldApart,
+    Newcomer,
+}
+
 /// A person who needs a name.
 struct Bearer {
     user: UserName,
     /// The name without an addition.
     name: String,
-    /// Whether the person's name leaves those of known people as they are.
-    is_newcomer: bool,
+    seniority: Seniority,
     /// Whether the login name tells more than the name does.
     has_own_login: bool,
 }
@@ -48,11 +56,11 @@ impl People {
     /// Returns the names of all known people, and of `others`, each with what its card says, if that is at hand.
     pub(crate) fn screen_names(&self, mut others: BTreeMap<UserName, Option<String>>) -> ScreenNames {
         let (mut owners, retired) = (self.former_names(), self.retired_names());
-        // A retired key that has only claimed a place stands under the person whose place that was.
+        // A retired key stands under the person who has had it, or whose place it has claimed.
         for it in self.keys.iter().filter(|it| it.old != self.me) {
             let user = self.name_of(it.name, it.old);
             if user.is_marked()
-                && let Some(owner) = self.claimed_or_heir(user, it.old)
+                && let Some(owner) = self.owner_of_retired(user, it.old)
             {
                 owners.entry(user).or_insert(owner);
             }
@@ -65,7 +73,12 @@ impl People {
         // A key that the user has decided about gets its number first, so that no stranger can take it.
         let mut known = Vec::from_iter(known);
         known.sort_by_cached_key(|&(user, key)| {
-            (user.is_marked(), !self.is_verified(user), !self.is_distinct(user, key))
+            (
+                user.is_marked(),
+                !self.is_established(key),
+                !self.is_verified(user),
+                !self.is_distinct(user, key),
+            )
         });
         let mut bearers = Vec::new();
         for (user, key) in known {
@@ -85,12 +98,16 @@ impl People {
             };
             let is_in_question =
                 || !self.is_known(user, key) || self.is_doubtful(user) || self.is_unaccepted(user, key);
-            let is_newcomer = user.is_marked() && (!is_renamed || is_in_question());
-            bearers.push(Bearer { user, name, is_newcomer, has_own_login: is_renamed && is_word(user) });
+            let seniority = match user.is_marked() {
+                true if !is_renamed || is_in_question() => Seniority::Newcomer,
+                true if self.is_distinct(user, key) && !self.is_established(key) => Seniority::ToldApart,
+                _ => Seniority::Known,
+            };
+            bearers.push(Bearer { user, name, seniority, has_own_login: is_renamed && is_word(user) });
         }
         for (user, name) in others {
             let name = name.unwrap_or_else(|| self.guessed_name(user));
-            bearers.push(Bearer { user, name, is_newcomer: true, has_own_login: false });
+            bearers.push(Bearer { user, name, seniority: Seniority::Newcomer, has_own_login: false });
         }
         bearers.retain(|bearer| !owners.contains_key(&bearer.user));
 
@@ -105,10 +122,18 @@ impl People {
         names
     }
 
-    /// Returns the person with whom statements link a key that is no person's.
-    fn claimed_or_heir(&self, user: UserName, key: UserKey) -> Option<UserName> {
+    fn is_established(&self, key: UserKey) -> bool {
+        self.namesakes.contains(&key) || self.keys.of_person(key).len() > 1
+    }
+
+    /// Returns the person to whom a retired key belongs, unless it is still that person's latest.
+    pub(super) fn owner_of_retired(&self, user: UserName, key: UserKey) -> Option<UserName> {
         if self.is_own(key) {
             return Some(self.name);
+        }
+        let current = self.keys.current(key);
+        if current != key {
+            return Some(self.name_of(user, current));
         }
         if self.is_known(user, key) && !self.is_unaccepted(user, key) {
             return None;
@@ -147,10 +172,14 @@ fn told_apart(bearers: &[Bearer]) -> Vec<(UserName, String)> {
     }
     let mut last_numbers = BTreeMap::<String, usize>::new();
     let mut names = Vec::new();
-    for &Bearer { user, ref name, is_newcomer, has_own_login } in bearers {
+    for &Bearer { user, ref name, seniority, has_own_login } in bearers {
         let forms = looks(name);
         let mut alike = forms.iter().flat_map(|form| &by_form[form]).filter(|other| other.user != user);
-        let has_rival = alike.any(|other| is_newcomer || !other.is_newcomer);
+        let is_newcomer = seniority == Seniority::Newcomer;
+        let has_rival = alike.any(|other| match other.seniority {
+            Seniority::ToldApart if other.user.unmarked() != user.unmarked() => true,
+            its => its <= seniority,
+        });
         let is_handle = !is_newcomer && name == user.as_str();
         let is_second_key = is_newcomer && user.is_marked();
         let name = if is_handle || !(has_rival || is_second_key) {
@@ -160,7 +189,7 @@ fn told_apart(bearers: &[Bearer]) -> Vec<(UserName, String)> {
         } else {
             // A newcomer is never the first of a name.
             let last = forms.iter().filter_map(|form| last_numbers.get(form).copied()).max();
-            let number = last.unwrap_or(usize::from(is_newcomer)) + 1;
+            let number = last.unwrap_or(usize::from(seniority != Seniority::Known)) + 1;
             last_numbers.extend(forms.map(|form| (form, number)));
             format!("{name} ({number})")
         };

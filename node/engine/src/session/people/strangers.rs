@@ -66,7 +66,7 @@ impl People {
     /// Returns the persons whose new key this user's could be.
     pub(crate) fn candidates(&self, user: UserName) -> Vec<UserName> {
         let Some(key) = self.key(user) else { return Vec::new() };
-        if !self.is_ambiguous(user) || self.is_retired(key) || self.is_own(key) {
+        if !self.is_ambiguous(user) || self.awaits_trust(user) || self.is_own(key) {
             return Vec::new();
         }
         let mut persons = self.persons(user.into());
@@ -104,7 +104,10 @@ impl People {
             if self.is_doubtful(user) && !self.is_blocked(user, Some(key)) && self.has_reason(user, &is_away)
             {
                 self.questions.sighted.insert(user, (key, true));
-                self.report(Notice::KeyChanged { user, candidates: self.candidates(user) });
+                // Those who are away are the likely ones, and come first.
+                let mut candidates = self.candidates(user);
+                candidates.sort_by_key(|person| !self.key(*person).is_some_and(&is_away));
+                self.report(Notice::KeyChanged { user, candidates });
             }
         }
     }

@@ -95,7 +95,8 @@ impl Session {
     /// Passes on that a key has got the handle of a known person.
     pub(super) fn rename(&mut self, from: UserName, to: UserName) {
         let core = &mut self.core;
-        for group in core.groups.joined() {
+        // An admin's node is between two keys of the group at this moment.
+        for group in Vec::from_iter(core.rosters.groups()) {
             core.append(JournalRecord::Trusted(group, from, to));
         }
         self.private.queues.rename(from, to);

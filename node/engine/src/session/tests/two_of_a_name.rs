@@ -42,7 +42,7 @@ fn the_user_is_asked_which_bob_has_started_afresh() {
     let fresh = enter(&mut world, "bob", ANN, None);
     let choices = open(&mut world, ANN, "#camp").notices.remove(0).choices;
     let labels = Vec::from_iter(choices.into_iter().map(|choice| choice.label));
-    assert_eq!(labels, ["It is Bob Miller", "It is Bob Schmidt", "Someone else"]);
+    assert_eq!(labels, ["It is Bob Schmidt", "It is Bob Miller", "Someone else"]);
     for (rest, error) in [("", ErrorCode::KeyMismatch), ("--as cid", ErrorCode::NoSuchUser)] {
         let line = format!("!trust {} {rest}", marked(&world, fresh));
         assert_eq!(code(&run(&mut world, ANN, &line)), Some(error));
@@ -65,6 +65,7 @@ fn the_lines_and_the_new_key_of_the_second_bob_stand_under_his_name() {
         assert_eq!(authors(&scene), ["Bob Schmidt"]);
         let [question] = &scene.notices[..] else { panic!("{:?}", scene.notices) };
         assert!(question.text.contains("Call Bob Schmidt,"), "{}", question.text);
+        assert!(world.nodes[node].session.names().of(question.user.unwrap()).starts_with("Bob Schmidt"));
     }
 }
 
@@ -131,6 +132,7 @@ fn the_button_at_a_waiting_letter_leads_back_to_a_key_that_was_turned_down() {
     run(&mut world, BOB, "!newkey");
     press(&mut world, CID, "Someone else");
     run(&mut world, CID, "!p bob a letter");
+    assert!(is_notice(&run(&mut world, CID, "!trust bob"), "verify_code"));
     press(&mut world, CID, "Compare codes");
     press(&mut world, CID, "The codes match");
     assert_eq!(typed(&mut world, BOB, "@cid"), ["a letter"]);
@@ -235,4 +237,18 @@ fn no_one_promises_to_carry_a_letter_to_a_visitor() {
     assert!(has_notice(&world, ANN, "message_waits") && !has_notice(&world, ANN, "carried"));
     let pia = come_back(&mut world, pia, Some(BOB));
     assert_eq!(typed(&mut world, pia, "@ann"), ["a letter"]);
+}
+
+#[test]
+fn an_answer_moves_no_number_to_the_known_person() {
+    let (mut world, schmidt, handle) = two_bobs();
+    run(&mut world, schmidt, "before");
+    stop(&mut world, schmidt);
+    let fresh = enter(&mut world, "bob", ANN, None);
+    run(&mut world, fresh, "!nick Bob Schmidt");
+    run(&mut world, fresh, "after");
+    press(&mut world, ANN, "Someone else");
+    assert_eq!(authors(&open(&mut world, ANN, "#camp")), ["Bob Schmidt", "Bob Schmidt (2)"]);
+    accept_key(&mut world, ANN, &handle);
+    assert_eq!(authors(&open(&mut world, ANN, "#camp")), ["Bob Schmidt"; 2]);
 }

@@ -368,3 +368,17 @@ fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
     stage.settle();
     stage.lacks("Pia");
 }
+
+#[test]
+fn the_code_of_a_new_key_is_confirmed_in_a_menu() {
+    let mut stage = Stage::after(0);
+    let replaces = Some(decury_model::Replaced { person: user("bob"), is_implied: false, is_online: false });
+    let notice =
+        decury_model::Notice::VerifyCode { user: user("bob~7f3a91c2"), code: "12345".to_owned(), replaces };
+    stage.app.handle_event(0, &SessionEvent::Notice { re: Some(999), notice });
+    stage.settle();
+    stage.shows("12345");
+    stage.key(KeyCode::Down);
+    stage.key(KeyCode::Enter);
+    assert!(matches!(stage.last_command(), Command::Verify { code: Some(_), person: Some(_), .. }));
+}
