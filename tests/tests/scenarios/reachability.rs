@@ -121,6 +121,8 @@ fn dueling() {
             stage.pass(millis(500));
         }
         stage.release_all(cut);
+        // If the view has not split yet, only the next heartbeats end the suspicions.
+        stage.pass(millis(500));
         stage.until_view(&[N[0], N[1], N[2]]);
         stage.ends_well();
     }
