@@ -11,9 +11,8 @@ use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_tracker::client::QuestionFailure;
 
 use super::{Carrier, node_of};
-use crate::session::context::{Core, Effect};
+use crate::session::context::{Core, Effect, People};
 use crate::session::mail::Outbox;
-use crate::session::people::People;
 
 /// Begins the id of each such parcel.
 pub(super) const ANNOUNCEMENT: [u8; 4] = *b"note";

@@ -51,7 +51,8 @@ use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, 
 use decury_tracker::protocol::figures::Figures;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 
-use crate::session::people::{Output, People};
+use crate::session::people::Output;
+pub(crate) use crate::session::people::People;
 pub(crate) use cards::DAY;
 pub use config::{SessionConfig, TrackerChoice};
 use figures::RunStatistics;

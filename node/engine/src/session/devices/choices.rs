@@ -7,8 +7,7 @@ use decury::identity::UserKey;
 use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::{JournalRecord, Person, Restored};
 
-use crate::session::context::Core;
-use crate::session::people::People;
+use crate::session::context::{Core, People};
 
 /// The decisions by subject.
 #[derive(Clone, Debug, Default)]

@@ -23,8 +23,7 @@ use decury_model::{MemberSummary, Notice, Obstacle};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion, has_answered};
 use decury_tracker::protocol::messages::{FoundUser, TrackerContact};
 
-use crate::session::context::{Answer, Asker, Core, Effect, Part, Whereabouts};
-use crate::session::people::People;
+use crate::session::context::{Answer, Asker, Core, Effect, Part, People, Whereabouts};
 
 /// Additional time after the suspicion time until the user is informed.
 const GRACE: Duration = Duration::from_millis(250);

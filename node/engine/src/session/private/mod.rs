@@ -50,9 +50,8 @@ use decury_model::{Sentence, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
-use crate::session::context::{Core, Effect, Part, Refusal, Whereabouts};
+use crate::session::context::{Core, Effect, Part, People, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
-use crate::session::people::People;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
 
 /// Time after which the endpoint is tried again if it had no room and has not reported any since.
