@@ -27,7 +27,7 @@ fn enter_as(
     assert_eq!(ask(&mut node, &accept_line(host))["event"], "joined");
     let ready = node.event("ready", |event| event["event"] == "ready");
     let marked = format!("{name}~{}", &ready["fingerprint"].as_str().unwrap()[..8]);
-    host.event("the question", |event| event["kind"] == "key_changed" && event["user"] == marked);
+    host.event("his entry", |event| event["event"] == "view" && event["joined"][0] == marked);
     (node, marked)
 }
 
