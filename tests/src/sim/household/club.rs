@@ -63,7 +63,9 @@ impl HouseholdRun<'_> {
         let admin = self.pick(&[toms[1], friend]);
         let mut club = Club { founder, admin, people, others: vec![self.setup.club_pi()] };
         self.morning(&club.members());
-        toms.into_iter().for_each(|tom| self.introduce(tom));
+        for tom in toms {
+            self.introduce(tom);
+        }
         self.run_line(founder, "!j club --secret".to_owned());
         if self.rng.chance(1, 3) {
             let host = self.pick(&toms);

@@ -41,7 +41,9 @@ impl People {
                 self.give(name.first_handle(), keys.first().copied());
                 self.lent.insert(name, keys.clone());
             }
-            keys.into_iter().for_each(|key| self.sight(name, key));
+            for key in keys {
+                self.sight(name, key);
+            }
         }
     }
 
