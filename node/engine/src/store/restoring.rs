@@ -79,13 +79,11 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             |row| Ok((parsed(row, 0)?, TrackerToken::from_bytes(row.get(1)?))),
         )?,
         pending: list(db, "SELECT value FROM facts WHERE name LIKE 'invited %'", pending_invitation)?,
-        known_users: list(db, "SELECT name, key, verified, is_distinct, verified_under FROM users", |row| {
-            let (is_verified, is_distinct) = (row.get(2)?, row.get(3)?);
-let verified_under = row.get::<_, Option<_>>(4)?.map(UserKey);
-Ok(KnownUser { user: parsed(row, 0)?, key: UserKey(row.get(1)?), is_verified, is_distinct, verified_under })
-})?,
-namesakes: list(db, "SELECT key FROM namesakes", |row| row.get(0).map(UserKey))?,
-discarded: db.query_row(FACT, ["discarded"], |row| Ok(UserSecret::from_bytes(&row.get(0)?))).optional()?,
+        known_users: known_users(db)?,
+        namesakes: list(db, "SELECT key FROM namesakes", |row| row.get(0).map(UserKey))?,
+        discarded: db
+            .query_row(FACT, ["discarded"], |row| Ok(UserSecret::from_bytes(&row.get(0)?)))
+            .optional()?,
         groups: list(
             db,
             "SELECT name, group_order, secret FROM talks WHERE kind = 0 AND joined > 0 ORDER BY joined",
@@ -116,12 +114,7 @@ discarded: db.query_row(FACT, ["discarded"], |row| Ok(UserSecret::from_bytes(&ro
         people: people(db)?,
         facts: facts(db)?,
         times,
-        highest: list(
-            db,
-            "SELECT kind, name, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)
-             FROM talks",
-            |row| Ok((chat(row, 0)?, number(row, 2)?)),
-        )?,
+        highest: highest(db)?,
         with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
@@ -137,6 +130,24 @@ discarded: db.query_row(FACT, ["discarded"], |row| Ok(UserSecret::from_bytes(&ro
             Ok(((group, parsed(row, 4)?), ids.unwrap_or_default()))
         })?,
     })
+}
+
+fn known_users(db: &Connection) -> Result<Vec<KnownUser>, Error> {
+    list(db, "SELECT name, key, verified, is_distinct, verified_under FROM users", |row| {
+        Ok(KnownUser {
+            user: parsed(row, 0)?,
+            key: UserKey(row.get(1)?),
+            is_verified: row.get(2)?,
+            is_distinct: row.get(3)?,
+            verified_under: row.get::<_, Option<_>>(4)?.map(UserKey),
+        })
+    })
+}
+
+fn highest(db: &Connection) -> Result<BTreeMap<Chat, u64>, Error> {
+    let sql = "SELECT kind, name,
+        (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number) FROM talks";
+    list(db, sql, |row| Ok((chat(row, 0)?, number(row, 2)?)))
 }
 
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
