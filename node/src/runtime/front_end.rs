@@ -227,7 +227,7 @@ fn list(directory: &Path, folder: &str) -> Vec<String> {
     names
 }
 
-/// Empties the file of typed lines in a data directory, because one of them may be a withdrawn text.
+/// Empties the file of typed lines in a data directory, because one of them may be a deleted text.
 pub(crate) fn forget_typed(data: &Path) {
     let path = data.join(RECALL);
     if path.is_file()

@@ -19,7 +19,9 @@ use decury_cli::status::{self, print_status};
 use decury_engine::session::{Ending, Session};
 use decury_engine::user_files::open_cache;
 use decury_model::records::journal_record::StoreTrouble;
-use decury_model::{Change, Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
+use decury_model::{
+    Change, Command, InputLine, KeyNotice, Notice, PeopleNotice, Program, SessionEvent, UpkeepNotice,
+};
 use decury_terminal::threads::{InputThread, OutputEnd, OutputThread, Read};
 use decury_terminal::tui::threads::FullScreen;
 use decury_tracker::tcp::Streams;
@@ -454,6 +456,11 @@ impl Host {
                 if let Some((settings, directory)) = &mut self.settings {
                     settings.notify.set(*chat, *of);
                     settings.save(directory);
+                }
+            }
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Erased(_)), .. } => {
+                if let Some((_, path)) = &self.recall {
+                    front_end::forget_typed(path);
                 }
             }
             SessionEvent::Amended { from, change: Change::Unsend, .. } => {

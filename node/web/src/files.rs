@@ -26,6 +26,7 @@ static FILES: &[(&str, &[u8])] = files![
     "download.js",
     "drafts.js",
     "emoji.js",
+    "erasing.js",
     "files.js",
     "groups.js",
     "header.js",

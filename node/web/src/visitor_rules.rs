@@ -34,6 +34,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
         | Command::NotifyChoices
         | Command::History { .. }
         | Command::Find { .. }
+        | Command::Erase(_)
         | Command::Files
         | Command::CancelFile { .. }
         | Command::Help { .. }

@@ -10,6 +10,7 @@ use decury_model::groups::roster::RosterEntry;
 use decury_model::messages::rows::{Quote, SystemLine};
 use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::Retirement;
+use decury_model::records::erasure::Erasure;
 use decury_model::records::journal_record::{KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
@@ -216,6 +217,7 @@ impl<'a> Batch<'a> {
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
             JournalRecord::Accepted(accepted) => self.accept(accepted),
             JournalRecord::Moved(chat, moved) => self.created(*chat)?.set_times(moved),
+            &JournalRecord::Erased(chat, erasure) => self.erased(chat, erasure),
             &JournalRecord::Synced { group } => {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), Talk::close_gaps)
             }
@@ -334,6 +336,14 @@ impl<'a> Batch<'a> {
         self.execute(sql, [to.as_str(), from.as_str()])
     }
 
+    fn erased(&mut self, chat: Chat, erasure: Erasure) -> Result<(), Error> {
+        self.settle()?;
+        let files = self.created(chat)?.erase(erasure)?;
+        self.cache.rows.remove(&chat);
+        self.answers.push(StoreReply::Erased(files));
+        Ok(())
+    }
+
     fn retired(&self, retirement: &Retirement) -> Result<(), Error> {
         if let Retirement { name, old, new, cutoff, statement: None, is_handled } = *retirement {
             let row = params![name.as_str(), old.0, new.0, cutoff.cast_signed(), is_handled];
@@ -444,7 +454,7 @@ impl<'a> Batch<'a> {
                 self.transaction.execute(sql, params![kind, name])?;
                 let sql = "SELECT number, last, bytes,
                            EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > ''),
-                           (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number),
+                           (SELECT coalesce(max(sort_time), erased) FROM messages WHERE messages.number >> 40 = +talks.number),
                            (SELECT coalesce(max(sort_time), 0) FROM lines WHERE message >> 40 = +talks.number)
                            FROM talks WHERE kind = ? AND name = ?";
                 let stored = self.transaction.query_row(sql, params![kind, name], |row| {

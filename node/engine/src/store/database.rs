@@ -30,6 +30,8 @@ const MEMORY_HISTORY: u64 = 8 << 20;
 const MEMORY_PAGES: u32 = 1 << 18;
 /// The most pages in a database that is rebuilt after a withdrawal. That takes twice its size in memory.
 const REBUILT_PAGES: u32 = 2_048;
+/// The same after the deletion of a conversation, which is rare, and which no other user can cause.
+const REBUILT_PAGES_ON_REQUEST: u32 = 32_768;
 /// Room for all statements that are prepared once.
 const STATEMENTS: usize = 128;
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
@@ -199,28 +201,39 @@ impl Database {
         if done.is_err() {
             self.cache = StoredChats::default();
         }
-        let (mut erases, mut withdraws) = (forgets_file, false);
+        let (mut erases, mut rebuilt_pages) = (forgets_file, 0);
         for answer in done.iter().flatten() {
-            if let StoreReply::Reviewed(review) = answer {
-                erases |= !review.erased.is_empty();
-                withdraws |= review.erased.iter().any(|(id, _)| *id == review.original.id);
+            match answer {
+                StoreReply::Reviewed(review) => {
+                    erases |= !review.erased.is_empty();
+                    if review.erased.iter().any(|(id, _)| *id == review.original.id) {
+                        rebuilt_pages = REBUILT_PAGES.max(rebuilt_pages);
+                    }
+                }
+                StoreReply::Erased(_) => {
+                    erases = true;
+                    rebuilt_pages = REBUILT_PAGES_ON_REQUEST;
+                }
+                _ => {}
             }
         }
-        if withdraws && let Err(error) = self.rebuild_if_small() {
-            log::warn!("a copy of a withdrawn text may stay in the store's free space: {error}");
+        if rebuilt_pages > 0
+            && let Err(error) = self.rebuild_if_small(rebuilt_pages)
+        {
+            log::warn!("a copy of a deleted text may stay in the store's free space: {error}");
         }
         if erases
             && let Err(error) = self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
         {
-            log::warn!("a withdrawn text stays in the store's log for now: {error}");
+            log::warn!("a deleted text stays in the store's log for now: {error}");
         }
         done
     }
 
     /// When SQLite moves rows between pages, it can leave copies behind that `secure_delete` does not reach.
-    fn rebuild_if_small(&self) -> Result<(), Error> {
+    fn rebuild_if_small(&self, pages_max: u32) -> Result<(), Error> {
         let pages: u32 = self.connection.query_row("PRAGMA page_count", [], |row| row.get(0))?;
-        if pages <= REBUILT_PAGES { self.connection.execute_batch("VACUUM") } else { Ok(()) }
+        if pages <= pages_max { self.connection.execute_batch("VACUUM") } else { Ok(()) }
     }
 
     /// Writes a conversation to a file as it reads it. Gives up once `is_closing` is set.

@@ -24,6 +24,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-17.sql"),
         include_str!("formats/to-18.sql"),
         include_str!("formats/to-19.sql"),
+        include_str!("formats/to-20.sql"),
     ],
 };
 
@@ -112,6 +113,7 @@ mod tests {
             DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
             DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
+            ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

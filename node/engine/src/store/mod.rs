@@ -20,6 +20,7 @@ mod batch;
 mod comparing;
 pub mod data_dir;
 mod database;
+mod erasing;
 mod export;
 mod format;
 mod gaps;

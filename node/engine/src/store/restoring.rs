@@ -14,6 +14,7 @@ use decury_model::people::choice::DatedChoice;
 use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::Retirement;
 use decury_model::people::visit::HostTag;
+use decury_model::records::erasure::Erasure;
 use decury_model::records::journal_record::{
     KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine,
     UnshownMessages,
@@ -115,6 +116,9 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         facts: facts(db)?,
         times,
         highest: highest(db)?,
+        erasures: list(db, "SELECT kind, name, erased, erased_at FROM talks WHERE erased > 0", |row| {
+            Ok((chat(row, 0)?, Erasure { sort_time: number(row, 2)?, at: number(row, 3)? }))
+        })?,
         with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
@@ -144,9 +148,10 @@ fn known_users(db: &Connection) -> Result<Vec<KnownUser>, Error> {
     })
 }
 
+/// Deleted messages count too. A newcomer's history cutoff follows from this, and other members adopt the lowest one.
 fn highest(db: &Connection) -> Result<BTreeMap<Chat, u64>, Error> {
     let sql = "SELECT kind, name,
-        (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number) FROM talks";
+        (SELECT coalesce(max(sort_time), erased) FROM messages WHERE messages.number >> 40 = +talks.number) FROM talks";
     list(db, sql, |row| Ok((chat(row, 0)?, number(row, 2)?)))
 }
 

@@ -78,11 +78,11 @@ impl Talk<'_> {
         Ok(number)
     }
 
-    /// Whether there is more of a conversation than its horizon.
+    /// Whether there is more of a conversation than its horizon. After a deletion, that takes a new line.
     fn has_begun(self) -> Result<bool, Error> {
-        self.db
-            .prepare_cached("SELECT 1 FROM talks WHERE number = ? AND (kind = 0 OR last > 0)")?
-            .exists([self.number])
+        let sql = "SELECT 1 FROM talks WHERE number = ?1 AND (kind = 0 OR last > 0 AND erased = 0
+                   OR EXISTS (SELECT 1 FROM messages WHERE number >> 40 = ?1 AND amends IS NULL))";
+        self.db.prepare_cached(sql)?.exists([self.number])
     }
 
     fn window(self, position: Position, query: &RowQuery) -> Result<Rows, Error> {

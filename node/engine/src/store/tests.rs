@@ -65,6 +65,7 @@ fn nothing_restored(user: UserSecret) -> Restored {
         people: Vec::new(),
         facts: BTreeMap::new(),
         times: BTreeMap::new(),
+        erasures: Default::default(),
         highest: BTreeMap::new(),
         rosters: BTreeMap::new(),
         choices: Vec::new(),

@@ -64,7 +64,7 @@ impl Talk<'_> {
     }
 
     /// A late message can be deleted before those that have arrived earlier. They stay read.
-    fn keep_read_mark(self, read: i64) -> Result<(), Error> {
+    pub(super) fn keep_read_mark(self, read: i64) -> Result<(), Error> {
         let sql = "SELECT incarnation, joined, count FROM messages WHERE number BETWEEN ? AND ? ORDER BY number DESC";
         let id = self.db.prepare_cached(sql)?.query_row([self.whole().start, read], message_id).optional()?;
         let Some(id) = id else { return Ok(()) };

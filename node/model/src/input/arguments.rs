@@ -196,11 +196,19 @@ impl<'a> Arguments<'a> {
 
     /// Parses the conversation to switch to.
     pub(super) fn switch(&mut self) -> Result<Command, CommandError> {
+        Ok(match self.spoken_chat()? {
+            Chat::User(user) => Command::TalkTo { user },
+            Chat::Group(group) => Command::Switch { group },
+        })
+    }
+
+    /// Parses a user with `@`, or the whole text as a group's name.
+    pub(super) fn spoken_chat(&mut self) -> Result<Chat, CommandError> {
         if bare(self.peek()).starts_with('@') {
-            return Ok(Command::TalkTo { user: self.user()? });
+            return Ok(Chat::User(self.user()?));
         }
         let words = Vec::from_iter(self.take_rest().split_whitespace());
-        Ok(Command::Switch { group: self.spoken_name(&words)?.0 })
+        Ok(Chat::Group(self.spoken_name(&words)?.0))
     }
 
     /// Parses a group, or a user with `@`.

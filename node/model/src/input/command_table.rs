@@ -517,6 +517,18 @@ static COMMANDS: &[CommandSpec] = &[
         ..PLAIN
     },
     CommandSpec {
+        names: &["erase"],
+        brief: "delete a conversation for yourself",
+        usage: "!erase GROUP|@USER",
+        about: "delete all messages of a conversation on all your computers, even those that still wait to be sent; \
+                the others keep theirs, and you stay in the group",
+        example: "!erase @eve",
+        user: Some(UserPlace::WholeUnlessGroup),
+        is_for_visitors: true,
+        parse: Some(|arguments| Ok(Command::Erase(arguments.spoken_chat()?))),
+        ..PLAIN
+    },
+    CommandSpec {
         names: &["block"],
         brief: "stop hearing a user",
         usage: "!block USER",

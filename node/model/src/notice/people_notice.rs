@@ -9,7 +9,7 @@ use super::presentation::Lifetime::{InDetails, Kept, Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, quiet, warning};
 use crate::base::short_text::DisplayName;
 use crate::groups::charter::ROSTER_MAX;
-use crate::{Sentence, sentence};
+use crate::{Chat, Sentence, sentence};
 
 /// A notice about a person.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -19,6 +19,8 @@ pub enum PeopleNotice {
     Nick(Option<DisplayName>, bool),
     /// This user is blocked, or no longer.
     Blocked(UserName, bool),
+    /// The user has deleted a conversation, here or on another computer.
+    Erased(Chat),
     /// Another user has been removed from a group.
     Removed(GroupName, UserName),
     /// This node's user has been removed from a group.
@@ -78,12 +80,13 @@ impl PeopleNotice {
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
-            Admin, Admitted, Blocked, CharterFull, Denied, Expelled, FilesDeleted, KeysFull, Knock,
+            Admin, Admitted, Blocked, CharterFull, Denied, Erased, Expelled, FilesDeleted, KeysFull, Knock,
             KnockAgain, LeftOut, LetIn, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull,
             Secured, Visitor,
         };
         match *self {
             Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
+            Erased(chat) => (chat.group(), chat.user()),
             Blocked(user, _) | KeysFull(user) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) | NotCarriedOver(group) => {
                 (Some(group), None)
@@ -123,6 +126,12 @@ impl PeopleNotice {
                     .typing(sentence!("!unblock {user:#} ends that"))
             }
             PeopleNotice::Blocked(user, false) => plain(sentence!("{user} is no longer blocked")),
+            PeopleNotice::Erased(Chat::User(user)) => {
+                plain(sentence!("you have deleted your conversation with {user}"))
+            }
+            PeopleNotice::Erased(Chat::Group(group)) => {
+                plain(sentence!("you have deleted your copy of the messages in {group}"))
+            }
             PeopleNotice::Removed(group, user) => {
                 plain(sentence!("{user} has been removed from {group}; earlier invitations no longer work"))
                     .lasts(Kept)

@@ -12,11 +12,12 @@ use serde::{Deserialize, Serialize};
 
 use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
-use crate::groups::conversation::Conversation;
+use crate::groups::conversation::{Conversation, GroupIdentity};
 use crate::groups::subscription::{SUBSCRIPTIONS_MAX, Subscription};
 use crate::messages::rows::MessageRange;
 use crate::people::choice::DatedChoice;
 use crate::people::person::PersonFact;
+use crate::records::erasure::Erasure;
 use crate::{Login, PairingSecret};
 
 /// The number of choices in one note.
@@ -55,6 +56,10 @@ pub enum DeviceNote {
     Group(Box<GroupChoice>),
     /// What the sender knows about people. Release 0.4.0 has only the choices.
     People(List<PersonFact, FACTS_MAX>),
+    /// The user has deleted the messages of this group.
+    ErasedGroup(Box<GroupIdentity>, Erasure),
+    /// The user has deleted the conversation with this person.
+    ErasedPrivate(Login, UserKey, Erasure),
 }
 
 /// The user has joined a group, or has left it.

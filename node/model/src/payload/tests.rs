@@ -12,7 +12,7 @@ use super::holding::Holding;
 use super::note::{GroupIds, Note};
 use super::parcel::{CarrierNote, Parcel, ParcelContent};
 use super::sync::{Answer, Listed, News, Query, Run, RunRow, Scope, Span, SyncNote, Wish};
-use crate::groups::conversation::Continuation;
+use crate::groups::conversation::{Continuation, GroupIdentity};
 use crate::groups::handover::Handover;
 use crate::groups::presence::Presence;
 use crate::groups::roster::RosterEntry;
@@ -20,6 +20,7 @@ use crate::messages::rows::MessageRange;
 use crate::people::choice::{Choice, DatedChoice};
 use crate::people::person::{KnownUser, Person, PersonFact};
 use crate::people::retirement::Retirement;
+use crate::records::erasure::Erasure;
 use crate::{BadInvitation, INVITATION_MAX, Invitation};
 use crate::{DeviceCode, PairingSecret};
 
@@ -152,6 +153,15 @@ fn notes_between_computers_survive_and_hide_their_secrets_from_logs() {
     let notes = [
         DeviceNote::Pair(PairingSecret([99; 16]), 123_456),
         DeviceNote::Asked,
+        DeviceNote::ErasedPrivate(
+            "bob".parse().unwrap(),
+            UserKey([2; 32]),
+            Erasure { sort_time: 1, at: u64::MAX },
+        ),
+        DeviceNote::ErasedGroup(
+            Box::new(GroupIdentity::new("camp".parse().unwrap(), None)),
+            Erasure::default(),
+        ),
         DeviceNote::Welcome(Box::new(welcome)),
         DeviceNote::Status(Status { started: 1, groups }),
         DeviceNote::Choices(choices.into_iter().map(|choice| DatedChoice { at: 1, choice }).collect()),

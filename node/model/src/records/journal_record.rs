@@ -17,6 +17,7 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
+use super::erasure::Erasure;
 use crate::base::chat::Chat;
 use crate::base::host_name::HostName;
 use crate::base::short_text::DisplayName;
@@ -147,6 +148,8 @@ pub enum JournalRecord {
     Accepted(Accepted),
     /// Sync has found other times for these stored messages.
     Moved(Chat, Vec<Listed>),
+    /// The user has deleted a conversation, here or on another computer.
+    Erased(Chat, Erasure),
     /// This node has all that another member of a group could give.
     Synced {
         /// The group.
@@ -514,6 +517,8 @@ pub struct Restored {
     pub times: BTreeMap<MessageId, Times>,
     /// The highest sort time in each conversation.
     pub highest: BTreeMap<Chat, u64>,
+    /// What the user has deleted of each one.
+    pub erasures: BTreeMap<Chat, Erasure>,
     /// The groups whose histories have gaps.
     pub with_gaps: BTreeSet<GroupName>,
     /// The members of the groups that this node had not left.

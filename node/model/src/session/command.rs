@@ -175,6 +175,8 @@ pub enum Command {
         /// The part of the history.
         part: HistoryPart,
     },
+    /// Delete a conversation for the user alone, on all of the user's computers.
+    Erase(Chat),
     /// Search all conversations.
     Find {
         /// The words that a message must contain, [folded](crate::fold).

@@ -137,6 +137,8 @@ pub enum StoreReply {
     Repeated(Chat, MessageId),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
+    /// A conversation has been deleted, together with the files that have these numbers.
+    Erased(Vec<u32>),
     /// The store cannot save records at the moment. It tries again.
     Trouble(StoreTrouble),
     /// The store saves records again.
@@ -158,6 +160,12 @@ pub struct Backlog {
 impl StoreReply {
     /// Whether this reports what records have changed, and answers no request.
     pub fn is_about_records(&self) -> bool {
-        matches!(self, StoreReply::Reviewed(_) | StoreReply::Added(..) | StoreReply::Repeated(..))
+        matches!(
+            self,
+            StoreReply::Reviewed(_)
+                | StoreReply::Added(..)
+                | StoreReply::Repeated(..)
+                | StoreReply::Erased(_)
+        )
     }
 }

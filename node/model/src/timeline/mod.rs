@@ -184,6 +184,12 @@ impl Timeline {
             self.is_stale = true;
             self.reported.forget_file(number);
         }
+        if let JournalRecord::Erased(chat, _) = *record {
+            self.is_stale = true;
+            // An answer of the store only adds to the list of conversations, so all must be read again.
+            self.reader = None;
+            self.reported.forget_removed(chat);
+        }
         if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
             self.is_stale = true;
             self.changed.insert(chat);

@@ -10,7 +10,7 @@ use decury::endpoint::{Cause, HeldMessage};
 
 use super::overview::{Group, Membership};
 use super::standing::StandingNotices;
-use crate::{FileReport, GroupSummary, Notice, PeopleNotice, SessionEvent};
+use crate::{Chat, FileReport, GroupSummary, Notice, PeopleNotice, SessionEvent};
 
 /// The time without news after which the speed of a transfer to another user is unknown.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
@@ -79,6 +79,11 @@ impl Reported {
     pub(super) fn forget_file(&mut self, number: u32) {
         self.files.remove(&number);
         self.heard.retain(|(its, _), _| *its != number);
+    }
+
+    /// Takes a group off the list, if the user has been removed from it.
+    pub(super) fn forget_removed(&mut self, chat: Chat) {
+        self.groups.retain(|&name, it| Chat::Group(name) != chat || it.membership != Membership::Removed);
     }
 
     fn group(&mut self, group: GroupName) -> &mut Group {

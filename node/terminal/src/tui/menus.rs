@@ -293,6 +293,16 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
         _ => items.push(item("Join or start a group", Action::Switcher)),
     }
     items.extend(state.open.map(|_| begin("Export the conversation", "!export text ")));
+    if let Some(chat) = state.open
+        && !state.viewport.items.is_empty()
+    {
+        let question = format!(
+            "Delete all messages of {} on all your computers, even unsent ones? The others keep theirs.",
+            state.label(chat)
+        );
+        let line = format!("!erase {}", String::from(chat));
+        items.push(item("Delete the conversation", Action::Confirm(question, line)));
+    }
     items.extend([
         item("Search", Action::Search),
         item("Notices", Action::Notices),

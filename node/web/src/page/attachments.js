@@ -47,7 +47,7 @@ export function loadAttachments(chat) {
 }
 
 /** @type {(chat: string, all: Attachment[]) => void} */
-function setAttachments(chat, all) {
+export function setAttachments(chat, all) {
   attached.set(chat, all);
   changed();
   const copied = all.filter(({ original }) => original.size <= COPY_MAX);

@@ -4,6 +4,7 @@ import { openQuestions } from './advice.js';
 import { askWhoIs, compareCodes } from './computers.js';
 import { $, make } from './dom.js';
 import { exportChat } from './download.js';
+import { askToErase, isErasable } from './erasing.js';
 import { canInvite, invite, inviteButton } from './invite.js';
 import { ask } from './link.js';
 import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
@@ -34,6 +35,7 @@ export function showDetails(chat) {
     !isGroup(chat) && !me.host && action('Compare codes', () => compareCodes(chat.slice(1))),
     !isGroup(chat) && recognising(chat.slice(1)),
     isGroup(chat) ? isMember() && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),
+    isErasable(chat) && action('Delete conversation', () => askToErase(chat), 'danger'),
     Boolean(me.host) && readersOfVisitor(named(me.host)),
   ]);
 }

@@ -74,6 +74,12 @@ export function setDraft(chat, text) {
   fill();
 }
 
+/** @param {string} chat */
+export function dropDraft(chat) {
+  drafts.set(chat, { text: '' });
+  setDraft(chat, '');
+}
+
 /** @param {string} chat Where another tab has typed or sent. */
 export function typedElsewhere(chat) {
   Object.assign(draftOf(chat), saved(chat));

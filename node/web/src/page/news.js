@@ -3,6 +3,7 @@
 import { advise, isDoubtful } from './advice.js';
 import { showPairingDigits } from './computers.js';
 import { notify } from './attention.js';
+import { erased } from './erasing.js';
 import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
 import { named } from './names.js';
@@ -63,6 +64,7 @@ export function showPassing(event) {
   // A visitor's session sets the name from the door by itself.
   if (!re && (standing || logged || kind === 'nick')) return;
   if (kind === 'pairing_digits') return showPairingDigits(event.code ?? '');
+  if (kind === 'erased') return erased(group ? `#${group}` : `@${user}`);
   // The choice shows where it was made.
   if (kind === 'notify') return;
   if (kind === 'blocked' || kind === 'unblocked') notice({ kind: 'block', user, ...advise(event) });

@@ -100,6 +100,9 @@ export const hasScene = () => scene !== EMPTY;
 /** Returns the window of the open conversation, once there is one. */
 export const shown = () => windows.get(position?.chat ?? '');
 
+/** @param {string} chat */
+export const forgetWindow = (chat) => windows.delete(chat);
+
 /** @returns {KeyedMessage[]} The stored messages in that window. */
 export function messages() {
   return (shown()?.items ?? []).flatMap(({ key, at, content }) => (at && content.kind === 'message' ? { key, at, ...content.value } : []));

@@ -85,6 +85,19 @@ impl Core {
         found.min_by_key(|group| !self.is_in_use(*group))
     }
 
+    /// Returns the handle under which a group's messages are stored, also if the user has followed it to a new founder.
+    pub(crate) fn find_history(&self, identity: &GroupIdentity) -> Option<GroupName> {
+        let continues =
+            |stored: &Conversation| stored.predecessor.as_ref().is_some_and(|it| it.is_same(identity));
+        let continuation = self.conversations.0.iter().find(|(_, stored)| continues(stored));
+        self.conversations.find(identity).or(continuation.map(|(group, _)| *group))
+    }
+
+    /// Returns the group whose messages are stored under a handle. The user may be joining another one of that name.
+    pub(crate) fn history_of(&self, group: GroupName) -> Option<&GroupIdentity> {
+        self.conversations.0.get(&group).map(|stored| &stored.identity)
+    }
+
     /// Returns the group that has replaced this one, whose founder's key is retired. No one admits anyone to the old one.
     pub(crate) fn find_renewed(&self, identity: &GroupIdentity) -> Option<GroupName> {
         let is_replaced = |old: &GroupIdentity| {

@@ -58,6 +58,12 @@ impl Core {
         if !self.people.retired().is_empty() {
             messages.retain_mut(|(message, times)| self.is_in_time(chat, message, *times));
         }
+        // Catching up, a mailbox, or a pull that was under way can bring what the user has deleted.
+        if origin.is_caught_up()
+            && let Some(erasure) = self.sort_times.erasure(chat)
+        {
+            messages.retain(|(_, times)| times.sort_time.is_none_or(|time| time > erasure.sort_time));
+        }
         if messages.is_empty() {
             return false;
         }

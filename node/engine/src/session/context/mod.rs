@@ -189,7 +189,7 @@ impl Core {
             rosters: roster::Rosters::new(restored),
             conversations: conversations::Conversations(std::mem::take(&mut restored.conversations)),
             titles: BTreeMap::new(),
-            sort_times: sort_times::SortTimes::new(&restored.highest),
+            sort_times: sort_times::SortTimes::new(restored),
             groups: group_states::GroupStates::default(),
             sending_times: labels::SendingTimes::default(),
             config,

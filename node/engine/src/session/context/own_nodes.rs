@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
-use decury::wire::{IDENTITIES, PEOPLE, SYNC};
+use decury::wire::{IDENTITIES, PEOPLE, SYNC, WITHDRAWN_LISTS};
 use decury_model::Login;
 use decury_model::payload::device::{Status, is_key_request};
 
@@ -99,6 +99,11 @@ impl Core {
     /// Whether a node tells people apart by their keys, and reads the notes about that.
     pub(crate) fn knows_people(&self, node: Incarnation) -> bool {
         self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(PEOPLE))
+    }
+
+    /// Whether a node reads the notes about deleted conversations. They have come with the same release as this capability.
+    pub(crate) fn knows_erasures(&self, node: Incarnation) -> bool {
+        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(WITHDRAWN_LISTS))
     }
 
     /// Whether nothing may be sent to a node, or taken from it.

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::UNDELIVERED_MAX;
 use decury::endpoint::StoredMessage;
-use decury_model::Chat;
 use decury_model::messages::times;
+use decury_model::records::erasure::Erasure;
+use decury_model::{Chat, Restored};
 
 /// The number of each member's latest messages whose times are kept. An earlier cause counts as the first of them.
 const KEPT: usize = UNDELIVERED_MAX;
@@ -27,6 +28,7 @@ struct ChatTimes {
     /// The highest one among the messages that do not belong to the current view. Any of them can be a cause.
     past: u64,
     members: BTreeMap<UserName, MemberTimes>,
+    erasure: Option<Erasure>,
 }
 
 /// A member's messages in the current view.
@@ -53,9 +55,12 @@ impl ChatTimes {
 }
 
 impl SortTimes {
-    pub(super) fn new(highest: &BTreeMap<Chat, u64>) -> SortTimes {
-        let times = |highest| ChatTimes { highest, past: highest, members: BTreeMap::new() };
-        let chats = highest.iter().map(|(&chat, &highest)| (chat, times(highest))).collect();
+    pub(super) fn new(restored: &Restored) -> SortTimes {
+        let mut chats = BTreeMap::new();
+        for (&chat, &highest) in &restored.highest {
+            let erasure = restored.erasures.get(&chat).copied();
+            chats.insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new(), erasure });
+        }
         SortTimes { chats, unsure: BTreeMap::new(), caught_up: BTreeMap::new() }
     }
 
@@ -64,11 +69,30 @@ impl SortTimes {
     }
 
     pub(crate) fn has_messages(&self, chat: Chat) -> bool {
-        self.chats.get(&chat).is_some_and(|times| times.highest > 0)
+        self.highest_in(chat) > 0
     }
 
     pub(super) fn highest(&self) -> u64 {
         self.chats.values().map(|times| times.highest).max().unwrap_or(0)
+    }
+
+    /// Returns the highest sort time in a conversation, deleted messages included, or 0.
+    pub(crate) fn highest_in(&self, chat: Chat) -> u64 {
+        self.chats.get(&chat).map_or(0, |times| times.highest)
+    }
+
+    pub(crate) fn erasure(&self, chat: Chat) -> Option<Erasure> {
+        self.chats.get(&chat)?.erasure
+    }
+
+    pub(crate) fn erasures(&self) -> impl Iterator<Item = (Chat, Erasure)> {
+        self.chats.iter().filter_map(|(&chat, times)| Some((chat, times.erasure?)))
+    }
+
+    /// Notes a deletion. All new messages sort after it, whatever their authors' clocks say.
+    pub(crate) fn note_erasure(&mut self, chat: Chat, erasure: Erasure) {
+        self.note_past(chat, erasure.sort_time);
+        self.chats.entry(chat).or_default().erasure = Some(erasure);
     }
 
     pub(super) fn rename(&mut self, from: Chat, to: Chat) {
@@ -117,8 +141,7 @@ impl SortTimes {
 
     /// Returns the time of a message that nothing places, so that it follows all others.
     pub(super) fn of_last(&mut self, chat: Chat, written: Option<u64>, today: u64) -> u64 {
-        let highest = self.chats.get(&chat).map_or(0, |times| times.highest);
-        let time = times::after(highest, written.unwrap_or(today));
+        let time = times::after(self.highest_in(chat), written.unwrap_or(today));
         self.note_past(chat, time);
         self.note_doubt(chat, written, time);
         time

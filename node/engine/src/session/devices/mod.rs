@@ -20,6 +20,7 @@ use decury_model::messages::rows::Receipt;
 use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupChoice, Status};
 use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::people::person::PersonFact;
+use decury_model::records::erasure::Erasure;
 use decury_model::{Chat, DeviceNotice, JournalRecord, Restored};
 
 use crate::session::context::{Core, Effect, OwnNode, Part};
@@ -71,7 +72,8 @@ impl Link {
             facts.split_at(facts.partition_point(|fact| matches!(fact, PersonFact::Namesake(_))));
         let chunks = newer.chunks(FACTS_MAX).chain(older.chunks(FACTS_MAX));
         let people = chunks.map(|some| DeviceNote::People(some.iter().cloned().collect()));
-        Link { told: None, unsent: people.chain(notes(core, node, choices.all())).collect() }
+        let erasures = core.sort_times.erasures().filter_map(|(chat, it)| erasure_note(core, node, chat, it));
+        Link { told: None, unsent: people.chain(notes(core, node, choices.all())).chain(erasures).collect() }
     }
 }
 
@@ -99,6 +101,21 @@ fn notes<'a>(
     let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
     // A join asks for mail unless the user has decided against it, so that must be known before.
     others.chunks(CHOICES_MAX).map(note).chain(groups).collect()
+}
+
+/// Returns the note that tells a node of a deleted conversation. Handles differ between computers, so it has none.
+fn erasure_note(core: &Core, node: Incarnation, chat: Chat, erasure: Erasure) -> Option<DeviceNote> {
+    if !core.knows_erasures(node) {
+        return None;
+    }
+    match chat {
+        Chat::Group(group) => {
+            Some(DeviceNote::ErasedGroup(Box::new(core.history_of(group)?.clone()), erasure))
+        }
+        // The key was a stranger's when this was deleted, and would now mean a known person's whole conversation.
+        Chat::User(user) if core.people.current_name(user) != user => None,
+        Chat::User(user) => Some(DeviceNote::ErasedPrivate(user.into(), core.people.key(user)?, erasure)),
+    }
 }
 
 /// Returns the other users in this node's view of a group.
@@ -210,6 +227,12 @@ impl Devices {
             JournalRecord::Chosen(ref dated) => {
                 self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
             }
+            JournalRecord::Erased(chat, erasure) => {
+                for (&node, link) in &mut self.links {
+                    link.unsent.extend(erasure_note(core, node, chat, erasure));
+                }
+                self.send(core);
+            }
             JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered } => {
                 // The note has no key, so a namesake must tell that computer himself.
                 if core.devices.contains(range.sender.incarnation)
@@ -258,6 +281,7 @@ impl Devices {
 
     /// Handles the status of a node that has the user's key.
     pub(crate) fn handle_status(&mut self, core: &mut Core, node: Incarnation, status: Status) {
+        self.repeat_erasures(core, node, &status);
         let is_first =
             core.devices.nodes.get_mut(&node).is_some_and(|own| own.status.replace(status).is_none());
         // The other node may have been told before it knew this one.
@@ -267,6 +291,21 @@ impl Devices {
         core.timeline.handle_command();
         core.push(Effect::ShareFacts);
         core.push(Effect::ShareSubscribers);
+    }
+
+    /// Tells a node what is deleted in the groups that it has just entered. It has ignored that while it did not know them.
+    fn repeat_erasures(&mut self, core: &Core, node: Incarnation, status: &Status) {
+        let (Some(own), Some(link)) = (core.devices.nodes.get(&node), self.links.get_mut(&node)) else {
+            return;
+        };
+        for &(id, _) in status.groups.iter() {
+            if own.company(id).is_none()
+                && let Some(chat) = core.groups.with_id(id).map(Chat::Group)
+                && let Some(erasure) = core.sort_times.erasure(chat)
+            {
+                link.unsent.extend(erasure_note(core, node, chat, erasure));
+            }
+        }
     }
 
     /// Tells the other computers everything again, because they may lack some of it.

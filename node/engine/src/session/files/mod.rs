@@ -257,13 +257,22 @@ impl Files {
         }
         self.withdrawn.push_back((offer.chat, offer.id));
         let found = self.known.iter().rfind(is_it).map(|file| file.number);
-        let Some(file) = found.and_then(|number| self.known.remove(number)) else { return };
-        self.incoming.remove(&file.number);
-        if has_part(core, &file) {
-            self.tasks.push_back(discard(&file));
+        if let Some(number) = found {
+            self.erase(core, &[number]);
         }
-        self.forget(core, &file);
-        report_forgotten(core, file);
+    }
+
+    /// Forgets files whose messages are gone, and deletes the node's own copies of them.
+    pub(crate) fn erase(&mut self, core: &mut Core, numbers: &[u32]) {
+        for number in numbers {
+            let Some(file) = self.known.remove(*number) else { continue };
+            self.incoming.remove(number);
+            if has_part(core, &file) {
+                self.tasks.push_back(discard(&file));
+            }
+            self.forget(core, &file);
+            report_forgotten(core, file);
+        }
         self.plan_cache(core);
     }
 

@@ -41,6 +41,7 @@ use decury_model::messages::rows::Receipt;
 use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
+use decury_model::records::erasure::Erasure;
 use decury_model::records::journal_record::{UnconfirmedMessage, UnsentLine};
 use decury_model::{
     AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,
@@ -360,7 +361,8 @@ impl PrivateMessages {
     /// They are withdrawn, or sync would deliver them later. Withdrawals of earlier messages continue to wait.
     pub(crate) fn recall(&mut self, core: &mut Core, to: UserName) -> Vec<MessageId> {
         let mut lines = Vec::new();
-        for PrivateMessage { re, id, text, status, .. } in self.queues.take(to, |text| !is_withdrawal(text)) {
+        for PrivateMessage { re, id, text, status, .. } in self.queues.take(to, |it| !is_withdrawal(&it.text))
+        {
             let said = private_codec::text(id, text.clone()).excerpt();
             if status == KnownStatus::Nothing {
                 core.error(re, ErrorCode::Abandoned, sentence!("{said} was not sent to {to}"));
@@ -375,6 +377,17 @@ impl PrivateMessages {
             }
         }
         lines
+    }
+
+    /// Gives up the unconfirmed messages of a deleted conversation. Withdrawals have no text, and continue to wait.
+    pub(crate) fn erase(&mut self, core: &mut Core, to: UserName, erasure: Erasure) {
+        let is_erased = |message: &PrivateMessage| {
+            let is_early = private_codec::written_at(message.id).is_none_or(|time| time <= erasure.sort_time);
+            is_early && message.status != KnownStatus::Nothing && !is_withdrawal(&message.text)
+        };
+        for message in self.queues.take(to, is_erased) {
+            core.give_up_private(to, message.id);
+        }
     }
 
     /// Stores the withdrawal of a message without sending it.

@@ -408,10 +408,14 @@ impl PrivateQueues {
         unsent
     }
 
-    /// Removes and returns the messages to a user whose texts match.
-    pub(super) fn take(&mut self, to: UserName, matches: impl Fn(&Bytes) -> bool) -> Vec<PrivateMessage> {
+    /// Removes and returns the messages to a user that match.
+    pub(super) fn take(
+        &mut self,
+        to: UserName,
+        matches: impl Fn(&PrivateMessage) -> bool,
+    ) -> Vec<PrivateMessage> {
         let messages = self.queues.get(&to).into_iter().flat_map(|queue| &queue.messages);
-        let ids: Vec<MessageId> = messages.filter(|it| matches(&it.text)).map(|it| it.id).collect();
+        let ids: Vec<MessageId> = messages.filter(|it| matches(it)).map(|it| it.id).collect();
         ids.into_iter().filter_map(|id| self.settle(to, id)).collect()
     }
 

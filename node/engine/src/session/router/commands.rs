@@ -114,6 +114,7 @@ impl Session {
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
             Command::Find { words } => self.search(re, words),
+            Command::Erase(chat) => self.erase(re, chat),
             Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),
             Command::Leave { group } => self.leave(re, group),
             Command::Groups => self.lists.list_groups(core, re),

@@ -69,6 +69,16 @@ impl Session {
                     Some(_) => {}
                 }
             }
+            DeviceNote::ErasedGroup(identity, erasure) => {
+                if let Some(group) = core.find_history(&identity) {
+                    self.follow_erasure(Chat::Group(group), erasure);
+                }
+            }
+            DeviceNote::ErasedPrivate(name, key, erasure) => {
+                core.update_people(|people| people.know(name, key));
+                let user = core.people.name_of(name, key);
+                self.follow_erasure(Chat::User(user), erasure);
+            }
             DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
         }
     }

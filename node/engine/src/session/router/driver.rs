@@ -139,6 +139,7 @@ impl Session {
                 self.departures.handle_last_words(core, group, &words, self.devices.choices.date_of(group));
             }
             StoreReply::Restored(restored) => self.handle_restored(restored),
+            StoreReply::Erased(files) => self.files.erase(&mut self.core, &files),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),

@@ -8,6 +8,7 @@ mod commands;
 mod devices;
 mod driver;
 mod effects;
+mod erasing;
 mod events;
 mod group_lines;
 mod joining;

@@ -4,6 +4,7 @@ mod account;
 mod closed_tracker;
 mod combined;
 mod devices;
+mod erasing;
 mod failed_questions;
 mod faults;
 mod figures;
