@@ -12,7 +12,7 @@ use super::reported::Reported;
 use super::seen::Seen;
 use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
-    NearbyGroup, Person, Route, Scene, Transfer, Window, lines, mark_crossed, presence,
+    NearbyGroup, Person, Route, Scene, Transfer, Window, by_time, lines, mark_crossed, presence,
 };
 use crate::messages::markup::{self, Style};
 use crate::messages::rows::{Key, Receipt, Unread};
@@ -74,6 +74,7 @@ impl Drawing<'_> {
         users.extend(Vec::from_iter(users.iter().filter_map(|user| present.hosts.get(user).copied())));
         let nearby = reported.nearby_groups.iter().filter(|group| !present.groups.contains_key(&group.name));
         Scene {
+            listed: by_time(listed()),
             conversations,
             former,
             alerts: present.alerts.usual(),

@@ -1,5 +1,8 @@
 //! What a screen shows around the open conversation.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
 use decury::base::id::UserName;
 use decury::order::Order;
 use serde::Serialize;
@@ -28,6 +31,19 @@ pub struct Conversation {
     pub title: Option<String>,
     /// The present conversation with this person, if this one is from before a new key was accepted.
     pub continues_in: Option<Chat>,
+}
+
+/// Returns the list of every screen: the conversation with the latest message first, and the empty ones last.
+pub fn by_time<'a>(conversations: impl IntoIterator<Item = &'a Conversation>) -> Vec<Chat> {
+    let mut times = BTreeMap::<Chat, Option<u64>>::new();
+    for conversation in conversations {
+        // A person has one entry, also for the messages from before a new key.
+        let time = times.entry(conversation.continues_in.unwrap_or(conversation.chat)).or_default();
+        *time = conversation.latest_at.max(*time);
+    }
+    let mut chats = Vec::from_iter(times.keys().copied());
+    chats.sort_by_key(|chat| Reverse(times[chat]));
+    chats
 }
 
 /// A group of the user.

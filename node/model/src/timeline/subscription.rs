@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::diff::{self, Diff};
 use super::item::Item;
 use super::overview::{Conversation, NearbyGroup, Person, Standing};
-use crate::Alerts;
 use crate::messages::rows::{Key, Position};
+use crate::{Alerts, Chat};
 
 /// The number of a screen: 0 for the terminal, or that of a page or a local client.
 pub type ScreenId = u64;
@@ -52,6 +52,8 @@ pub struct Scene {
     pub conversations: Vec<Conversation>,
     /// The groups that the user is no longer in, if they have messages, and conversations that continue under another name.
     pub former: Vec<Conversation>,
+    /// The order in which screens list both.
+    pub listed: Vec<Chat>,
     /// The messages that notify the user in a conversation without a choice of its own.
     pub alerts: Alerts,
     /// The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
@@ -72,6 +74,7 @@ pub struct Scene {
 pub struct Update {
     conversations: Vec<Diff<Conversation>>,
     former: Vec<Diff<Conversation>>,
+    listed: Vec<Diff<Chat>>,
     alerts: Alerts,
     people: Vec<Diff<Person>>,
     nearby: Vec<Diff<NearbyGroup>>,
@@ -86,6 +89,7 @@ impl Scene {
         Update {
             conversations: diff::between(&self.conversations, &new.conversations, |it| it.chat),
             former: diff::between(&self.former, &new.former, |it| it.chat),
+            listed: diff::between(&self.listed, &new.listed, |chat| *chat),
             alerts: new.alerts,
             people: diff::between(&self.people, &new.people, |it| it.user),
             nearby: diff::between(&self.nearby, &new.nearby, |it| it.chat),
@@ -99,6 +103,7 @@ impl Scene {
     pub fn apply(&mut self, update: Update) {
         diff::apply(&mut self.conversations, update.conversations);
         diff::apply(&mut self.former, update.former);
+        diff::apply(&mut self.listed, update.listed);
         self.alerts = update.alerts;
         diff::apply(&mut self.people, update.people);
         diff::apply(&mut self.nearby, update.nearby);

@@ -31,7 +31,6 @@ mod upkeep;
 mod viewport;
 mod wrap;
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -269,15 +268,15 @@ impl App {
         }
     }
 
-    /// Returns the list, the latest first: the scene's conversations, the open one, and the private ones with a draft.
+    /// Returns the scene's list, and then the open conversation and the private ones with a draft, if it lacks them.
     fn listed(&self) -> Vec<Chat> {
-        let state = &self.state;
-        let present = state.scene.conversations.iter().filter(|it| it.continues_in.is_none());
-        let mut chats: BTreeSet<Chat> = present.map(|it| it.chat).collect();
-        chats.extend(state.open);
-        chats.extend(self.drafts.keys().flatten().filter(|chat| matches!(chat, Chat::User(_))));
-        let mut chats = Vec::from_iter(chats);
-        chats.sort_by_cached_key(|&chat| Reverse(state.conversation(chat).and_then(|it| it.latest_at)));
+        let mut chats = self.state.scene.listed.clone();
+        let drafted = self.drafts.keys().flatten().copied().filter(|chat| matches!(chat, Chat::User(_)));
+        for chat in BTreeSet::from_iter(drafted.chain(self.state.open)) {
+            if !chats.contains(&chat) {
+                chats.push(chat);
+            }
+        }
         chats
     }
 

@@ -8,7 +8,7 @@ import { isConnected, request } from './link.js';
 /** Items on each side of the user's place. Each new connection brings them again, so only a tall screen gets more. */
 const REACH = Math.max(40, Math.ceil(screen.height / 24));
 /** @type {Scene} */
-const EMPTY = { conversations: [], former: [], alerts: 'mentions', people: [], nearby: [], notices: [], window: null, items: [] };
+const EMPTY = { conversations: [], former: [], listed: [], alerts: 'mentions', people: [], nearby: [], notices: [], window: null, items: [] };
 
 /** Who uses the page. `host` is set for a visitor. `isLocal`: the connection begins on the node's computer. */
 export const me = { user: '', host: '', isLocal: true };
@@ -39,6 +39,7 @@ export function apply(update) {
   scene = {
     conversations: patched(base.conversations, update.conversations),
     former: patched(base.former, update.former),
+    listed: patched(base.listed, update.listed),
     alerts: update.alerts,
     people: patched(base.people, update.people),
     nearby: patched(base.nearby, update.nearby),

@@ -24,11 +24,10 @@ export const badge = (unread) => (unread ? [[`${unread}`, () => make('span', { c
 /** @param {Conversation} conversation A person has one entry, which leads to an earlier part while that is unread. */
 const leadingPart = (conversation) => earlierParts(conversation.chat).find(({ unread }) => unread.count > 0) ?? conversation;
 
-/** Returns the conversations of the list. One without a message has just begun, and comes first. */
+/** Returns the conversations of the list. */
 export function byTime() {
-  /** @param {Conversation} conversation */
-  const time = (conversation) => leadingPart(conversation).latest_at ?? Number.MAX_SAFE_INTEGER;
-  return [...scene.conversations, ...scene.former].filter((conversation) => !conversation.continues_in).sort((one, other) => time(other) - time(one));
+  const all = new Map([...scene.conversations, ...scene.former].map((conversation) => [conversation.chat, conversation]));
+  return scene.listed.flatMap((chat) => all.get(chat) ?? []);
 }
 
 /** Returns the members and the people nearby with whom the user has no conversation yet. */

@@ -52,7 +52,7 @@ fn the_list_goes_by_time_and_has_each_person_once() {
     stage.conversation(earlier).continues_in = Some(bob);
     stage.conversation(earlier).unread.count = 2;
     stage.settle();
-    assert_eq!(stage.app.listed(), [group("ops"), bob, group("camp")]);
+    assert_eq!(stage.app.listed(), [bob, group("ops"), group("camp")]);
     stage.shows("2 unread");
     stage.key(KeyCode::Function(5));
     assert_eq!(stage.app.state.open, Some(earlier));

@@ -298,6 +298,7 @@ impl Stage {
             scene.items = all[range].to_vec();
             decury_model::timeline::mark_crossed(&mut scene.items);
         }
+        scene.listed = decury_model::timeline::by_time(scene.conversations.iter().chain(&scene.former));
         let shown = &self.app.state.scene;
         (scene != *shown && std::mem::take(&mut self.wants_update)).then(|| shown.diff(&scene))
     }
