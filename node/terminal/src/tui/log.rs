@@ -234,6 +234,9 @@ impl<'a> Log<'a> {
         if has(Flag::Unproven) && !has(Flag::Withdrawn) {
             spans.push(" (unproven)".yellow());
         }
+        if has(Flag::NotUniform) && !has(Flag::Withdrawn) {
+            spans.push(" (others may lack this)".yellow());
+        }
         spans.extend(has(Flag::Edited).then(|| " (edited)".dim()));
         for (emoji, users) in &message.reactions {
             spans.push(format!("  {emoji}\u{a0}{}", users.len()).cyan());

@@ -39,6 +39,8 @@ const RECEIPTS = {
   delivered: 'has it',
 };
 
+/** @type {Partial<Record<Flag, string>>} What stands beside the time of a message. */
+const WARNINGS = { unproven: 'unproven', not_uniform: 'others may lack this' };
 /** @type {Partial<Record<Flag, string>>} What the details of a message say about its way here. */
 const REMARKS = {
   caught_up: 'Written while you were away.',
@@ -66,7 +68,7 @@ export function messageRow(message, place) {
     sending: !at,
     mention: flags.includes('mention'),
     unsent: flags.includes('withdrawn'),
-    marked: flags.includes('unproven') || delivery === 'failed',
+    marked: flags.some((flag) => WARNINGS[flag]) || delivery === 'failed',
     photo: isPhoto(message),
     captioned: Boolean(file?.caption) && !place.tile,
   };
@@ -137,7 +139,8 @@ function row(message, classes) {
   const isFirst = classes.includes('first');
   const isTile = classes.includes('tile');
   const time = at && timeOfDay(new Date(at / 1000));
-  const label = listed([flags.includes('unproven') && !flags.includes('withdrawn') && 'unproven', flags.includes('edited') && 'edited', time]);
+  const warnings = flags.includes('withdrawn') ? [] : flags.map((flag) => WARNINGS[flag]);
+  const label = listed([...warnings, flags.includes('edited') && 'edited', time]);
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */

@@ -79,12 +79,14 @@ fn absences_and_visitors_are_in_the_header_and_the_details() {
 }
 
 #[test]
-fn only_an_unproven_message_has_a_mark() {
+fn only_a_doubtful_message_has_a_mark() {
     let mut stage = Stage::after(0);
-    stage.stores(group("camp"), "bob", "one").flags = vec![Flag::CaughtUp, Flag::NotUniform];
+    stage.stores(group("camp"), "bob", "one").flags = vec![Flag::CaughtUp];
+    stage.stores(group("camp"), "bob", "cut").flags = vec![Flag::NotUniform];
     stage.stores(group("camp"), "bob", "two").flags = vec![Flag::CaughtUp, Flag::Unproven];
     stage.settle();
     stage.lacks("one (");
+    stage.shows("cut (others may lack this)");
     stage.shows("two (unproven)");
     stage.types("\t\r");
     stage.shows("passed it on");
