@@ -8,8 +8,8 @@ use decury::base::limits::MESSAGE_MAX;
 use decury::order::Order;
 
 use super::words::{
-    CommandError, bare, chats, group_name, is_keyword, is_quote, is_secret_option, name_and_order, on_or_off,
-    path, shortened, split_word, user_name, without_margins,
+    CommandError, bare, bare_title, chats, group_name, is_keyword, is_quote, is_secret_option,
+    name_and_order, on_or_off, path, shortened, split_word, user_name, without_margins,
 };
 use crate::records::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::{
@@ -355,7 +355,7 @@ impl<'a> Arguments<'a> {
                 return Err(self.wrong(&format!("unknown order {}: {why}", shortened(word))));
             }
         }
-        match (plain, Title::as_name(bare(&words.join(" ")))) {
+        match (plain, Title::as_name(bare_title(&words.join(" ")))) {
             (Ok(group), _) if rest.is_empty() => Ok((group, None)),
             (_, Ok((group, title))) => Ok((group, Some(title))),
             (Err(error), Err(bad)) if bad == BadGroupTitle::Word || first.starts_with("--") => Err(error),

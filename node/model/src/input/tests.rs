@@ -707,3 +707,14 @@ fn last_is_the_latest_message_unless_it_is_a_login_name() {
     let message = MessageRef::LatestOf("last".parse().unwrap());
     assert_eq!(parse_typed("!info last", &names(&[("last", "")])), Some(Command::Info { message }));
 }
+
+#[test]
+fn a_title_keeps_its_last_emoji_whole_and_names_the_same_group() {
+    for name in ["Family", "家族"] {
+        let Command::Titled(title, join) = parsed(&format!("!j \"{name} ❤\u{fe0f}\"\u{200b}")) else {
+            panic!()
+        };
+        assert_eq!(title.as_str(), format!("{name} ❤\u{fe0f}"));
+        assert_eq!(join.destination(), parsed(&format!("!j {name} ❤")).destination());
+    }
+}

@@ -18,6 +18,17 @@ pub(super) fn bare(word: &str) -> &str {
     word.trim_matches(|c| is_invisible(c) || is_quote(c))
 }
 
+/// Does the same for a title. An emoji at its end keeps the invisible characters that give it its colour or its flag.
+pub(super) fn bare_title(title: &str) -> &str {
+    let title = title.trim_start_matches(|c| is_invisible(c) || is_quote(c));
+    let (visible, rest) = title.split_at(bare(title).len());
+    if visible.ends_with(|c: char| c.is_ascii()) {
+        return visible;
+    }
+    let stray = rest.trim_start_matches(|c| matches!(c, '\u{fe0f}' | '\u{e0020}'..='\u{e007f}'));
+    &title[..title.len() - stray.len()]
+}
+
 pub(super) fn is_keyword(word: &str, keyword: &str) -> bool {
     bare(word).eq_ignore_ascii_case(keyword)
 }
