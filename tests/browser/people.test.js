@@ -114,7 +114,7 @@ test('a member is blocked, and removed from a group that is made secret for that
   assert.match(readFileSync(await download.path(), 'utf8'), /spam/);
   await page.keyboard.press('Escape');
   await says(page, 'spam');
-  await about('eve', 'Remove from the group', 'Remove');
+  await about('eve', 'Continue without this person');
   await button(page, 'Make it secret').waitFor();
   await isAccessible(page);
   await button(page, 'Make it secret').click();

@@ -161,6 +161,7 @@ impl Drawing<'_> {
         };
         group.membership = membership;
         group.title = self.title_of(name).cloned();
+        group.roles = self.present.roles.get(&name).cloned();
         // These are with another computer of the user.
         for member in self.present.members.get(&name)? {
             if member.reached == Reached::Via(self.present.me) && !group.members.contains(&member.name) {

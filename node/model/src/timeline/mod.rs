@@ -41,7 +41,7 @@ pub use crossing::mark_crossed;
 pub use drawing::Pending;
 pub use excerpt::excerpt;
 pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
-pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Route, Standing, by_time};
+pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Roles, Route, Standing, by_time};
 pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 

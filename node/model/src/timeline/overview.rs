@@ -61,6 +61,8 @@ pub struct Group {
     pub order: Order,
     /// Whether it needs an invitation.
     pub is_secret: bool,
+    /// Who decides about its members, if it has a known founder.
+    pub roles: Option<Roles>,
     /// Those who are here, by rank, the user included.
     #[cfg_attr(test, ts(type = "string[]"))]
     pub members: Vec<UserName>,
@@ -77,6 +79,21 @@ pub struct Group {
     /// The first runs of messages that have waited for their turn for a while, each with its author and in words.
     #[cfg_attr(test, ts(type = "[string, string][]"))]
     pub held: Vec<(UserName, String)>,
+}
+
+/// The admins of a secret group, and what the user may do there.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Roles {
+    /// The members who may remove others, the founder included.
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub admins: Vec<UserName>,
+    /// Those whom the user may remove.
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub removable: Vec<UserName>,
+    /// Those whom the user may make admins.
+    #[cfg_attr(test, ts(type = "string[]"))]
+    pub appointable: Vec<UserName>,
 }
 
 /// The user's part in a group.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::HeldMessage;
 
-use super::overview::Membership;
+use super::overview::{Membership, Roles};
 use crate::groups::roster::AwayMember;
 use crate::messages::rows::Receipt;
 use crate::{AlertRules, MemberSummary, Names, ScreenNames, Title};
@@ -45,6 +45,8 @@ pub struct Present {
     pub groups: BTreeMap<GroupName, Membership>,
     /// Their stored titles. Events tell a title only after the group was joined.
     pub titles: BTreeMap<GroupName, Title>,
+    /// The roles in those that have a founder.
+    pub roles: BTreeMap<GroupName, Roles>,
     /// The members in each group's view.
     pub members: BTreeMap<GroupName, Vec<MemberSummary>>,
     /// The members who are expected back in each group.

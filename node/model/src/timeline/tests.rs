@@ -32,6 +32,7 @@ fn the_page_has_the_present_types() {
         Unread,
         Alerts,
         Group,
+        Roles,
         Membership,
         Person,
         Route,

@@ -1,5 +1,6 @@
 //! What a conversation leaves out: who can read a group, and how a message has come here.
 
+use decury::base::id::UserName;
 use decury_model::timeline::{Flag, Message};
 
 use super::state::{State, away};
@@ -17,12 +18,14 @@ pub(super) fn of_group(state: &State) -> Option<String> {
     let away = away(group);
     for &user in group.members.iter().filter(|user| !away.contains(user)).chain(&away) {
         let name = state.name(user);
-        lines.push(match group.away.iter().find(|(other, _)| *other == user) {
-            _ if group.waits_for_room && away.contains(&user) => format!("{name}: not with you"),
-            Some(&(_, seen)) => format!("{name}: away since {}", state.since(seen)),
-            None if away.contains(&user) => format!("{name}: away"),
-            None => format!("{name}: here"),
+        let mut facts = of_person(state, user);
+        facts.push(match group.away.iter().find(|(other, _)| *other == user) {
+            _ if group.waits_for_room && away.contains(&user) => "not with you".to_owned(),
+            Some(&(_, seen)) => format!("away since {}", state.since(seen)),
+            None if away.contains(&user) => "away".to_owned(),
+            None => "here".to_owned(),
         });
+        lines.push(format!("{name}: {}", facts.join(", ")));
         if let Some(host) = state.person(user).and_then(|person| person.host) {
             visitors.push(format!("{name} is a visitor of {}, in a browser.", state.name(host)));
         }
@@ -36,6 +39,17 @@ pub(super) fn of_group(state: &State) -> Option<String> {
     }
     lines.push(format!("\nIn commands, this group is #{handle}. Its order is {}.", group.order));
     Some(lines.join("\n"))
+}
+
+/// Returns what sets a person apart, in the open group or anywhere.
+pub(super) fn of_person(state: &State, user: UserName) -> Vec<String> {
+    let roles = state.group().and_then(|group| group.roles.as_ref());
+    let facts = [
+        (roles.is_some_and(|roles| roles.admins.contains(&user)), "admin"),
+        (state.person(user).is_some_and(|person| person.is_verified), "verified"),
+        (state.is_blocked(user), "blocked"),
+    ];
+    facts.into_iter().filter(|(is_so, _)| *is_so).map(|(_, word)| word.to_owned()).collect()
 }
 
 /// Says what is unusual about a message, and who has reacted to it.

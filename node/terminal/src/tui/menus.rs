@@ -2,7 +2,7 @@
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury_model::records::journal_record::FoundMessage;
-use decury_model::timeline::{Delivery, Flag, Membership, Message, Standing};
+use decury_model::timeline::{Delivery, Flag, Group, Membership, Message, Standing};
 use decury_model::{Alerts, Chat, FileState, Notice, NoticeChoice, fold};
 
 use super::details;
@@ -171,11 +171,18 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
         true => run("Unblock", format!("!unblock {user}")),
         false => run("Block", format!("!block {user}")),
     });
-    items.extend(state.joined_group().filter(|(_, group)| group.is_secret).map(|(group, _)| {
-        let question = format!("Remove {name} from {}?", state.label(Chat::Group(group)));
-        item("Remove from the group", Action::Confirm(question, format!("!remove {user}")))
-    }));
-    Menu::new(Kind::Plain, name, "", items)
+    if let Some((group, Group { roles: Some(roles), .. })) = state.joined_group() {
+        let group = state.label(Chat::Group(group));
+        if roles.appointable.contains(&user) {
+            let question = format!("Make {name} an admin of {group}? Only a removal takes that back.");
+            items.push(item("Make admin", Action::Confirm(question, format!("!admin {user}"))));
+        }
+        if roles.removable.contains(&user) {
+            let question = format!("Remove {name} from {group}?");
+            items.push(item("Remove from the group", Action::Confirm(question, format!("!remove {user}"))));
+        }
+    }
+    Menu::new(Kind::Plain, name, details::of_person(state, user).join(", "), items)
 }
 
 /// Offers the choices of a notice. The first item is the harmless one, because the user may be about to press Enter.

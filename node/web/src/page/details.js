@@ -6,14 +6,13 @@ import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { askToErase, isErasable } from './erasing.js';
 import { canInvite, invite, inviteButton } from './invite.js';
-import { ask } from './link.js';
 import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
 import { toggleOrder } from './order.js';
 import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
 import { awayFrom, earlierParts, groupOf, isFormer, isGroup, me, personOf, scene } from './scene.js';
 import { beginSearch } from './search.js';
 import { notifications } from './settings.js';
-import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, report, run, showSheet, table } from './sheet.js';
+import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, run, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
 import { open } from './view.js';
 import { capitalised, listed } from './words.js';
@@ -68,7 +67,7 @@ function aboutGroup(chat) {
 function aboutPrivate(chat) {
   /** @type {(former: { chat: string }) => Item} */
   const link = (former) => [former.chat, () => make('button', { onclick: afterClosing(() => open(former.chat)) }, 'Messages from before you accepted the new key')];
-  return [!me.host && paragraph(readersOfPrivate(chat.slice(1)), 'soft'), ...invitations(chat.slice(1)), ...earlierParts(chat).map(link)];
+  return [summary(chat, chat.slice(1)), !me.host && paragraph(readersOfPrivate(chat.slice(1)), 'soft'), ...invitations(chat.slice(1)), ...earlierParts(chat).map(link)];
 }
 
 /** @type {(user: string) => Item[]} */
@@ -103,7 +102,7 @@ function showAdvanced(chat) {
 /** @type {(chat: string, user: string) => Item} */
 function member(chat, user) {
   const isMe = user === me.user;
-  const about = listed([isMe && 'you', isOwnVisitor(user) ? 'your visitor' : visitorMark(user), personOf(user)?.is_blocked && 'blocked']);
+  const about = factsAbout(chat, user);
   const create = () => make(
     isMe ? 'div' : 'button',
     { class: 'entry', onclick: isMe ? null : () => showPerson(chat, user) },
@@ -112,6 +111,21 @@ function member(chat, user) {
     make('small', { class: 'reach' }),
   );
   return [`member ${user} ${about} ${nameOf(user)}`, create, (element) => $('.reach', element).replaceChildren(absence(chat, user))];
+}
+
+/** @type {(chat: string, user: string) => string} */
+const factsAbout = (chat, user) => listed([
+  user === me.user && 'you',
+  groupOf(chat)?.roles?.admins.includes(user) && 'admin',
+  isOwnVisitor(user) ? 'your visitor' : visitorMark(user),
+  personOf(user)?.is_verified && 'verified',
+  personOf(user)?.is_blocked && 'blocked',
+]);
+
+/** @type {(chat: string, user: string) => MaybeItem} */
+function summary(chat, user) {
+  const words = listed([factsAbout(chat, user), absence(chat, user) || reach(personOf(user), false)]);
+  return Boolean(words) && paragraph(capitalised(words), 'soft');
 }
 
 /** @type {(chat: string, user: string) => string} */
@@ -129,19 +143,17 @@ function absence(chat, user) {
  * @type {(chat: string, user: string) => void}
  */
 function showPerson(chat, user) {
-  const sendAway = { title: `Remove ${named(user)}?`, text: 'The visit ends in all your groups, and this computer deletes the visitor’s data.', yes: 'Remove' };
-  const removal = { title: `Remove ${named(user)}?`, text: 'This person gets no more messages of the group, and earlier invitations stop working.', yes: 'Remove' };
   const appointment = { title: `Make ${named(user)} an admin?`, text: 'An admin can remove other members. Only a removal takes that back.', yes: 'Make admin' };
   showSheet(nameOf(user), () => [
+    summary(chat, user),
     action('Message', afterClosing(() => open(`@${user}`)), 'main'),
     !me.host && !visitorMark(user) && actions(
       ['Compare codes', () => compareCodes(user)],
-      Boolean(groupOf(chat)?.is_secret) && ['Make admin', () => confirmFirst(appointment, () => run(`!admin ${user} ${chat}`))],
+      Boolean(groupOf(chat)?.roles?.appointable.includes(user)) && ['Make admin', () => confirmFirst(appointment, () => run(`!admin ${user} ${chat}`))],
     ),
     recognising(user),
     blocking(user),
-    isOwnVisitor(user) && action('Remove visitor', () => confirmFirst(sendAway, () => run(`!deny ${user}`)), 'danger'),
-    !isOwnVisitor(user) && !me.host && action('Remove from the group', () => confirmFirst(removal, () => remove(chat, user)), 'danger'),
+    !me.host && removing(chat, user),
   ], () => showDetails(chat));
 }
 
@@ -158,17 +170,22 @@ function blocking(user) {
   return action('Block', () => confirmFirst({ title: `Block ${named(user)}?`, text, yes: 'Block' }, () => run(`!block ${user}`)), 'danger');
 }
 
-/**
- * @param {string} chat
- * @param {string} user
- */
-function remove(chat, user) {
-  return ask(`!remove ${user} ${chat}`).catch((error) => {
-    if (error.code !== 'not_secret') return report(error);
-    const why = groupOf(chat)?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
-    const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except ${named(user)}.`;
-    confirmFirst({ title: `Make ${titled(chat)} secret?`, text, yes: 'Make it secret' }, () => command(`!secret ${user}`, chat));
-  });
+/** @type {(chat: string, user: string) => MaybeItem} */
+function removing(chat, user) {
+  const group = groupOf(chat);
+  /** @type {(text: string, line: string) => () => void} */
+  const asking = (text, line) => () => confirmFirst({ title: `Remove ${named(user)}?`, text, yes: 'Remove' }, () => run(line));
+  if (isOwnVisitor(user)) {
+    return action('Remove visitor', asking('The visit ends in all your groups, and this computer deletes the visitor’s data.', `!deny ${user}`), 'danger');
+  }
+  if (group?.roles) {
+    const text = 'This person gets no more messages of the group, and earlier invitations stop working.';
+    return group.roles.removable.includes(user) && action('Remove from the group', asking(text, `!remove ${user} ${chat}`), 'danger');
+  }
+  const why = group?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
+  const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except ${named(user)}.`;
+  const question = { title: `Make ${titled(chat)} secret?`, text, yes: 'Make it secret' };
+  return action('Continue without this person', () => confirmFirst(question, () => command(`!secret ${user}`, chat)), 'danger');
 }
 
 /** @param {string} chat */

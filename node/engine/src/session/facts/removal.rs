@@ -8,6 +8,7 @@ use decury_model::groups::group_facts::GroupFacts;
 use decury_model::groups::invitation_line;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::ParcelContent;
+use decury_model::timeline::Roles;
 use decury_model::{ErrorCode, KeyNotice, Login, PeopleNotice};
 use decury_model::{Sentence, sentence};
 
@@ -26,6 +27,11 @@ pub(crate) struct Request {
 pub(super) fn invite(core: &mut Core, Request { group, view, .. }: &Request, user: UserName) {
     let invitation = core.invitation(*group, view.order);
     core.push(Effect::Tell(user, invitation_line::follow_text(&invitation)));
+}
+
+/// Whether a user may remove another one: the founder anyone, and an admin the ordinary members.
+fn outranks(charter: &Charter, user: UserKey, other: UserKey) -> bool {
+    user != other && charter.may_remove(user) && (user == charter.founder() || !charter.may_remove(other))
 }
 
 impl Request {
@@ -52,6 +58,26 @@ impl KnownGroup {
 }
 
 impl Facts {
+    /// Returns what screens show and offer about the members of a group that has a founder.
+    pub(crate) fn roles(&self, core: &Core, group: GroupName) -> Option<Roles> {
+        let known = self.groups.get(&group)?;
+        let charter = known.stored.facts.charter.as_ref()?;
+        let request = Request { re: None, group, view: core.view(group)? };
+        let mut roles = Roles::default();
+        for (key, name) in request.users(&known.stored.facts) {
+            let user = core.people.name_of(name, key);
+            if charter.may_remove(key) {
+                roles.admins.push(user);
+            } else if charter.founder() == core.me && !known.is_visitor(key) {
+                roles.appointable.push(user);
+            }
+            if outranks(charter, core.me, key) {
+                roles.removable.push(user);
+            }
+        }
+        Some(roles)
+    }
+
     /// Returns the charter and the user's key, if this node's user may decide about that user.
     fn check(&self, core: &Core, request: &Request, user: UserName) -> Result<(Charter, UserKey), Refusal> {
         let group = request.group;
@@ -83,7 +109,7 @@ impl Facts {
                 sentence!("only the founder of {group} and its admins can remove members"),
                 format!("!block {user} hides this user from you"),
             )
-        } else if !is_founder && charter.may_remove(key) {
+        } else if !outranks(charter, core.me, key) {
             sentence!("{user} is the founder or an admin of {group}, whom no admin can remove")
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
             Sentence::advising(

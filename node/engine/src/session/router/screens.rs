@@ -126,6 +126,7 @@ impl Session {
                 .iter()
                 .filter_map(|(user, _)| Some((user, core.people.host_of(user)?)))
                 .collect(),
+            roles: groups.keys().filter_map(|&group| Some((group, self.facts.roles(core, group)?))).collect(),
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),

@@ -527,3 +527,28 @@ fn a_message_names_those_that_it_has_crossed() {
     let crossed = [tea, coffee, both].map(|item| item.message().unwrap().crossed.clone());
     assert_eq!(crossed, [vec![], vec![tea.key], vec![]]);
 }
+
+#[test]
+fn screens_mark_the_admins_and_offer_only_what_the_user_may_do() {
+    let mut world = camp();
+    enter(&mut world, "pia", CID, Some(CID));
+    super::stories::run(&mut world, ANN, "!admin bob");
+    for (node, removable, appointable) in [(ANN, "bob cid pia", "cid"), (BOB, "cid pia", ""), (CID, "", "")] {
+        let roles = open(&mut world, node, "#camp").conversations.remove(0).group.unwrap().roles.unwrap();
+        let shown = [roles.admins, roles.removable, roles.appointable].map(|mut users| {
+            users.sort_unstable();
+            Vec::from_iter(users.iter().map(ToString::to_string)).join(" ")
+        });
+        assert_eq!(shown, ["ann bob", removable, appointable]);
+    }
+}
+
+#[test]
+fn an_empty_group_is_listed_after_the_conversations_with_messages() {
+    let mut world = camp();
+    super::stories::write(&mut world, BOB, ["first"]);
+    super::stories::write(&mut world, CID, ["!p ann second"]);
+    world.join(ANN, "!j bare --secret");
+    let listed = Vec::from_iter(open(&mut world, ANN, "#camp").listed.into_iter().map(String::from));
+    assert_eq!(listed, ["@cid", "#camp", "#bare"]);
+}
