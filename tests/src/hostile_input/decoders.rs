@@ -24,7 +24,7 @@ use decury_model::payload::device::DeviceNote;
 use decury_model::payload::parcel::{CarrierNote, ParcelContent};
 use decury_model::payload::sync::{Answer, SyncNote};
 use decury_model::payload::{Payload, private_codec};
-use decury_model::people::visit::HostTag;
+use decury_model::people::visit::{self, HostTag};
 use decury_model::{FileNote, Invitation, Text, check_invitation_line};
 use decury_node::identity::file::IdentityFile;
 use decury_terminal::tui::keyboard::Keyboard;
@@ -196,6 +196,9 @@ pub(super) fn people(bytes: &[u8]) {
     }
     if let Some(host) = HostTag::from_card(bytes) {
         assert_eq!(HostTag::from_card(&host.add_to_card(&[0; 8])), Some(host));
+        if let Some(since) = visit::away_since(bytes) {
+            assert_eq!(visit::away_since(&visit::mark_away(&host.add_to_card(&[0; 8]), since)), Some(since));
+        }
     }
     if let Ok(facts) = StoredFacts::decode(bytes) {
         assert_eq!(StoredFacts::decode(&facts.encode()), Ok(facts));

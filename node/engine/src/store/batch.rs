@@ -365,8 +365,9 @@ impl<'a> Batch<'a> {
             person.is_unattended,
             person.host.map(|host| host.0),
             person.typed_at.cast_signed(),
+            person.page_seen_at.cast_signed(),
         ];
-        self.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", row)
+        self.execute("INSERT OR REPLACE INTO people VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", row)
     }
 
     /// Returns the time that ranks a sender as the latest one. It rises even if the clock is set back.

@@ -167,7 +167,8 @@ fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
 }
 
 fn people(db: &Connection) -> Result<Vec<Person>, Error> {
-    let sql = "SELECT key, name, display_name, named_at, has_card, blocked, is_unattended, host, typed_at FROM people";
+    let sql = "SELECT key, name, display_name, named_at, has_card, blocked, is_unattended, host, typed_at,
+        page_seen_at FROM people";
     list(db, sql, |row| {
         Ok(Person {
             key: UserKey(row.get(0)?),
@@ -179,6 +180,7 @@ fn people(db: &Connection) -> Result<Vec<Person>, Error> {
             is_unattended: row.get(6)?,
             host: row.get::<_, Option<_>>(7)?.map(HostTag),
             typed_at: number(row, 8)?,
+            page_seen_at: number(row, 9)?,
         })
     })
 }

@@ -92,6 +92,11 @@ pub struct Person {
     pub is_blocked: bool,
     /// About when this node's own user has last typed a message, or 0.
     pub typed_at: u64,
+    /// Since when a visitor's page is known to be closed, or 0. In the visitor's own profile: when it was last open.
+    ///
+    /// Each computer notes that for itself.
+    #[serde(skip)]
+    pub page_seen_at: u64,
 }
 
 impl Person {
@@ -107,6 +112,7 @@ impl Person {
             host: None,
             is_blocked: false,
             typed_at: 0,
+            page_seen_at: 0,
         }
     }
 

@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 const PURPOSE: &str = "visit";
 /// Ends the display name on a card, and announces a host.
 const HOST_FIELD: [u8; 2] = [0, b'h'];
+/// Follows the host while the visitor's page is closed, and announces a time. There is room only for seconds.
+const AWAY_FIELD: u8 = b'a';
+const SECOND: u64 = 1_000_000;
 
 /// The first half of a host's key. A card has no room for all of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -25,15 +28,33 @@ impl HostTag {
 
     /// Returns the host that a visitor's card names.
     pub fn from_card(card: &[u8]) -> Option<HostTag> {
-        let after_time = card.get(8..)?;
-        let name_len = after_time.iter().position(|&byte| byte == 0)?;
-        after_time[name_len..].strip_prefix(&HOST_FIELD)?.first_chunk().copied().map(HostTag)
+        split_card(card).map(|(host, _)| HostTag(*host))
     }
 
     /// Returns a card that names this host.
     pub fn add_to_card(self, card: &[u8]) -> Bytes {
         [card, &HOST_FIELD, &self.0].concat().into()
     }
+}
+
+/// Returns the host on a visitor's card, and what follows it.
+fn split_card(card: &[u8]) -> Option<(&[u8; 16], &[u8])> {
+    let after_time = card.get(8..)?;
+    let name_len = after_time.iter().position(|&byte| byte == 0)?;
+    after_time[name_len..].strip_prefix(&HOST_FIELD)?.split_first_chunk()
+}
+
+/// Returns a visitor's card that says since when the page is closed, in microseconds since 1970.
+pub fn mark_away(card: &[u8], since: u64) -> Bytes {
+    let seconds = u32::try_from(since / SECOND).unwrap_or(u32::MAX);
+    [card, &[AWAY_FIELD], &seconds.to_le_bytes()].concat().into()
+}
+
+/// Returns that time, if a card has it.
+pub fn away_since(card: &[u8]) -> Option<u64> {
+    let (_, rest) = split_card(card)?;
+    let seconds = rest.strip_prefix(&[AWAY_FIELD])?.first_chunk()?;
+    Some(u64::from(u32::from_le_bytes(*seconds)) * SECOND)
 }
 
 /// A user's statement to be a visitor.
@@ -71,9 +92,11 @@ mod tests {
             let stamp = Stamp { micros: 7, name };
             assert_eq!(HostTag::from_card(&stamp.encode()), None);
             let card = host.add_to_card(&stamp.encode());
-            assert!(card.len() <= LABEL_MAX);
-            assert_eq!(HostTag::from_card(&card), Some(host));
+            assert_eq!((HostTag::from_card(&card), away_since(&card)), (Some(host), None));
             assert_eq!(HostTag::from_card(&card[..card.len() - 1]), None);
+            let card = mark_away(&card, 9 * SECOND + 1);
+            assert!(card.len() <= LABEL_MAX);
+            assert_eq!((HostTag::from_card(&card), away_since(&card)), (Some(host), Some(9 * SECOND)));
             assert_eq!(Stamp::decode(&card), Some(stamp));
         }
     }

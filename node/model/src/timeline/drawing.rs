@@ -109,6 +109,7 @@ impl Drawing<'_> {
         self.reported.nearby_users.contains(&user)
             && self.is_listed(user)
             && !self.present.claims.contains(&user)
+            && !self.present.closed_pages.contains_key(&user)
     }
 
     fn title_of(&self, group: GroupName) -> Option<&Title> {
@@ -183,6 +184,11 @@ impl Drawing<'_> {
         let away: BTreeSet<&UserName> =
             group.away.iter().map(|(user, _)| user).chain(&group.absent).collect();
         group.room = lines::room(group.members.len(), away.len(), group.waits_for_room);
+        // A visitor's node keeps its place in the view, but no one reads there.
+        let closed = &self.present.closed_pages;
+        for user in group.members.extract_if(.., |user| closed.contains_key(user)) {
+            group.away.push((user, closed[&user]));
+        }
         let is_late = |held: &&HeldMessage| {
             self.reported.held_since.get(&held.id).is_some_and(|&at| at + HELD_FOR <= self.now)
         };
@@ -199,7 +205,6 @@ impl Drawing<'_> {
         let member = self.present.members.values().flatten().find(|member| member.name == user);
         let obstacle = member.and_then(|member| member.obstacle).filter(|_| !self.present.is_visitor);
         let is_absent = self.reported.groups.values().any(|group| group.absent.contains(&user));
-        let rounded = |micros: u64| micros - micros % 10_u64.pow(micros.max(1_000).ilog10() - 1);
         let recognising = |&person| NoticeChoice::recognising(&self.present.screen_names, user, person);
         Person {
             user,
@@ -212,6 +217,7 @@ impl Drawing<'_> {
             route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
                 _ if !self.is_listed(user) => None,
                 None | Some(Reached::Me) => None,
+                Some(_) if self.present.closed_pages.contains_key(&user) => Some(Route::Lost(None)),
                 Some(Reached::Direct) => Some(Route::Direct),
                 Some(Reached::Via(relay)) => Some(Route::Via(relay)),
                 Some(Reached::Relay) => Some(Route::Tracker),
@@ -219,7 +225,7 @@ impl Drawing<'_> {
             },
             rtt_us: member
                 .and_then(|member| member.rtt)
-                .map(|rtt| rounded((rtt.as_micros() as u64).max(100))),
+                .map(|rtt| two_digits((rtt.as_micros() as u64).max(100))),
         }
     }
 
@@ -313,6 +319,13 @@ impl Drawing<'_> {
             let known = message.receipts.entry(user).or_insert(live);
             *known = live.max(*known);
         }
+        let written_at = entry.text.written_at.unwrap_or(entry.at);
+        for (user, receipt) in &mut message.receipts {
+            // Only the visitor's host has it so far.
+            if self.present.closed_pages.get(user).is_some_and(|since| *since <= written_at) {
+                *receipt = Receipt::Stored.min(*receipt);
+            }
+        }
         message.delivery = (entry.from == me).then(|| match (chat, message.receipts.values().min()) {
             (Chat::Group(name), None) if self.present.groups.get(&name) == Some(&Membership::Invited) => {
                 Delivery::Pending
@@ -355,6 +368,12 @@ impl Drawing<'_> {
             transfers: states.into_iter().flat_map(BTreeMap::values).map(transfer).collect(),
         }
     }
+}
+
+/// Rounds down to two significant digits, and at least to hundreds.
+fn two_digits(micros: u64) -> u64 {
+    let step = 10_u64.pow(micros.max(1_000).ilog10() - 1);
+    micros - micros % step
 }
 
 fn parts(text: &str) -> Vec<(String, Vec<Style>)> {

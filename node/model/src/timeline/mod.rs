@@ -184,6 +184,8 @@ impl Timeline {
             self.is_stale = true;
             self.reported.forget_file(number);
         }
+        // Nor does a visitor's page open or close with one.
+        self.is_stale |= matches!(record, JournalRecord::Person(_));
         if let JournalRecord::Erased(chat, _) = *record {
             self.is_stale = true;
             // An answer of the store only adds to the list of conversations, so all must be read again.

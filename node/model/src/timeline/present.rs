@@ -41,6 +41,8 @@ pub struct Present {
     pub candidates: BTreeMap<UserName, Vec<UserName>>,
     /// The host of each visitor.
     pub hosts: BTreeMap<UserName, UserName>,
+    /// The visitors whose pages are closed, and since when, in microseconds since 1970.
+    pub closed_pages: BTreeMap<UserName, u64>,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
     /// Their stored titles. Events tell a title only after the group was joined.

@@ -222,14 +222,20 @@ impl App {
                     Some((Membership::Invited, _)) => facts.push("waiting for a member to answer".to_owned()),
                     Some((Membership::Member, group)) => {
                         facts.extend((!has_members).then(|| format!("{} here", group.members.len())));
-                        let away = away(group).len();
+                        let away = away(group);
                         if group.waits_for_room {
                             facts.push("waiting for room".to_owned());
-                        } else if !has_members && away > 0 {
-                            facts.push(format!("{away} away"));
+                        } else if !has_members && !away.is_empty() {
+                            facts.push(format!("{} away", away.len()));
                         }
                         facts.push(if group.is_secret { "by invitation" } else { "open to all" }.to_owned());
-                        match group.members.iter().filter_map(|user| state.person(*user)?.host).count() {
+                        match group
+                            .members
+                            .iter()
+                            .chain(&away)
+                            .filter_map(|user| state.person(*user)?.host)
+                            .count()
+                        {
                             0 => {}
                             1 => facts.push("1 visitor".to_owned()),
                             visitors => facts.push(format!("{visitors} visitors")),

@@ -190,8 +190,9 @@ function removing(chat, user) {
 
 /** @param {string} chat */
 function leave(chat) {
-  const visitors = groupOf(chat)?.members.some(isOwnVisitor) ? ' Your visitors leave with you.' : '';
-  const back = groupOf(chat)?.is_secret ? ' To come back, you need an invitation.' : '';
+  const group = groupOf(chat);
+  const visitors = group && [...group.members, ...awayFrom(group)].some(isOwnVisitor) ? ' Your visitors leave with you.' : '';
+  const back = group?.is_secret ? ' To come back, you need an invitation.' : '';
   const text = me.host ? 'Your visit to this group ends. With your last group, your copy of the messages is deleted.' : `The messages that you have stay on this computer.${back}${visitors}`;
   confirmFirst({ title: `Leave ${titled(chat)}?`, text, yes: 'Leave' }, () => command(`!e ${chat}`));
 }

@@ -6,7 +6,7 @@ import { plain } from './markup.js';
 import { recall, remember } from './memory.js';
 import { completeMentions, endCompletion } from './mentions.js';
 import { named, titled } from './names.js';
-import { conversationOf, findMessage, groupOf, isFormer, me } from './scene.js';
+import { awayFrom, conversationOf, findMessage, groupOf, isFormer, me } from './scene.js';
 import { changed, view } from './view.js';
 import { direction, excerpt } from './words.js';
 
@@ -151,7 +151,10 @@ line.addEventListener('beforeinput', ({ inputType, data }) => {
 });
 line.oninput = () => setDraft(view.chat, line.value);
 $('#drop-context').onclick = () => setContext({});
-completeMentions(() => groupOf(view.chat)?.members.filter((user) => user !== me.user) ?? []);
+completeMentions(() => {
+  const group = groupOf(view.chat);
+  return group ? [...group.members, ...awayFrom(group)].filter((user) => user !== me.user) : [];
+});
 
 /** @param {string} chat */
 function whyClosed(chat) {

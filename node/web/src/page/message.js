@@ -10,7 +10,7 @@ import { markup } from './markup.js';
 import { avatar, nameOf, named, visitorMark } from './names.js';
 import { discard, resend } from './outbox.js';
 import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
-import { groupOf, isFormer, isGroup, me } from './scene.js';
+import { groupOf, isFormer, isGroup, me, personOf } from './scene.js';
 import { action, paragraph } from './sheet.js';
 import { timeOfDay } from './times.js';
 import { open, pick, seek, view } from './view.js';
@@ -120,13 +120,21 @@ function authorButton(author) {
   return needsName(author) && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(author)}`, onclick: () => open(`@${author}`) }, avatar(author));
 }
 
+/** @param {string} user Says where a message waits for a visitor whose node runs without a page. */
+function atHost(user) {
+  const { host, route } = personOf(user) ?? {};
+  if (!host || !route) return '';
+  return host === me.user ? ' on your computer' : ` on ${named(host)}’s computer`;
+}
+
 /** @param {KeyedMessage} message */
 function deliveryInWords({ at, delivery, receipts, clock, flags }) {
   if (!isGroup(view.chat)) {
     if (delivery === 'pending' && at) return 'Waiting until they can be reached';
+    if (delivery === 'stored') return `${MARKS.stored.words}${atHost(view.chat.slice(1))}`;
     return delivery ? MARKS[delivery].words : '';
   }
-  const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && `${named(user)} ${RECEIPTS[receipt]}`));
+  const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && `${named(user)} ${RECEIPTS[receipt]}${receipt === 'stored' ? atHost(user) : ''}`));
   if (delivery) return each ? `${MARKS[delivery].words}: ${each}` : MARKS[delivery].words;
   // The clock names the members of its time. Nothing is known about those who came later.
   const wereAllThere = !flags.includes('caught_up') && groupOf(view.chat)?.members.every((user) => user in clock);

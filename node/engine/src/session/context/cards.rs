@@ -6,7 +6,7 @@ use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
 use decury_model::ScreenNames;
 use decury_model::payload::stamp::Stamp;
-use decury_model::people::visit::HostTag;
+use decury_model::people::visit::{self, HostTag};
 
 use super::Core;
 
@@ -62,12 +62,43 @@ impl Core {
         let Some(micros) = self.config.epoch else { return };
         let stamp = Stamp { micros, name: self.people.own_name().cloned() }.encode();
         self.cards.says_unattended = self.is_unattended();
-        let card = match self.config.host {
+        let mut card = match self.config.host {
             Some(host) => HostTag::of(host).add_to_card(&stamp),
             None if self.cards.says_unattended => Stamp::mark_unattended(&stamp),
             None => stamp,
         };
+        // A visitor that has never had a screen is a program, which gets its messages as events.
+        let page_seen_at = self.people.get(self.me).map_or(0, |me| me.page_seen_at);
+        if page_seen_at > 0 && !self.timeline.has_screens() {
+            card = visit::mark_away(&card, page_seen_at);
+        }
         self.endpoint.set_card(self.now, card);
+    }
+
+    /// Tells the members that a visitor has opened the first page or closed the last one. The node runs either way.
+    pub(crate) fn note_visitors_page(&mut self) {
+        if self.config.host.is_some() {
+            let (user, me, now) = (self.config.name, self.me, self.time_of_day());
+            self.update_people(|people| people.edit(user, me, |me| me.page_seen_at = now));
+            self.show_card();
+        }
+    }
+
+    /// Returns the other visitors whose pages are closed, and since when.
+    pub(crate) fn closed_pages(&self) -> BTreeMap<UserName, u64> {
+        let mut closed = BTreeMap::new();
+        for (user, key) in self.people.iter() {
+            let since = self.people.get(key).map_or(0, |person| person.page_seen_at);
+            if since == 0 || key == self.me {
+                continue;
+            }
+            // While another computer of the user is in the group, this one gets no cards, and its note may be outdated.
+            let is_with_other = |group| self.company_elsewhere(group).any(|member| member == key);
+            if !self.rosters.groups_of(key).any(is_with_other) {
+                closed.insert(user, since);
+            }
+        }
+        closed
     }
 
     /// Returns the host that a node's card names.
@@ -175,6 +206,7 @@ impl Core {
         let Some(Stamp { name, .. }) = Stamp::decode(card) else { return };
         let (host, is_unattended, now) =
             (HostTag::from_card(card), Stamp::is_unattended(card), self.time_of_day());
+        let away_since = visit::away_since(card);
         // A stranger in reach must not fill the table.
         if !self.people.is_known(its.name, its.user) {
             return;
@@ -183,6 +215,7 @@ impl Core {
             people.edit(its.name, its.user, |person| {
                 (person.display_name, person.is_unattended, person.named_at) = (name, is_unattended, now);
                 (person.has_card, person.host) = (true, person.host.or(host));
+                person.page_seen_at = away_since.unwrap_or(0);
             });
         });
     }

@@ -21,7 +21,11 @@ impl Session {
     /// Handles a request of a screen, at any time.
     pub fn handle_request(&mut self, now: Instant, screen: ScreenId, request: Request) {
         self.core.now = now;
+        let had_screens = self.core.timeline.has_screens();
         self.core.timeline.handle_request(screen, request);
+        if had_screens != self.core.timeline.has_screens() {
+            self.core.note_visitors_page();
+        }
         if !self.core.timeline.has_screens() {
             self.core.watch_cards();
         }
@@ -126,6 +130,7 @@ impl Session {
                 .iter()
                 .filter_map(|(user, _)| Some((user, core.people.host_of(user)?)))
                 .collect(),
+            closed_pages: core.closed_pages(),
             roles: groups.keys().filter_map(|&group| Some((group, self.facts.roles(core, group)?))).collect(),
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),

@@ -552,3 +552,30 @@ fn an_empty_group_is_listed_after_the_conversations_with_messages() {
     let listed = Vec::from_iter(open(&mut world, ANN, "#camp").listed.into_iter().map(String::from));
     assert_eq!(listed, ["@cid", "#camp", "#bare"]);
 }
+
+#[test]
+fn a_visitor_is_away_while_her_page_is_closed_and_only_her_host_has_new_messages() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", BOB, Some(BOB));
+    let shown = |world: &mut SessionWorld, ann| {
+        world.pass(5 * SECOND);
+        let scene = open(world, ann, "@pia");
+        (scene.conversations[0].group.as_ref().unwrap().away.len(), marks(&scene))
+    };
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Open(None));
+    world.answer(ANN, "!p pia one");
+    assert_eq!(shown(&mut world, ANN), (0, vec![Delivery::Delivered]));
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Close);
+    world.answer(ANN, "!p pia two");
+    let waiting = (1, vec![Delivery::Delivered, Delivery::Stored]);
+    assert_eq!(shown(&mut world, ANN), waiting);
+
+    stop(&mut world, pia);
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    assert_eq!(shown(&mut world, ann), waiting);
+    let pia = come_back(&mut world, pia, Some(BOB));
+    assert_eq!(shown(&mut world, ann), waiting);
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Open(None));
+    assert_eq!(shown(&mut world, ann), (0, vec![Delivery::Delivered; 2]));
+}

@@ -153,7 +153,8 @@ CREATE TABLE people (
     blocked INTEGER NOT NULL,
     is_unattended INTEGER NOT NULL DEFAULT 0,
     host BLOB,
-    typed_at INTEGER NOT NULL DEFAULT 0
+    typed_at INTEGER NOT NULL DEFAULT 0,
+    page_seen_at INTEGER NOT NULL DEFAULT 0
 ) WITHOUT ROWID;
 
 -- This user's messages that wait for their groups or receivers, numbered from 0. `talk` is a group's name, or a user's
