@@ -6,7 +6,6 @@
 use std::io;
 use std::path::PathBuf;
 
-use decury_model::input;
 use decury_model::input::line_reader::InputText;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::timeline::Request;
@@ -14,6 +13,7 @@ use decury_model::{
     CAPTION_MAX, Chat, Command, DeviceCode, ErrorCode, FileNote, MessageRef, Names, PassPhrase,
     PeopleCommand, Upkeep, sanitise,
 };
+use decury_model::{fold, input};
 use serde::Deserialize;
 use strum::IntoStaticStr;
 
@@ -41,7 +41,7 @@ pub(super) enum LineMeaning {
     Command,
 }
 
-/// A message in JSON. It has one of `typed`, `offer`, `fetch`, `read` and `upkeep`.
+/// A message in JSON. It has one of `typed`, `offer`, `fetch`, `find`, `read` and `upkeep`.
 #[derive(Debug, Deserialize)]
 struct PageInput {
     typed: Option<String>,
@@ -53,6 +53,8 @@ struct PageInput {
     upkeep: Option<PageUpkeep>,
     /// The number of a file to get for the page itself.
     fetch: Option<u32>,
+    /// Words to search for, in the conversation or else in all.
+    find: Option<String>,
     /// The id of the last message that the user has read.
     read: Option<String>,
     /// The open conversation, as `#GROUP` or `@USER`.
@@ -136,6 +138,13 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         input.reply_to.map(|id| id.parse()).transpose().map_err(|_| "\"reply_to\" must be an id")?;
     if let Some((id, chat)) = input.read.zip(chat) {
         return Ok((Command::Read { chat, id: id.parse().map_err(|_| "\"read\" must be an id")? }, None));
+    }
+    if let Some(text) = input.find {
+        let words = Vec::from_iter(fold(&text).split_whitespace().map(str::to_owned));
+        if words.is_empty() {
+            return Err("no words given");
+        }
+        return Ok((Command::Find { chat, words }, None));
     }
     if let Some(task) = input.upkeep {
         let task = match task {

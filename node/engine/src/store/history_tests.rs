@@ -18,7 +18,7 @@ fn found(messages: &[(u64, &str, &str)], word: &str, last: usize) -> Vec<String>
         let record = delivered(group, id(1, 0, count), text);
         database.write([(at, StoreTask::Append(record))].iter()).unwrap();
     }
-    let query = SearchQuery { hidden: Vec::new(), words: vec![fold(word)], last };
+    let query = SearchQuery { chat: None, hidden: Vec::new(), words: vec![fold(word)], last };
     let StoreReply::Found(Ok(found)) = answer(&mut database, &(0, StoreTask::Search(query))) else {
         panic!()
     };

@@ -76,6 +76,9 @@ impl Search {
             db.prepare_cached("SELECT coalesce(max(number), 0) FROM messages WHERE number < ?")?;
         let mut cursors = Vec::new();
         for talk in Talk::all(db)? {
+            if query.chat.is_some_and(|chat| chat != talk.chat) {
+                continue;
+            }
             let last_row: i64 = highest.query_row([talk.whole().end], |row| row.get(0))?;
             cursors.push(TalkCursor {
                 chat: talk.chat,

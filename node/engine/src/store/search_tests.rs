@@ -51,7 +51,7 @@ fn empty() -> Database {
 
 pub(super) fn search_for(words: &str) -> SearchQuery {
     let words = fold(words).split_whitespace().map(str::to_owned).collect();
-    SearchQuery { words, last: 50, hidden: Vec::new() }
+    SearchQuery { chat: None, words, last: 50, hidden: Vec::new() }
 }
 
 /// Returns a database in which a search reads three needles first, and then several slices of hay.

@@ -426,7 +426,11 @@ impl<'a> Arguments<'a> {
     /// Parses the words of a search.
     pub(super) fn find(&mut self) -> Result<Command, CommandError> {
         let words: Vec<String> = fold(self.take_rest()).split_whitespace().map(str::to_owned).collect();
-        if words.is_empty() { Err(self.wrong("no words given")) } else { Ok(Command::Find { words }) }
+        if words.is_empty() {
+            Err(self.wrong("no words given"))
+        } else {
+            Ok(Command::Find { chat: None, words })
+        }
     }
 
     /// Parses a receiver's name, and the whole text after the following blank.

@@ -395,9 +395,11 @@ pub struct Exported {
     pub missing: u64,
 }
 
-/// A search in all conversations.
+/// A search for messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchQuery {
+    /// The conversation, or `None` for all.
+    pub chat: Option<Chat>,
     /// The words that a message must contain, [folded](crate::fold()).
     pub words: Vec<String>,
     /// The largest number of messages.

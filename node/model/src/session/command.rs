@@ -177,8 +177,10 @@ pub enum Command {
     },
     /// Delete a conversation for the user alone, on all of the user's computers.
     Erase(Chat),
-    /// Search all conversations.
+    /// Search the stored messages.
     Find {
+        /// The conversation, or `None` for all.
+        chat: Option<Chat>,
         /// The words that a message must contain, [folded](crate::fold).
         words: Vec<String>,
     },

@@ -30,7 +30,7 @@ export function showDetails(chat) {
     ...openQuestions(chat).flatMap(question),
     ...(isGroup(chat) ? aboutGroup(chat) : aboutPrivate(chat)),
     !isFormer(chat) && notifications(chat),
-    actions(['Search', afterClosing(beginSearch)], ['Export as text', () => exportChat(chat, 'text')], ['Advanced', () => showAdvanced(chat)]),
+    actions(['Search', afterClosing(() => beginSearch(chat))], ['Export as text', () => exportChat(chat, 'text')], ['Advanced', () => showAdvanced(chat)]),
     !isGroup(chat) && !me.host && action('Compare codes', () => compareCodes(chat.slice(1))),
     !isGroup(chat) && recognising(chat.slice(1)),
     isGroup(chat) ? isMember() && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),

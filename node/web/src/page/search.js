@@ -2,7 +2,7 @@
 
 import { $, make, update } from './dom.js';
 import { ask, isConnected } from './link.js';
-import { titleOf } from './names.js';
+import { titleOf, titled } from './names.js';
 import { personOf } from './scene.js';
 import { entry, speaker } from './sidebar.js';
 import { briefTime } from './times.js';
@@ -24,10 +24,14 @@ const input = $('#search');
 let found = NOTHING;
 /** One search is under way at most. The next one has all that was typed meanwhile. */
 let isAsking = false;
+/** The one conversation to search, or empty for all. */
+export let scope = '';
 
 export const soughtWords = () => input.value.split(/\s+/).filter(Boolean);
 
-export function beginSearch() {
+export function beginSearch(chat = '') {
+  if (chat !== scope) found = NOTHING;
+  scope = chat;
   showList();
   input.focus();
   input.select();
@@ -35,9 +39,12 @@ export function beginSearch() {
 
 export function endSearch() {
   input.value = '';
+  scope = '';
 }
 
 export function drawSearch() {
+  $('#scope').hidden = !scope;
+  $('#scope span').textContent = scope && `Search in ${titled(scope)}`;
   const words = soughtWords();
   if (!words.length) found = NOTHING;
   const isAnswered = words.join(' ') === found.words.join(' ');
@@ -53,9 +60,10 @@ export function drawSearch() {
 /** @param {string[]} words */
 async function search(words) {
   isAsking = true;
-  const { messages = [], failure } = await ask(`!find ${input.value}`).catch((error) => ({ failure: error }));
+  const chat = scope;
+  const { messages = [], failure } = await ask(JSON.stringify({ find: input.value, in: chat || undefined })).catch((error) => ({ failure: error }));
   isAsking = false;
-  found = { words, messages: messages.reverse(), failure, at: performance.now() };
+  if (chat === scope) found = { words, messages: messages.reverse(), failure, at: performance.now() };
   draw();
 }
 
@@ -86,6 +94,7 @@ function result(message) {
   return [JSON.stringify([chat, id, titleOf(chat), who, pieces]), create];
 }
 
+$('#scope button').onclick = () => beginSearch();
 input.oninput = () => {
   $('#lists').scrollTop = 0;
   draw();

@@ -6,7 +6,7 @@ import { isConnected } from './link.js';
 import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
 import { isReadable, readersOfOwner } from './privacy.js';
 import { awayFrom, conversationOf, earlierParts, isFormer, isGroup, me, scene } from './scene.js';
-import { endSearch, soughtWords } from './search.js';
+import { endSearch, scope, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { briefTime } from './times.js';
 import { open, view } from './view.js';
@@ -40,7 +40,7 @@ function otherPeople() {
 export function drawSidebar() {
   const words = soughtWords();
   /** @param {string} chat */
-  const fits = (chat) => words.every((word) => contains(titleOf(chat).replaceAll(' ', ''), word));
+  const fits = (chat) => !scope && words.every((word) => contains(titleOf(chat).replaceAll(' ', ''), word));
   const entries = byTime().filter(({ chat }) => fits(chat)).map(conversationEntry);
   // Without the node, the page knows nothing about the others.
   if (isConnected()) {
@@ -50,7 +50,7 @@ export function drawSidebar() {
   update($('#conversations'), entries);
   const name = nameOf(me.user);
   update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
-  $('#begin').hidden = Boolean(me.host) || words.length > 0;
+  $('#begin').hidden = Boolean(me.host || scope) || words.length > 0;
   // A visitor has read this at the door, and finds it in the details.
   $('#protection').hidden = Boolean(me.host) || !isReadable(location);
   $('#protection').textContent = $('#protection').hidden ? '' : readersOfOwner(me.isLocal);

@@ -113,7 +113,7 @@ impl Session {
             Command::Files => self.files.list(core, re),
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
-            Command::Find { words } => self.search(re, words),
+            Command::Find { chat, words } => self.search(re, chat, words),
             Command::Erase(chat) => self.erase(re, chat),
             Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),
             Command::Leave { group } => self.leave(re, group),
@@ -278,15 +278,15 @@ impl Session {
         self.history.ask(&mut self.core, re, StoreTask::Query(query));
     }
 
-    /// Searches all conversations for messages with these words.
+    /// Searches one conversation, or all, for messages with these words.
     ///
     /// Like a request for the history, this waits for what the user typed before.
-    fn search(&mut self, re: Option<u64>, words: Vec<String>) {
+    fn search(&mut self, re: Option<u64>, chat: Option<Chat>, words: Vec<String>) {
         let is_behind = self.core.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
         if is_behind || !self.history.has_room() {
-            return self.postpone(re, Command::Find { words });
+            return self.postpone(re, Command::Find { chat, words });
         }
-        let query = SearchQuery { words, last: SEARCH_MAX, hidden: self.core.people.blocked() };
+        let query = SearchQuery { chat, words, last: SEARCH_MAX, hidden: self.core.people.blocked() };
         self.history.ask(&mut self.core, re, StoreTask::Search(query));
     }
 

@@ -141,7 +141,7 @@ fn a_search_leads_to_the_message_among_its_neighbours() {
     for _ in ["4", "42"] {
         stage.hears(found(stage.asked(|it| matches!(it, Command::Find { .. })), group("camp"), 42));
     }
-    assert_eq!(*stage.last_command(), Command::Find { words: vec!["42".to_owned()] });
+    assert_eq!(*stage.last_command(), Command::Find { chat: None, words: vec!["42".to_owned()] });
     stage.types("\r");
     stage.shows("▸bob   old 42");
     stage.key(KeyCode::Down);
