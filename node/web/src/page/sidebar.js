@@ -1,6 +1,9 @@
 // The list: the conversations by time, and then the people and groups with which one could begin.
 
+import { attachmentsOf } from './attachments.js';
 import { $, make, update } from './dom.js';
+import { draftOf } from './drafts.js';
+import { fileInWords } from './files.js';
 import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
@@ -9,8 +12,8 @@ import { awayFrom, conversationOf, earlierParts, isFormer, isGroup, me, scene } 
 import { endSearch, scope, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { briefTime } from './times.js';
-import { open, view } from './view.js';
-import { contains, isRightToLeft } from './words.js';
+import { narrow, open, view } from './view.js';
+import { contains, excerpt, isRightToLeft, isolated } from './words.js';
 
 /** @import { Conversation, NearbyGroup, Person } from 'timeline' */
 /** @import { Item } from './sheet.js' */
@@ -88,12 +91,22 @@ export function speaker(chat, author, name = author && named(author)) {
   return name && isGroup(chat) ? `${name}: ` : '';
 }
 
+/** @param {string} chat Returns the start of what the user has left unsent there. */
+function leftDraft(chat) {
+  if (isFormer(chat) || (chat === view.chat && !narrow.matches)) return '';
+  const [attachment] = attachmentsOf(chat);
+  return excerpt(draftOf(chat).text.trim(), 100) || (attachment ? fileInWords({ name: attachment.file.name }) : '');
+}
+
 /** @type {(conversation: Conversation) => Item} */
 function conversationEntry(conversation) {
   const { chat } = conversation;
   const { latest, latest_at: at } = leadingPart(conversation);
   const unread = earlierParts(chat).reduce((sum, part) => sum + part.unread.count, conversation.unread.count);
-  const [author, text = ''] = isFormer(chat) ? [undefined, 'You are no longer a member'] : latest?.said ?? [];
+  const [author, last = ''] = isFormer(chat) ? [undefined, 'You are no longer a member'] : latest?.said ?? [];
+  // News matter more than a draft.
+  const draft = unread ? '' : leftDraft(chat);
+  const text = draft || last;
   const create = () => {
     const said = make('small', { class: 'said', 'aria-hidden': 'true' }, make('span', {}), make('span', {}));
     return entry(chat, () => choose(chat), said, make('span', { class: 'end' }, make('small', { 'aria-hidden': 'true' }), make('span', {})));
@@ -102,7 +115,8 @@ function conversationEntry(conversation) {
   return [`${chat} ${titleOf(chat)}`, create, (element) => {
     refreshEntry(element, chat);
     const [who, words] = $('.said', element).children;
-    who.dataset.latest = speaker(chat, author);
+    who.dataset.latest = draft ? 'Draft: ' : speaker(chat, author);
+    who.classList.toggle('draft', Boolean(draft));
     words.dataset.latest = text;
     words.dir = isRightToLeft(text) ? 'rtl' : 'ltr';
     $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
@@ -128,7 +142,8 @@ function personEntry(person) {
   };
   return [`${chat} ${person.name} ${group}`, create, (element) => {
     refreshEntry(element, chat);
-    $('small', element).textContent = reach(person, document.body.matches('.order')) || absence(person);
+    const draft = leftDraft(chat);
+    $('small', element).textContent = draft ? `Draft: ${isolated(draft)}` : reach(person, document.body.matches('.order')) || absence(person);
   }];
 }
 
