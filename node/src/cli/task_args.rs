@@ -66,6 +66,8 @@ pub enum TaskCommand {
 pub enum Background {
     /// Until it is stopped.
     Lasting,
+    /// The same, for a user who opens its page.
+    Page,
     /// While it has clients.
     Transient,
     /// Until it is stopped, but first its page asks who the user is.

@@ -129,7 +129,7 @@ fn open_first(args: &NodeArgs) -> Result<Exit, TaskError> {
 
 /// Opens the user's page, and starts the node for it if necessary.
 fn open(args: &NodeArgs, name: UserName, directory: &Path) -> Result<Exit, TaskError> {
-    let node = node(args, Some(directory), "lasting")?;
+    let node = node(args, Some(directory), "page")?;
     let client = launch::call_or_start(directory, &call(args, Task::Page), node)?;
     if args.program == Program::Decury {
         remembered::keep_name(args, name);

@@ -15,7 +15,7 @@ use decury_engine::session::Session;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
 use decury_engine::user_files::{UserFiles, open_uploads};
 use decury_files::private_file;
-use decury_model::UPLOADS;
+use decury_model::{Alerts, UPLOADS};
 use decury_model::{
     Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
 };
@@ -91,8 +91,14 @@ pub(super) fn run(
     let uploads = guest.home.join(UPLOADS);
     open_uploads(&uploads, &mut restored.files);
     pages.start(&restored);
-    let settings = (Remembered::read(&guest.home)?, guest.home.clone());
-    config.alerts = settings.0.notify.clone();
+    let mut remembered = Remembered::read(&guest.home)?;
+    let is_new_visitor = restored.user.key() == fresh.key();
+    if is_new_visitor {
+        remembered.notify.set(None, Alerts::All);
+        remembered.save(&guest.home);
+    }
+    config.alerts = remembered.notify.clone();
+    let settings = (remembered, guest.home.clone());
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
     let session = Session::new(config, restored, driver.now());
     let files = UserFiles::start(wake(&driver), uploads)?;

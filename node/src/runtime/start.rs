@@ -15,7 +15,7 @@ use decury_engine::session::Session;
 use decury_engine::store::data_dir::check_parts;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
 use decury_engine::user_files::{UserFiles, open_uploads};
-use decury_model::{Command, Invitation, PeopleCommand, Program, Restored};
+use decury_model::{AlertRules, Alerts, Command, Invitation, PeopleCommand, Program, Restored};
 use decury_tracker::tcp::Streams;
 use decury_web::{Certificate, Guest, Guests, PagePlace, Pages};
 
@@ -32,7 +32,7 @@ use super::upkeep::{Caretaker, Restart};
 use super::wake;
 use super::{browser, guest, new_device};
 use crate::cli::remembered::{self, Remembered};
-use crate::cli::{JoinArg, NodeArgs, Ui};
+use crate::cli::{Background, JoinArg, NodeArgs, Ui};
 use crate::local::{LocalServer, Socket};
 
 /// Runs a node until it is asked to end or cannot continue.
@@ -71,6 +71,12 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let (mut store, mut restored) =
         Store::open(file.as_deref(), name, limit(args.history()), &fresh, wake(&driver))?;
     data.note_store();
+    // People who begin on the page expect what other messengers do. No one else's default may change.
+    let is_new_user = restored.user.key() == fresh.key() && settings.notify == AlertRules::default();
+    let has_page = args.web.is_some() || args.background == Some(Background::Page);
+    if is_new_user && args.program == Program::Decury && has_page {
+        settings.notify.set(None, Alerts::All);
+    }
     let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
     let trackers = own_tracker.trackers(args);
     let network = MachineNetwork::open(&mut driver, args, restored.port)?;
