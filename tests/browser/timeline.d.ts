@@ -36,6 +36,10 @@ conversations: Array<Conversation>,
  */
 former: Array<Conversation>,
 /**
+ * The order in which screens list both.
+ */
+listed: Array<Chat>,
+/**
  * The messages that notify the user in a conversation without a choice of its own.
  */
 alerts: Alerts,
@@ -59,7 +63,7 @@ window: Window | null,
  * Its items, the oldest first.
  */
 items: Array<Item>, };
-export type Update = { conversations: Array<Diff<Conversation>>, former: Array<Diff<Conversation>>, alerts: Alerts, people: Array<Diff<Person>>, nearby: Array<Diff<NearbyGroup>>, notices: Array<Diff<Standing>>, window: Window | null, items: Array<Diff<Item>>, };
+export type Update = { conversations: Array<Diff<Conversation>>, former: Array<Diff<Conversation>>, listed: Array<Diff<Chat>>, alerts: Alerts, people: Array<Diff<Person>>, nearby: Array<Diff<NearbyGroup>>, notices: Array<Diff<Standing>>, window: Window | null, items: Array<Diff<Item>>, };
 export type Diff<T> = { "op": "reset", values: Array<T>, } | { "op": "insert", index: number, value: T, } | { "op": "update", index: number, value: T, } | { "op": "remove", index: number, };
 export type Chat = string;
 export type Key = string;
@@ -128,6 +132,10 @@ order: string,
  */
 is_secret: boolean,
 /**
+ * Who decides about its members, if it has a known founder.
+ */
+roles: Roles | null,
+/**
  * Those who are here, by rank, the user included.
  */
 members: string[],
@@ -151,6 +159,19 @@ room: string | null,
  * The first runs of messages that have waited for their turn for a while, each with its author and in words.
  */
 held: [string, string][], };
+export type Roles = {
+/**
+ * The members who may remove others, the founder included.
+ */
+admins: string[],
+/**
+ * Those whom the user may remove.
+ */
+removable: string[],
+/**
+ * Those whom the user may make admins.
+ */
+appointable: string[], };
 export type Membership = "joining" | "invited" | "member" | "removed";
 export type Person = {
 /**
@@ -352,6 +373,10 @@ name: string,
  */
 bytes: number,
 /**
+ * Its width, height and duration, as its author claims them.
+ */
+shape: Shape | null,
+/**
  * What its author has written with it, if anything.
  */
 caption: string,
@@ -368,9 +393,26 @@ number: number | null,
  */
 path: string | null,
 /**
+ * Whether that is the node's own copy for the page, and no place that the user has chosen.
+ */
+is_in_store: boolean,
+/**
  * Its state here, and then at each user who gets it from here.
  */
 transfers: Array<Transfer>, };
+export type Shape = {
+/**
+ * The width in pixels, as it is shown.
+ */
+width: number,
+/**
+ * The height.
+ */
+height: number,
+/**
+ * The duration in milliseconds.
+ */
+millis: number, };
 export type Transfer = {
 /**
  * The user, if it is another one.

@@ -37,7 +37,7 @@ pub use groups::invitation_line::check_invitation_line;
 pub use groups::subscription::{Subscription, Ticket};
 pub use messages::alerts::{AlertRules, Alerts, BadAlerts};
 pub use messages::amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
-pub use messages::file_offer::{CAPTION_MAX, FileHash, FileNote, FileOffer, UPLOADS, file_name, size};
+pub use messages::file_offer::{CAPTION_MAX, FileHash, FileNote, FileOffer, Shape, UPLOADS, file_name, size};
 pub use messages::file_report::{FileReport, FileState};
 pub use messages::message_ref::MessageRef;
 pub use messages::notification::Notification;

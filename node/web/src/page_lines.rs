@@ -11,7 +11,7 @@ use decury_model::input::typed::{Typed, text_for};
 use decury_model::timeline::Request;
 use decury_model::{
     CAPTION_MAX, Chat, Command, DeviceCode, ErrorCode, FileNote, MessageRef, Names, PassPhrase,
-    PeopleCommand, Upkeep, sanitise,
+    PeopleCommand, Shape, Upkeep, sanitise,
 };
 use decury_model::{fold, input};
 use serde::Deserialize;
@@ -50,6 +50,7 @@ struct PageInput {
     /// The words that go with it.
     #[serde(default)]
     caption: String,
+    shape: Option<Shape>,
     upkeep: Option<PageUpkeep>,
     /// The number of a file to get for the page itself.
     fetch: Option<u32>,
@@ -161,7 +162,7 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         }
         (None, Some(path), Some(chat)) => {
             let lines: Vec<_> = input.caption.lines().map(sanitise).collect();
-            let note = FileNote { reply_to, caption: lines.join("\n") };
+            let note = FileNote { reply_to, caption: lines.join("\n"), shape: input.shape };
             if note.caption.len() > CAPTION_MAX {
                 return Ok((
                     refuse(ErrorCode::TooLong, "a caption has at most 8192 bytes; file not sent"),

@@ -2,12 +2,14 @@
 //!
 //! A caption and the id of an answered message stand before the name, as `\x1e{id} {caption}/{name}`. Releases up to 0.3.0
 //! take that for a directory, which they drop.
+//!
+//! A [`Shape`] follows the slash, as `{width},{height},{millis}\{name}`. To all releases up to 0.5.0, that is a directory of Windows.
 
 use std::fmt;
 
 use bytes::Bytes;
 use decury::base::id::MessageId;
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::base::sanitise::sanitise;
 
@@ -56,6 +58,27 @@ pub struct FileOffer {
     pub hash: FileHash,
 }
 
+/// What the author's browser has measured of a photo, a video or a sound. What does not apply is 0, and nothing is checked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(default)]
+pub struct Shape {
+    /// The width in pixels, as it is shown.
+    pub width: u32,
+    /// The height.
+    pub height: u32,
+    /// The duration in milliseconds.
+    pub millis: u32,
+}
+
+impl Shape {
+    /// An unreadable number stays absurd, so that a screen offers a plain download. A later version may add fields.
+    fn decode(text: &str) -> Option<Shape> {
+        let mut numbers = text.split(',').map(|number| number.parse().unwrap_or(u32::MAX));
+        Some(Shape { width: numbers.next()?, height: numbers.next()?, millis: numbers.next()? })
+    }
+}
+
 /// What a user sends together with a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FileNote {
@@ -63,6 +86,8 @@ pub struct FileNote {
     pub reply_to: Option<MessageId>,
     /// The user's words: sanitised, and at most [`CAPTION_MAX`] bytes.
     pub caption: String,
+    /// The room that the file needs on a screen, which is known this way before the file arrives.
+    pub shape: Option<Shape>,
 }
 
 impl FileNote {
@@ -71,13 +96,15 @@ impl FileNote {
             return String::new();
         }
         let id = self.reply_to.map(|id| id.to_string()).unwrap_or_default();
-        format!("{NOTE}{id} {}/", self.caption)
+        let shape = self.shape.map(|Shape { width, height, millis }| format!("{width},{height},{millis}\\"));
+        format!("{NOTE}{id} {}/{}", self.caption, shape.unwrap_or_default())
     }
 
     fn decode(path: &str) -> Option<FileNote> {
-        let (note, _name) = path.strip_prefix(NOTE)?.rsplit_once('/')?;
+        let (note, rest) = path.strip_prefix(NOTE)?.rsplit_once('/')?;
         let (id, caption) = note.split_once(' ')?;
-        Some(FileNote { reply_to: id.parse().ok(), caption: caption.to_owned() })
+        let shape = rest.split_once('\\').and_then(|(shape, _name)| Shape::decode(shape));
+        Some(FileNote { reply_to: id.parse().ok(), caption: caption.to_owned(), shape })
     }
 }
 
@@ -194,11 +221,19 @@ mod tests {
 
         /// Earlier releases find the name with the same function.
         #[test]
-        fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool) {
+        fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool, numbers: Option<[u32; 3]>) {
+            let shape = numbers.map(|[width, height, millis]| Shape { width, height, millis });
             let offer = FileOffer { name: "cat.png".to_owned(), bytes: 5, hash: FileHash([7; 32]) };
-            let note = FileNote { reply_to: is_reply.then(|| "0123456789abcdef.7-99".parse().unwrap()), caption };
+            let note = FileNote { reply_to: is_reply.then(|| "0123456789abcdef.7-99".parse().unwrap()), caption, shape };
             assert_eq!(FileOffer::decode(&offer.encode(&note)), Some((offer, note)));
         }
+    }
+
+    #[test]
+    fn an_unreadable_shape_is_absurd_and_leaves_the_caption_whole() {
+        let note = FileNote::decode("\x1e a/b\\c/99999999999,-1,5,new\\cat.png").unwrap();
+        assert_eq!(note.shape, Some(Shape { width: u32::MAX, height: u32::MAX, millis: 5 }));
+        assert_eq!(note.caption, "a/b\\c");
     }
 
     #[test]

@@ -280,7 +280,7 @@ impl Drawing<'_> {
             quote: text.quote.as_deref().cloned(),
             reactions: Vec::new(),
             flags: Vec::new(),
-            file: text.offer().map(|offer| self.file(chat, author, offer, &text.caption())),
+            file: text.offer().map(|offer| self.file(chat, author, offer, text)),
             invitation: text.invitation().map(|line| GroupInvitation {
                 chat: Chat::Group(line.invitation.group),
                 name: line.screen_name(),
@@ -341,7 +341,8 @@ impl Drawing<'_> {
     }
 
     /// Returns the file that a message offers. If the same one is offered again, the latest offer counts.
-    fn file(&self, chat: Chat, author: UserName, offer: &FileOffer, caption: &str) -> File {
+    fn file(&self, chat: Chat, author: UserName, offer: &FileOffer, text: &Text) -> File {
+        let caption = text.caption();
         let to = if chat == Chat::User(author) { Chat::User(self.present.me) } else { chat };
         let is_it = |file: &FileReport| (file.from, file.to, &file.offer) == (author, to, offer);
         let states = self.reported.files.values().rfind(|states| states.get(&None).is_some_and(is_it));
@@ -359,8 +360,9 @@ impl Drawing<'_> {
         File {
             name: offer.name.clone(),
             bytes: offer.bytes,
-            caption: caption.to_owned(),
-            caption_parts: parts(caption),
+            shape: text.shape(),
+            caption_parts: parts(&caption),
+            caption,
             number: here.map(|file| file.number),
             path: here
                 .filter(|file| is_host && !file.is_elsewhere())

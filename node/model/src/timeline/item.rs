@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::messages::markup::Style;
 use crate::messages::rows::{Key, Quote, Receipt};
-use crate::{Chat, Emoji, FileState};
+use crate::{Chat, Emoji, FileState, Shape};
 
 /// One entry of a conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -138,6 +138,8 @@ pub struct File {
     pub name: String,
     /// Its size.
     pub bytes: u64,
+    /// Its width, height and duration, as its author claims them.
+    pub shape: Option<Shape>,
     /// What its author has written with it, if anything.
     pub caption: String,
     /// The pieces to show in the caption's place, if it has markup.

@@ -51,6 +51,7 @@ fn the_page_has_the_present_types() {
         Receipt,
         GroupInvitation,
         File,
+        crate::Shape,
         Transfer,
         FileState
     ];
