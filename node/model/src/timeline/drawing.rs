@@ -1,6 +1,7 @@
 //! Makes a scene of the stored rows and the session's present state.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
@@ -19,7 +20,7 @@ use crate::messages::rows::{Key, Receipt, Unread};
 use crate::people::screen_names::{is_hashed_group, isolated};
 use crate::session::mentions::Me;
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title};
+use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title, UPLOADS};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -367,9 +368,15 @@ impl Drawing<'_> {
             path: here
                 .filter(|file| is_host && !file.is_elsewhere())
                 .and_then(|file| Some(file.path.as_ref()?.display().to_string())),
+            is_in_store: here.and_then(|file| file.path.as_deref()).is_some_and(is_in_store),
             transfers: states.into_iter().flat_map(BTreeMap::values).map(transfer).collect(),
         }
     }
+}
+
+/// Whether a path ends as `uploads/SOURCE/NUMBER/NAME`.
+fn is_in_store(path: &Path) -> bool {
+    path.ancestors().nth(3).is_some_and(|folder| folder.ends_with(UPLOADS))
 }
 
 /// Rounds down to two significant digits, and at least to hundreds.

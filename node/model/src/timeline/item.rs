@@ -149,6 +149,8 @@ pub struct File {
     pub number: Option<u32>,
     /// Its place on this node's disk. A visitor does not learn it.
     pub path: Option<String>,
+    /// Whether that is the node's own copy for the page, and no place that the user has chosen.
+    pub is_in_store: bool,
     /// Its state here, and then at each user who gets it from here.
     pub transfers: Vec<Transfer>,
 }

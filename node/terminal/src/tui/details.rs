@@ -1,7 +1,7 @@
 //! What a conversation leaves out: who can read a group, and how a message has come here.
 
 use decury::base::id::UserName;
-use decury_model::timeline::{Flag, Message};
+use decury_model::timeline::{File, Flag, Message};
 
 use super::state::{State, away};
 
@@ -61,6 +61,9 @@ pub(super) fn of_message(state: &State, message: &Message) -> String {
     ];
     let remarks = remarks.into_iter().filter(|(flag, _)| message.flags.contains(flag));
     let mut lines = Vec::from_iter(remarks.map(|(_, words)| words.to_owned()));
+    if let Some(File { path: Some(path), is_in_store: true, .. }) = &message.file {
+        lines.push(format!("Kept as {path}"));
+    }
     let mut reactions = Vec::new();
     for (emoji, users) in &message.reactions {
         reactions.extend(users.iter().map(|user| format!("{emoji}\u{a0}{}", state.name(*user))));

@@ -290,6 +290,8 @@ impl<'a> Log<'a> {
             (FileState::Offered, None) => {
                 format!("  {}Enter: download", if is_chosen { "" } else { "Tab, " })
             }
+            // Such a path takes several lines, so only the details have it.
+            (FileState::Complete, None) if file.is_in_store => String::new(),
             (FileState::Complete, None) => {
                 file.path.as_ref().map_or(String::new(), |path| format!("\nsaved as {path}"))
             }

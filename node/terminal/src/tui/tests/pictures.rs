@@ -18,6 +18,7 @@ fn file(state: FileState, done: u64) -> Option<File> {
         vec![Transfer { by: None, state, done, bytes_per_s: Some(70_000), waits_for: None, why: None }];
     Some(File {
         shape: None,
+        is_in_store: false,
         name: "tide table.pdf".to_owned(),
         bytes: 240_000,
         caption: String::new(),
