@@ -56,7 +56,7 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
 
   network.lose();
   node.types('while you were out\n!react pia +1\n!p pia psst');
-  await phone.getByRole('status').getByText('Connecting to Decury').waitFor();
+  await phone.getByRole('status').getByText('is off or out of reach').waitFor();
   await write(phone, 'from the tunnel');
   network.restore();
   await Promise.all([says(phone, 'while you were out'), says(page, 'from the tunnel'), says(phone, 'from the tunnel'), button(phone, '👍 from ann').waitFor()]);

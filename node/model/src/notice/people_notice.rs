@@ -140,7 +140,11 @@ impl PeopleNotice {
                 plain(sentence!("you have been removed from {group}")).lasts(Kept)
             }
             PeopleNotice::NewKey(group, users) => {
-                quiet(sentence!("{group} goes on with you and {users}", users = listed(users))).lasts(Kept)
+                let members = match &users[..] {
+                    [] => "only you".into(),
+                    _ => sentence!("{others} and you", others = listed(users)),
+                };
+                quiet(sentence!("the members of {group} are now {members}")).lasts(Kept)
             }
             PeopleNotice::Admin(group, user) => {
                 plain(sentence!("{user} is an admin of {group}, and may remove members")).lasts(Kept)

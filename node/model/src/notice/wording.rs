@@ -172,7 +172,7 @@ impl Notice {
                 plain(sentence!("{user} is verified")).typing("!lm shows it")
             }
             Notice::Verified { user, former: Some(_) } => {
-                plain(sentence!("{user} goes on with the new key; the old one gets nothing more"))
+                plain(sentence!("{user} now uses the new key; the old one gets nothing more"))
             }
             Notice::LeftUnheard { group } => plain(sentence!(
                 "left {group} before the others confirmed it; if you have just written there, they may lack \

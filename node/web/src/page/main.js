@@ -12,7 +12,7 @@ import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
 import { recall, rememberFor } from './memory.js';
-import { titled } from './names.js';
+import { named, titled } from './names.js';
 import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
@@ -20,7 +20,7 @@ import { openOutbox } from './outbox.js';
 import './pasting.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
-import { isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
+import { keepCodeForInstalledPage, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
 import { drawSheet, report } from './sheet.js';
 import { byTime, drawSidebar } from './sidebar.js';
@@ -74,7 +74,8 @@ const INSIDE = {
   },
   bye() {
     dispatchEvent(new Event('bye'));
-    if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
+    if (me.host) showAdvice({ text: absenceInWords() });
+    else if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
   },
   notification: announce,
   private: askAboutInvitation,
@@ -137,15 +138,20 @@ function showAdvice(advice) {
 function connectionAdvice(reason = '') {
   if (isBlocked()) return { text: 'Decury answers, but its WebSocket does not get through. Probably a proxy does not pass WebSockets on, or --web-url does not name this address.' };
   if (reason) return { text: `Connecting to Decury … It answers: ${reason}.` };
-  const question = me.user && me.isLocal ? 'Is it running?' : 'Is its computer on, and in your network?';
-  const moved = isScanned ? ' If its address has changed, scan a new code.' : '';
-  if (location.protocol !== 'https:') return { text: `Connecting to Decury … ${question}${moved}` };
+  if (location.protocol !== 'https:') return { text: absenceInWords() };
   // Chrome forgets its consent to a certificate after a week. A script cannot tell that from a computer that is off,
   // and only a reload makes the browser ask again.
   return {
-    text: `Connecting to Decury … ${question} If so, your browser may no longer accept its certificate. Reload to see.${moved}`,
+    text: `${absenceInWords()} If it is on, reload the page: your browser may no longer accept its certificate.`,
     choices: [['Reload', () => location.reload()]],
   };
+}
+
+function absenceInWords() {
+  if (!me.user) return 'Connecting to Decury … The computer that runs it is off or out of reach.';
+  if (!me.host && me.isLocal) return 'Connecting to Decury … Is it running?';
+  const whose = me.host ? `${named(me.host)}’s` : 'Your';
+  return `${whose} computer is off or out of reach. Your messages are sent when it is back.`;
 }
 
 addEventListener('draw', () => {

@@ -68,7 +68,7 @@ pub(super) fn is_without(diary: &Diary, host: HostId, other: HostId) -> Verdict 
 
 /// Checks that a change of the group's key has left a list of its members in the conversation.
 pub(super) fn has_seen_who_stays(diary: &Diary, host: HostId) -> Verdict {
-    let is_list = |line: &String| line.contains("goes on with") || line.contains("invitation goes to");
+    let is_list = |line: &String| line.contains("the members of") || line.contains("invitation goes to");
     require(diary.users[host.0].lines.iter().any(is_list), "who stays", || {
         format!("{host} does not see who has the new key")
     })

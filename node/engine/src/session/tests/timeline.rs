@@ -181,10 +181,7 @@ fn right_to_left_names_are_isolated_in_lines() {
     super::people::remove(&mut world, ANN, "cid");
     let lines = conversation(&mut world, ANN);
     assert_eq!(lines[0], "\u{2068}דנה כהן\u{2069} and cid joined");
-    assert!(
-        lines.iter().any(|line| line.ends_with("goes on with you and \u{2068}דנה כהן\u{2069}")),
-        "{lines:?}"
-    );
+    assert!(lines.iter().any(|line| line.ends_with("are now \u{2068}דנה כהן\u{2069} and you")), "{lines:?}");
 }
 
 #[test]
