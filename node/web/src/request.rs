@@ -141,7 +141,7 @@ fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
 fn as_page(mut response: HttpResponse, site: &Site, file: &SiteFile, sockets: &str) -> HttpResponse {
     let loader = if file.name == INDEX { format!(" 'sha256-{}'", site.loader_hash) } else { String::new() };
     response.policy = format!(
-        "default-src 'none'; script-src 'self'{loader}; style-src 'self'; img-src 'self' blob:; \
+        "default-src 'none'; script-src 'self'{loader}; style-src 'self'; img-src 'self' blob:; media-src blob:; \
          connect-src 'self'{sockets}; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
          frame-ancestors 'none'"
     );

@@ -1,9 +1,10 @@
 // The files of a draft: those that the user has chosen, dropped or pasted, until they are sent.
 
+import { keepUpload } from './copies.js';
 import { $, make, update } from './dom.js';
-import { imageType, keepUpload } from './files.js';
 import { icon } from './icons.js';
 import { newId } from './link.js';
+import { kindByName, measure, typeOf } from './media.js';
 import { recall, remember } from './memory.js';
 import { notice } from './notices.js';
 import { COPY_MAX, withFiles } from './outbox-store.js';
@@ -14,14 +15,15 @@ import { UNREADABLE } from './transfer.js';
 import { canWrite, changed, view } from './view.js';
 import { isolated } from './words.js';
 
+/** @import { Shape } from 'timeline' */
 /** @import { Entry, How } from './outbox.js' */
 /** @import { Item } from './sheet.js' */
 
-/** @typedef {{ id: string, file: File, original: File }} Attachment `file` is the original without its metadata. */
+/** @typedef {{ id: string, file: File, original: File, shape?: Shape }} Attachment `file` is the original without its metadata. */
 
 /** @type {Map<string, Attachment[]>} By conversation. */
 const attached = new Map();
-/** @type {WeakMap<Entry, Attachment & { sent: File[] }>} The files of one draft share `sent`, the photos that lost their metadata. */
+/** @type {WeakMap<Entry, Attachment & { sent: Attachment[] }>} The files of one draft share `sent`, the photos that lost their metadata. */
 const posted = new WeakMap();
 /** @type {HTMLInputElement} It is not in the document, so only this keeps it from the garbage collector. */
 let chooser;
@@ -68,10 +70,9 @@ export function attach(files) {
     prepare(async () => {
       const about = { kind: 'file', user: original.name };
       try {
-        const file = await withoutMetadata(original);
-        setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original }]);
+        await add(chat, await withoutMetadata(original), original);
       } catch (error) {
-        const asItIs = () => setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file: original, original }]);
+        const asItIs = () => prepare(() => add(chat, original, original));
         if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
         else notice({ ...about, text: `${isolated(original.name)} was not attached: the browser cannot check it for a GPS position.`, choices: [['Attach the original', asItIs]] });
       }
@@ -80,15 +81,25 @@ export function attach(files) {
   $('#line').focus();
 }
 
+/** @type {(chat: string, file: File, original: File) => Promise<void>} */
+async function add(chat, file, original) {
+  const shape = await measure(file);
+  setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original, shape }]);
+  const isVideo = kindByName(file.name) === 'video' || file.type.startsWith('video/');
+  if (!isVideo || recall('knowsAboutVideos')) return;
+  remember('knowsAboutVideos', true);
+  notice({ kind: 'video', stays: true, text: 'Unlike a photo, a video keeps its location, if the camera has recorded one.' });
+}
+
 /**
  * Sends a draft's files. The first one takes its caption and its quote.
  * @type {(chat: string, how: How) => void}
  */
 export function sendAttachments(chat, how) {
-  /** @type {File[]} */
+  /** @type {Attachment[]} */
   const sent = [];
   for (const [index, attachment] of attachmentsOf(chat).entries()) {
-    posted.set(postFile(chat, attachment.file, index ? {} : how), { ...attachment, sent });
+    posted.set(postFile(chat, attachment.file, { ...(index ? {} : how), shape: attachment.shape }), { ...attachment, sent });
   }
   setAttachments(chat, []);
 }
@@ -96,7 +107,7 @@ export function sendAttachments(chat, how) {
 /** @param {Entry} entry A file that the node has refused. It returns to its draft. */
 export function fileRefused(entry) {
   const known = posted.get(entry);
-  if (known) setAttachments(entry.chat, [...attachmentsOf(entry.chat), { id: known.id, file: known.file, original: known.original }]);
+  if (known) setAttachments(entry.chat, [...attachmentsOf(entry.chat), { id: known.id, file: known.file, original: known.original, shape: known.shape }]);
 }
 
 export function drawAttachments() {
@@ -111,7 +122,7 @@ export function drawAttachments() {
 
 /** @type {(chat: string, attachment: Attachment) => Item} */
 const thumbnail = (chat, { id, file }) => [id, () => {
-  const type = imageType(file.name);
+  const type = kindByName(file.name) === 'image' && typeOf(file.name);
   const name = make('bdi', {}, file.name);
   const image = type && make('img', { src: URL.createObjectURL(new Blob([file], { type })), alt: file.name, title: file.name });
   if (image) {
@@ -135,9 +146,9 @@ export function fileSent(entry, number) {
   const { file, original, sent } = photo;
   keepUpload(number, file);
   if (file === original) return;
-  sent.push(original);
+  sent.push(photo);
   const sendOriginals = () => {
-    for (const each of sent.splice(0)) postFile(entry.chat, each);
+    for (const each of sent.splice(0)) postFile(entry.chat, each.original, { shape: each.shape });
   };
   if (sent.length === 1) notice({ kind: 'position', title: isolated(original.name), text: 'was sent without its GPS position, if any, and other hidden details.', choices: [['Send the original', sendOriginals]] });
   else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions, if any, and other hidden details.', choices: [['Send the originals', sendOriginals]] });

@@ -19,6 +19,7 @@ const PATHS = {
   file: 'M14 3H6v18h12V7zM14 3v4h4',
   attach: 'M12 5v14M5 12h14',
   send: 'M12 19V5M6 11l6-6l6 6',
+  play: 'M8 5v14l11-7z',
   waiting: `${RING}M12 7v5l3 2`,
   sent: 'M5 13l4 4L19 7',
   delivered: 'M1 13l4 4L15 7M12 16l1 1L23 7',

@@ -2,11 +2,12 @@
 
 import { $, hue, make, update } from './dom.js';
 import { setContext } from './drafts.js';
-import { fileParts, isPhoto, progressBar, savedAt } from './files.js';
+import { fileParts, progressBar, savedAt, shownAs } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { isConnected } from './link.js';
 import { markup } from './markup.js';
+import { frameStyle } from './media.js';
 import { avatar, nameOf, named, visitorMark } from './names.js';
 import { discard, resend } from './outbox.js';
 import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
@@ -61,6 +62,7 @@ const mark = (glyph, title) => make('span', { class: glyph, role: 'img', title, 
 /** @type {(message: KeyedMessage, place: Place) => Item} */
 export function messageRow(message, place) {
   const { key, at, author, text, quote, reactions, flags, delivery, file } = message;
+  const kind = shownAs(message);
   const states = {
     ...place,
     own: author === me.user,
@@ -69,7 +71,9 @@ export function messageRow(message, place) {
     mention: flags.includes('mention'),
     unsent: flags.includes('withdrawn'),
     marked: flags.some((flag) => WARNINGS[flag]) || delivery === 'failed',
-    photo: isPhoto(message),
+    photo: kind === 'image' || kind === 'video',
+    video: kind === 'video',
+    sound: kind === 'audio',
     captioned: Boolean(file?.caption) && !place.tile,
   };
   const classes = Object.entries(states).filter(([, isSo]) => isSo).map(([name]) => name);
@@ -152,7 +156,7 @@ function row(message, classes) {
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */
-  const isChoice = (event) => at && !isOn(event, 'a, button, .about') && getSelection()?.isCollapsed;
+  const isChoice = (event) => at && !isOn(event, 'a, button, video, audio, .about') && getSelection()?.isCollapsed;
   /** @param {MouseEvent} event */
   const onclick = (event) => {
     // A click beside a menu only closes it.
@@ -183,7 +187,7 @@ function row(message, classes) {
     'div',
     { class: `msg ${classes.join(' ')}`, 'data-key': at && key, onclick, oncontextmenu, ondblclick },
     isFirst && authorButton(author),
-    make('div', { class: 'body' }, bubble, at && shortcutsFor(message)),
+    make('div', { class: 'body', style: file && !isTile ? frameStyle(file) : '' }, bubble, at && shortcutsFor(message)),
     reactionsTo(message),
     classes.includes('picked') && about(message),
   );

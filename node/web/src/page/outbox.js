@@ -7,10 +7,10 @@ import { isConnected, newId, submit } from './link.js';
 import { OutboxStore } from './outbox-store.js';
 import { upload } from './transfer.js';
 
-/** @import { Item } from 'timeline' */
+/** @import { Item, Shape } from 'timeline' */
 /** @import { Failure, NodeEvent } from './link.js' */
 
-/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string }} How */
+/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string, shape?: Shape }} How */
 /** @typedef {'text' | 'change' | 'command'} Meaning */
 
 /**

@@ -4,6 +4,7 @@ import { copyButton } from './clipboard.js';
 import { $, make } from './dom.js';
 import { draftOf, setContext, setDraft } from './drafts.js';
 import { USUAL, chooseEmoji } from './emoji.js';
+import { downloading } from './files.js';
 import { icon } from './icons.js';
 import { faceOf, named, titleOf } from './names.js';
 import { isFormer, me } from './scene.js';
@@ -72,7 +73,9 @@ export function choicesFor(message) {
   const question = { title: `Delete this message${message.file?.caption ? ' and its caption' : ''} for everyone?`, text: 'People may have read or copied it already.', yes: 'Delete' };
   const isText = !message.file && !message.invitation;
   const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.text' : '.caption', $('.picked').closest('#log > *')));
-  if (isFormer(chat)) return [make('div', { class: 'choices' }, copy)];
+  const save = downloading(message);
+  const download = save && button('Download', save);
+  if (isFormer(chat)) return [make('div', { class: 'choices' }, copy, download)];
   const isOwn = message.author === me.user;
   return [
     make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, emoji), `React with ${emoji}`)), button('+', other, 'Another reaction')),
@@ -81,6 +84,7 @@ export function choicesFor(message) {
       { class: 'choices' },
       button('Reply', () => setContext({ answers: message })),
       copy,
+      download,
       isText && button('Forward', () => forward(message.text)),
       isOwn && isText && button('Edit', () => setContext({ edits: message })),
       isOwn && button('Delete for everyone', () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),

@@ -1,0 +1,197 @@
+// Brings offered files into the browser: first to the node, and from there into an element or a download.
+
+import { $, make } from './dom.js';
+import { download } from './download.js';
+import { ask } from './link.js';
+import { isSmall, kindOf, typeOf, unload } from './media.js';
+import { me } from './scene.js';
+import { report } from './sheet.js';
+import { hasFile, readFile } from './transfer.js';
+import { changed } from './view.js';
+
+/** @import { File } from 'timeline' */
+/** @import { Failure } from './link.js' */
+
+/**
+ * What this page does with an offered file.
+ * @typedef {object} Copy
+ * @property {File} file
+ * @property {number} number
+ * @property {boolean} [isChecked] Whether `isGone` was asked for since the last change.
+ * @property {boolean} [isGone] Whether it has left the node's disk.
+ * @property {boolean} [isFetched] Whether it was fetched without a click.
+ * @property {(copy: Copy) => unknown} [purpose] What the user has asked for, until the node has the file.
+ * @property {boolean} [isBroken] Whether the browser cannot show or play it.
+ * @property {Promise<Blob>} [content] From when the page begins to show it.
+ * @property {HTMLImageElement | HTMLMediaElement} [element] It outlasts its row, so that a reaction does not stop a video.
+ * @property {{ done: number, stop: AbortController }} [reading] Its way from the node to this browser.
+ */
+
+/** Files that stay in memory although the screen no longer has them. */
+const KEPT = 12;
+
+/** @type {Map<string, Copy>} By the key of the offer. */
+export const copies = new Map();
+/** @type {Map<number, Blob>} Files from this browser that are not shown yet. They need not travel back. */
+const uploads = new Map();
+/** @type {Copy | undefined} The one large recording that is in memory. */
+let large;
+
+/** @type {(number: number, file: globalThis.File) => void} */
+export function keepUpload(number, file) {
+  if (kindOf({ name: file.name, bytes: file.size })) uploads.set(number, file);
+}
+
+/** @type {(key: string, file: File, number: number) => Copy} */
+export function copyOf(key, file, number) {
+  const copy = copies.get(key) ?? { file, number };
+  copies.set(key, copy);
+  if (copy.file !== file) Object.assign(copy, { file, number, isChecked: false });
+  return copy;
+}
+
+/** @param {Copy} copy Takes the steps that need no click. */
+export function advance(copy) {
+  const [{ state }] = copy.file.transfers;
+  if (state !== 'complete') copy.isGone = false;
+  const isMissing = state === 'offered' || copy.isGone;
+  // A refusal means that another tab was faster.
+  if (isSmall(copy.file) && isMissing && !copy.isFetched) fetchToNode(copy).catch(() => {});
+  copy.isFetched = isMissing;
+  if (state !== 'complete') return;
+  if (!copy.isChecked && (me.isLocal || copy.isGone)) check(copy);
+  const { purpose } = copy;
+  if (!purpose || copy.isGone) return;
+  copy.purpose = undefined;
+  purpose(copy);
+}
+
+/** @param {Copy} copy */
+async function check(copy) {
+  copy.isChecked = true;
+  copy.isGone = !await hasFile(copy.number);
+  changed();
+}
+
+/**
+ * Lets the node get a file: by default into a place of its own, from which the page reads it.
+ * @param {Copy} copy
+ */
+export async function fetchToNode(copy, line = JSON.stringify({ fetch: copy.number })) {
+  if (copy.isGone) await ask(`!cancel ${copy.number}`);
+  await ask(line);
+  copy.isChecked = false;
+  changed();
+}
+
+/** @param {Copy} copy */
+export function cancel(copy) {
+  copy.purpose = undefined;
+  ask(`!cancel ${copy.number}`).catch(report);
+}
+
+/**
+ * Does something with a file once the node has it.
+ * @type {(copy: Copy, purpose: (copy: Copy) => unknown) => Promise<void>}
+ */
+export async function want(copy, purpose) {
+  if (copy.file.transfers[0].state !== 'complete' || copy.isGone) await fetchToNode(copy);
+  copy.purpose = purpose;
+  changed();
+}
+
+/** @param {Copy} copy */
+export async function save(copy) {
+  try {
+    download(await (copy.content ?? read(copy)), copy.file.name);
+  } catch (error) {
+    const failure = /** @type {Failure} */ (error);
+    if (failure.code !== 'cancelled') report(failure);
+  }
+}
+
+/** @type {(copy: Copy, type?: string) => Promise<Blob>} */
+async function read(copy, type) {
+  const upload = uploads.get(copy.number);
+  uploads.delete(copy.number);
+  if (upload?.size === copy.file.bytes) return new Blob([upload], { type });
+  const reading = { done: 0, stop: new AbortController() };
+  /** @param {number} done */
+  const advanced = (done) => {
+    reading.done = done;
+    changed();
+  };
+  copy.reading = reading;
+  changed();
+  try {
+    return await readFile(copy.number, { type, progress: advanced, signal: reading.stop.signal });
+  } catch (error) {
+    copy.isGone = /** @type {Failure} */ (error).code === 'no_such_file';
+    throw error;
+  } finally {
+    copy.reading = undefined;
+    changed();
+  }
+}
+
+/**
+ * Returns the element that shows a file, and begins to read the file if that is new.
+ * @param {Copy} copy
+ * @returns {HTMLImageElement | HTMLMediaElement}
+ */
+export function elementOf(copy) {
+  if (copy.element) return copy.element;
+  const { name } = copy.file;
+  const kind = kindOf(copy.file);
+  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': name, controls: '', playsinline: '', preload: 'metadata' });
+  /** @param {boolean} isBroken */
+  const end = (isBroken) => {
+    if (copy.element !== element) return;
+    release(copy);
+    copy.isBroken = isBroken;
+    changed();
+  };
+  element.onerror = () => end(true);
+  // A browser that lacks the codec for a video's pictures would play its sound alone.
+  element.onloadeddata = () => element.videoWidth === 0 && end(true);
+  copy.element = element;
+  copy.content = read(copy, typeOf(name));
+  copy.content.then((blob) => {
+    if (copy.element === element) element.src = URL.createObjectURL(blob);
+    changed();
+  }, (/** @type {Failure} */ failure) => end(!copy.isGone && failure.code !== 'cancelled'));
+  setTimeout(releaseUnseen);
+  return element;
+}
+
+/** @param {Copy} copy A recording that the node has. */
+export function play(copy) {
+  if (!isSmall(copy.file) && copy !== large) {
+    if (large) release(large);
+    large = copy;
+  }
+  const player = /** @type {HTMLMediaElement} */ (elementOf(copy));
+  // The user may have gone elsewhere by then. A phone may want another tap, for which the player has its button.
+  player.onloadedmetadata = () => player.offsetParent && player.play().catch(() => {});
+  changed();
+}
+
+/** @param {Copy} copy */
+function release(copy) {
+  copy.reading?.stop.abort();
+  if (copy.element) unload(copy.element);
+  copy.element = copy.content = undefined;
+}
+
+function releaseUnseen() {
+  const unseen = [...copies].filter(([key, { element }]) => element && !$(`[data-key="${CSS.escape(key)}"]`));
+  for (const [key, copy] of unseen.slice(0, -KEPT)) {
+    copies.delete(key);
+    release(copy);
+  }
+}
+
+// The user may have moved or deleted files meanwhile.
+addEventListener('focus', () => {
+  for (const copy of copies.values()) copy.isChecked = false;
+});

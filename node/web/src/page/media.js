@@ -1,0 +1,109 @@
+// Which files the page shows or plays, and the room that they need.
+
+import { make } from './dom.js';
+
+/** @import { File, Shape } from 'timeline' */
+/** @typedef {'image' | 'video' | 'audio'} Kind */
+
+/** The browser gets no type but these, by a file's ending. SVG and playlists can run or load something. */
+const TYPES = new Map(Object.entries({
+  png: 'image/png', jpg: 'image/jpeg', jpeg: 'image/jpeg', gif: 'image/gif', webp: 'image/webp', avif: 'image/avif',
+  mp4: 'video/mp4', m4v: 'video/mp4', mov: 'video/mp4', webm: 'video/webm',
+  mp3: 'audio/mpeg', m4a: 'audio/mp4', aac: 'audio/aac', ogg: 'audio/ogg', oga: 'audio/ogg', opus: 'audio/ogg', wav: 'audio/wav', flac: 'audio/flac',
+}));
+/** In bytes: the largest file that is shown, and the largest one that is fetched without a click. Both are held in memory. */
+const SIZES = {
+  image: { shown: 20e6, small: 8e6 },
+  video: { shown: 256e6, small: 2e6 },
+  audio: { shown: 256e6, small: 2e6 },
+};
+/** No camera makes more. */
+const SIDE_MAX = 65_535;
+const PIXELS_MAX = 256e6;
+const MILLIS_MAX = 48 * 3600e3;
+/** A single picture fills this box in one direction. Only a very long one gets margins, which leave room for its time. */
+const FRAME = { width: 320, height: 400, widthMin: 180, heightMin: 96 };
+/** A phone may never load a video that no one plays. */
+const MEASURING_MS = 3000;
+
+/** @param {string} name */
+export const typeOf = (name) => TYPES.get(name.match(/\.(\w+)$/)?.[1].toLowerCase() ?? '');
+
+/** @param {string} name */
+export const kindByName = (name) => /** @type {Kind | undefined} */ (typeOf(name)?.split('/')[0]);
+
+/** @param {Shape} shape */
+function isAbsurd({ width, height, millis }) {
+  return Math.max(width, height) > SIDE_MAX || width * height > PIXELS_MAX || !width !== !height || millis > MILLIS_MAX;
+}
+
+/**
+ * Returns how the page shows a file, unless that is a plain download.
+ * @type {(file: Pick<File, 'name' | 'bytes'> & Partial<File>) => Kind | undefined}
+ */
+export function kindOf({ name, bytes, shape }) {
+  const kind = kindByName(name);
+  if (!kind || bytes > SIZES[kind].shown || (shape && isAbsurd(shape))) return undefined;
+  return kind;
+}
+
+/** @param {File} file */
+export function isSmall(file) {
+  const kind = kindOf(file);
+  return kind !== undefined && file.bytes <= SIZES[kind].small;
+}
+
+/** @param {File} file Returns the style that gives its frame its shape, if the offer has one. */
+export function frameStyle({ shape }) {
+  if (!shape?.width || isAbsurd(shape)) return '';
+  const scale = Math.min(FRAME.width / shape.width, FRAME.height / shape.height);
+  const width = Math.max(FRAME.widthMin, shape.width * scale);
+  const height = Math.max(FRAME.heightMin, shape.height * scale);
+  return `--width: ${width}px; --ratio: ${width / height}`;
+}
+
+/** @param {number} millis Returns it as in `1:05`. */
+export function duration(millis) {
+  const seconds = Math.max(1, Math.round(millis / 1000));
+  return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+}
+
+/**
+ * Asks the browser for the shape of a file that the user sends. It has turned the picture upright by then.
+ * @param {globalThis.File} file
+ * @returns {Promise<Shape | undefined>}
+ */
+export async function measure(file) {
+  const kind = kindOf({ name: file.name, bytes: file.size });
+  if (!kind) return undefined;
+  const src = URL.createObjectURL(new Blob([file], { type: typeOf(file.name) }));
+  const element = kind === 'image' ? make('img', { src }) : make(kind, { preload: 'metadata', src });
+  const isLoaded = await new Promise((resolve) => {
+    element.onload = element.onloadedmetadata = () => resolve(true);
+    element.onerror = () => resolve(false);
+    setTimeout(() => resolve(false), MEASURING_MS);
+  });
+  const shape = {
+    width: element.naturalWidth ?? element.videoWidth ?? 0,
+    height: element.naturalHeight ?? element.videoHeight ?? 0,
+    // A recording that was streamed has no duration, and the node takes only 32 bits.
+    millis: Number.isFinite(element.duration) ? Math.min(Math.round(1000 * element.duration), MILLIS_MAX + 1) : 0,
+  };
+  unload(element);
+  return isLoaded ? shape : undefined;
+}
+
+/** @param {HTMLImageElement | HTMLMediaElement} element Frees its content and its decoder, without waiting for the garbage collector. */
+export function unload(element) {
+  element.onerror = null;
+  URL.revokeObjectURL(element.src);
+  element.removeAttribute('src');
+  if (element instanceof HTMLMediaElement) element.load();
+}
+
+// Two recordings at once are noise.
+document.addEventListener('play', ({ target }) => {
+  for (const player of document.querySelectorAll('video, audio')) {
+    if (player !== target && player instanceof HTMLMediaElement) player.pause();
+  }
+}, true);
