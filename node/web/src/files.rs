@@ -29,6 +29,7 @@ static FILES: &[(&str, &[u8])] = files![
     "emoji.js",
     "erasing.js",
     "files.js",
+    "forwarding.js",
     "groups.js",
     "header.js",
     "icon.png",
@@ -86,6 +87,7 @@ static FILES: &[(&str, &[u8])] = files![
     "welcome.js",
     "words.js",
     "writing.js",
+    "zoom.js",
 ];
 
 pub(super) static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(FILES));

@@ -13,6 +13,7 @@ const PATHS = {
   download: 'M12 4v12M6 11l6 6l6-6M5 20h14',
   emoji: `${RING}M8 14c2 3 6 3 8 0M9 9.5v.5M15 9.5v.5`,
   reply: 'M10 5L4 11l6 6M4 11h9c4 0 7 3 7 8',
+  share: 'M14 5l6 6l-6 6M20 11h-9c-4 0-7 3-7 8',
   invite: 'M9 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8M2 21c0-7 14-7 14 0M19 8v6M16 11h6',
   more: 'M12 4a1 1 0 1 0 .01 0M12 11a1 1 0 1 0 .01 0M12 18a1 1 0 1 0 .01 0',
   settings: 'M3 7h9M18 7h3M15 4a3 3 0 1 0 .01 0M3 17h3M12 17h9M9 14a3 3 0 1 0 .01 0',

@@ -2,15 +2,15 @@
 
 import { copyButton } from './clipboard.js';
 import { $, make } from './dom.js';
-import { draftOf, setContext, setDraft } from './drafts.js';
+import { setContext } from './drafts.js';
 import { USUAL, chooseEmoji } from './emoji.js';
 import { downloading } from './files.js';
+import { canForward, forward } from './forwarding.js';
 import { icon } from './icons.js';
-import { faceOf, named, titleOf } from './names.js';
+import { named } from './names.js';
 import { isFormer, me } from './scene.js';
-import { afterClosing, command, confirmFirst, showSheet } from './sheet.js';
-import { byTime } from './sidebar.js';
-import { open, pick, view } from './view.js';
+import { command, confirmFirst } from './sheet.js';
+import { pick, view } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
 
@@ -85,28 +85,9 @@ export function choicesFor(message) {
       button('Reply', () => setContext({ answers: message })),
       copy,
       download,
-      isText && button('Forward', () => forward(message.text)),
+      canForward(message) && button('Forward', () => forward(message)),
       isOwn && isText && button('Edit', () => setContext({ edits: message })),
       isOwn && button('Delete for everyone', () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
     ),
   ];
-}
-
-/**
- * Puts a text into the draft of another conversation.
- * @param {string} text
- */
-function forward(text) {
-  /** @param {string} chat */
-  const to = (chat) => {
-    open(chat);
-    if (draftOf(chat).edits) setContext({});
-    setDraft(chat, [draftOf(chat).text, text].filter(Boolean).join('\n'));
-    // Another person's text must not run as a command.
-    draftOf(chat).isForwarded = true;
-  };
-  /** @param {string} chat */
-  const target = (chat) => make('button', { class: 'entry', onclick: afterClosing(() => to(chat)) }, faceOf(chat), make('bdi', {}, titleOf(chat)));
-  const chats = byTime().map(({ chat }) => chat);
-  showSheet('Forward to', () => chats.filter((chat) => !isFormer(chat)).map((chat) => [chat, () => target(chat)]));
 }

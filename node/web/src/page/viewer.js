@@ -1,7 +1,10 @@
 // Shows a photo as large as the window, and goes through the others of the conversation.
 
 import { $, make } from './dom.js';
+import { forward } from './forwarding.js';
+import { findMessage } from './scene.js';
 import { direction } from './words.js';
+import { followGestures, resetZoom, zoomByKey } from './zoom.js';
 
 /** @type {HTMLDialogElement} */
 const viewer = $('#viewer');
@@ -18,21 +21,29 @@ function neighbour(step) {
 export function showPhoto(image) {
   if (!image?.src) return;
   current = image;
-  const caption = image.closest('#log > *')?.querySelector('.caption')?.textContent;
+  const caption = image.closest('#log > *')?.querySelector('.caption')?.textContent ?? '';
   $('h2', viewer).textContent = image.alt;
-  $('figure', viewer).replaceChildren(make('img', { src: image.src, alt: image.alt }), caption ? make('figcaption', { dir: direction(caption) }, caption) : '');
+  $('#stage').replaceChildren(make('img', { src: image.src, alt: image.alt, draggable: 'false' }));
+  Object.assign($('figcaption', viewer), { textContent: caption, dir: direction(caption), hidden: !caption });
   $('#earlier-photo').hidden = !neighbour(-1);
   $('#later-photo').hidden = !neighbour(1);
   if (!viewer.open) viewer.showModal();
+  resetZoom();
   // A button that has just been hidden would take the keys with it.
-  if (!viewer.contains(document.activeElement) || document.activeElement?.matches('[hidden], #save-photo')) $('.cancel', viewer).focus();
+  if (!viewer.contains(document.activeElement) || document.activeElement?.matches('[hidden], #forward-photo')) $('.cancel', viewer).focus();
 }
 
 $('#earlier-photo').onclick = () => showPhoto(neighbour(-1));
 $('#later-photo').onclick = () => showPhoto(neighbour(1));
 $('#save-photo').onclick = () => make('a', { href: current?.src, download: current?.alt }).click();
-$('figure', viewer).onclick = () => viewer.close();
-viewer.onkeydown = ({ key }) => {
+$('#forward-photo').onclick = () => {
+  const message = findMessage(current?.closest('.msg')?.getAttribute('data-key'));
+  viewer.close();
+  if (message) forward(message);
+};
+followGestures({ swiped: (step) => showPhoto(neighbour(step)), missed: () => viewer.close() });
+viewer.onkeydown = ({ key, ctrlKey, metaKey }) => {
+  if (ctrlKey || metaKey || zoomByKey(key)) return;
   if (key === 'ArrowLeft') showPhoto(neighbour(-1));
   if (key === 'ArrowRight') showPhoto(neighbour(1));
 };

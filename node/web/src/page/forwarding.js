@@ -1,0 +1,34 @@
+// Puts a message into the draft of another conversation.
+
+import { attach } from './attachments.js';
+import { copies } from './copies.js';
+import { make } from './dom.js';
+import { draftOf, setContext, setDraft } from './drafts.js';
+import { faceOf, titleOf } from './names.js';
+import { isFormer } from './scene.js';
+import { afterClosing, showSheet } from './sheet.js';
+import { byTime } from './sidebar.js';
+import { open } from './view.js';
+
+/** @import { KeyedMessage } from './scene.js' */
+
+/** @param {KeyedMessage} message A file must be in the browser, as a photo or a recording is. */
+export const canForward = ({ key, file, invitation }) => (file ? Boolean(copies.get(key)?.element?.src) : !invitation);
+
+/** @param {KeyedMessage} message */
+export async function forward({ key, text, file }) {
+  const content = await copies.get(key)?.content;
+  /** @param {string} chat */
+  const to = (chat) => {
+    open(chat);
+    if (draftOf(chat).edits) setContext({});
+    setDraft(chat, [draftOf(chat).text, file ? file.caption : text].filter(Boolean).join('\n'));
+    // Another person's text must not run as a command.
+    draftOf(chat).isForwarded = true;
+    if (file && content) attach([new File([content], file.name)]);
+  };
+  /** @param {string} chat */
+  const target = (chat) => make('button', { class: 'entry', onclick: afterClosing(() => to(chat)) }, faceOf(chat), make('bdi', {}, titleOf(chat)));
+  const chats = byTime().map(({ chat }) => chat);
+  showSheet('Forward to', () => chats.filter((chat) => !isFormer(chat)).map((chat) => [chat, () => target(chat)]));
+}
