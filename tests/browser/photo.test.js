@@ -1,25 +1,17 @@
 // What a photo gives away, and what stays of it after its withdrawal.
 
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { attach, host, suitsFingers, visitor } from './phone.js';
 import { hasPosition, photo } from './samples.js';
 import { button, lobby, sees, world, write } from './steps.js';
+import { leavesOnly, traces } from './traces.js';
 
 /** @typedef {import('playwright-core').Page} Page */
 
 /** @type {(node: { says: Function }, number: number) => Promise<Buffer>} */
 const offered = async (node, number) => readFileSync(JSON.parse((await node.says(new RegExp(`.*"event":"file".*"number":${number},.*`)))[0]).path);
-
-/**
- * Returns the files in a directory that have a text in their name or content.
- * @type {(directory: string, text: string | Buffer) => string[]}
- */
-const traces = (directory, text) => readdirSync(directory, { recursive: true }).map((name) => join(directory, name))
-  .filter((path) => statSync(path).isFile() && (path.includes(text) || readFileSync(path).includes(text)));
 
 /** @type {(page: Page, bytes: Buffer) => Promise<number[]>} The width and the colours, as the browser shows them. */
 const pixels = (page, bytes) => page.evaluate(async (base64) => {
@@ -74,13 +66,5 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   assert.equal(traces(world.path('ann'), photo('tagged.jpg').subarray(-32)).length, 2);
   await write(phone, '!unsend last');
   await Promise.all([bob.says(/"event":"unsent"/), page.getByText('This message was deleted.').waitFor()]);
-  // No event says when the disk has done its work.
-  for (let attempts = 300; ; attempts--) {
-    try {
-      return assert.deepEqual(traces(world.path(''), 'regret'), [world.path('regret.jpg')]);
-    } catch (error) {
-      if (!attempts) throw error;
-      await sleep(100);
-    }
-  }
+  await leavesOnly(world.path(''), 'regret', [world.path('regret.jpg')]);
 });
