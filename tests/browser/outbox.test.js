@@ -25,7 +25,7 @@ async function linked(t) {
 /** @type {(page: Page, text: string) => Promise<void>} */
 const waits = (page, text) => page.locator('#log .sending', { hasText: text }).waitFor();
 /** @param {Page} page */
-const isOffline = (page) => page.getByRole('status').getByText('Connecting to Decury').waitFor();
+const isOffline = (page) => page.getByRole('status').getByText('is off or out of reach').waitFor();
 
 test('a line whose answer is lost, and those behind it, arrive once after a reload', async (t) => {
   const { page, phone, network } = await linked(t);
@@ -40,6 +40,22 @@ test('a line whose answer is lost, and those behind it, arrive once after a relo
     await says(screen, 'end');
     assert.deepEqual(await log(screen), ['one', 'two', 'two', 'end']);
   }
+});
+
+test('lines that have waited leave together, up to one that may be a join', async (t) => {
+  const { phone, network } = await linked(t);
+  network.cut();
+  await isOffline(phone);
+  for (const line of ['one', 'two', '!j other', 'three']) await write(phone, line);
+  const traffic = [];
+  phone.on('websocket', (socket) => {
+    socket.on('framesent', ({ payload }) => traffic.push(...payload.match(/typed\\":\\"(.*?)\\"/)?.slice(1) ?? []));
+    socket.on('framereceived', ({ payload }) => payload.includes('"understood"') && traffic.push('understood'));
+  });
+  network.restore();
+  await phone.locator('#title').getByText('other').waitFor();
+  await says(phone, 'three');
+  assert.deepEqual(traffic.slice(0, 4), ['one', 'two', '!j other', 'understood']);
 });
 
 test('two tabs share one outbox', async (t) => {

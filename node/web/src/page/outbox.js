@@ -1,7 +1,8 @@
 // What the user has typed or attached, until the node has answered it.
 //
-// A tab that connects sends the entries of all tabs, the oldest first, and the node executes each id once. A line leaves
-// when the node has understood the one before, since that may be a join. Files have a queue of their own.
+// A tab that connects sends the entries of all tabs, the oldest first, and the node executes each id once. So tabs need no
+// lock, which browsers offer only over HTTPS. After a line that may be a join, the next one waits until the node has
+// understood it. Files have a queue of their own.
 
 import { isConnected, newId, submit } from './link.js';
 import { OutboxStore } from './outbox-store.js';
@@ -37,6 +38,8 @@ import { upload } from './transfer.js';
 
 /** The longest time for which a sent line stands in for its item. */
 const HANDOVER_MS = 5000;
+/** Lines that leave together. They cannot be cancelled, and if the node restarts, the user is asked about each. */
+const IN_FLIGHT_MAX = 8;
 const NO_COPY = { text: 'the page was reloaded before it was sent. Attach it again.' };
 
 /** @type {OutboxStore} */
@@ -56,6 +59,9 @@ const repeated = new WeakSet();
 
 /** @param {Entry} entry */
 const mayBeCommand = ({ as, file, how, text }) => !as && !file && !how.as_text && /^\s*[!/]/.test(text);
+
+/** @param {Entry} entry The node also takes a damaged command for a join, but none without its sign. */
+const mayChangeChat = ({ chat, how, text }) => !chat || (!how.as_text && /[!/>]/.test(text.normalize('NFKC')));
 
 /**
  * Sends what waits. Call it at each `ready` before subscribing, so that entries learn their keys ahead of the items.
@@ -175,8 +181,11 @@ function advance(adopts = false) {
 }
 
 function sendLines() {
+  // As in Nagle's algorithm, lines gather until those before have arrived. So a link that has died swallows only one.
+  if ([...submitted].some(({ file, as }) => !file && !as)) return;
   /** The conversations whose further lines may be meant for another one. */
   const held = new Set();
+  let inFlight = 0;
   for (const entry of entries) {
     if (entry.file || (held.has(entry.chat) && entry.state === 'waiting')) continue;
     if (entry.state === 'unsure') {
@@ -184,7 +193,8 @@ function sendLines() {
       continue;
     }
     if (!submitted.has(entry)) send(entry, { typed: entry.text, ...entry.how });
-    if (!entry.as) return;
+    if (!entry.as) inFlight++;
+    if (!entry.as && (mayChangeChat(entry) || inFlight === IN_FLIGHT_MAX)) return;
     if (entry.as === 'change') held.add('');
   }
 }
