@@ -21,6 +21,7 @@
 mod audit;
 mod carriers;
 mod clock_offset;
+mod congestion;
 mod departed;
 mod heartbeat;
 mod judgement;
@@ -277,6 +278,10 @@ impl Mesh {
         if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
             self.timing.note_trip(now, trip);
         }
+        if let Some(echo) = hello.echo {
+            self.assume_shared_queue(now, node, echo);
+        }
+        let Some(peer) = self.peers.get_mut(&node) else { return };
         if arrival.address().is_some() && !is_backlog {
             peer.judge_link(now, hello.number, report, hello.echo);
             peer.link.handle_hello(now, peer.timing.pace(), hello.number);

@@ -123,7 +123,9 @@ pub(super) struct Peer {
     pub(super) is_heard_elsewhere: bool,
     pub(super) rtt: Option<Rtt>,
     /// Whether a round trip has been confirmed.
-    is_measured: bool,
+    pub(super) is_measured: bool,
+    /// The heartbeat whose echo was the last proof, and its round trip, be it unconfirmed.
+    pub(super) proof: Option<(u64, Duration)>,
     pauses: PauseFilter,
     /// The size of its receive buffer, if it reports that.
     pub(super) buffer: Option<u32>,
@@ -134,7 +136,7 @@ pub(super) struct Peer {
     /// Measurements of its clock.
     pub(super) clock: ClockFilter,
     /// The number of its newest heartbeat, and when that arrived.
-    newest: Option<(u64, Instant)>,
+    pub(super) newest: Option<(u64, Instant)>,
     /// This node's recent heartbeats and pings.
     pub(super) sent: SentLog,
     /// When the next heartbeat is due, while both reach each other.
@@ -200,6 +202,7 @@ impl Peer {
             is_heard_elsewhere: false,
             rtt: None,
             is_measured: false,
+            proof: None,
             pauses: PauseFilter::default(),
             buffer: None,
             capabilities: None,
@@ -344,13 +347,17 @@ impl Peer {
 
     /// Handles a heartbeat. Returns the round trip of its route, if it proves one.
     pub(super) fn handle_hello(&mut self, now: Instant, hello: &Hello) -> Option<Duration> {
-        if self.is_newest(now, hello.number) {
+        let is_newest = self.is_newest(now, hello.number);
+        if is_newest {
             self.newest = Some((hello.number, now));
         }
         self.answer |= hello.probe;
         // A brief heartbeat replaces this with its next frame.
         self.asked = Brief { groups: true, profile: true };
-        let sample = self.handle_echo(now, hello.echo?, hello.at)?;
+        let echo = hello.echo?;
+        let Some(sample) = self.handle_echo(now, echo, hello.at) else {
+            return if is_newest { self.handle_repeated_echo(now, echo) } else { None };
+        };
         let sample = self.timing.plausible(sample);
         let expected = match self.rtt {
             Some(rtt) if self.is_measured => rtt.timeout(),
@@ -390,6 +397,7 @@ impl Peer {
             return None;
         }
         self.mutual_at = sent_at.max(self.mutual_at);
+        self.proof = Some((echo.number, sent.least_trip(now, held)));
         self.met = true;
         self.answers = 0;
         self.probe_wait = PROBE_FIRST;

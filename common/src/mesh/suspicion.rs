@@ -116,7 +116,8 @@ impl Peer {
         } else {
             suspect_after
         };
-        self.unproven_since().filter(|_| is_watched).map(|since| since + limit)
+        let since = self.unproven_since().filter(|_| is_watched)?;
+        Some(since + limit).max(self.excused_until(since))
     }
 
     /// When it becomes a doubtful relay, unless there is proof before.

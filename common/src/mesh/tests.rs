@@ -635,3 +635,56 @@ fn absurd_claims_about_a_link_stretch_no_timer_beyond_the_limit() {
     assert!(mesh.rtt(B).unwrap().smoothed <= ms(30_000));
     assert_eq!(mesh.loss(now, B), Some(100));
 }
+
+/// Returns after how long a resting node would suspect a peer whose heartbeats all echo its first question.
+/// The node asks at these times, and each heartbeat has a time of arrival and a round trip.
+fn patience(asked_at: &[u64], heartbeats: &[(u64, u64)]) -> Duration {
+    let mut net = MeshNet::pair();
+    net.run(ms(1_000));
+    let (start, mesh) = (net.now + ms(1), net.a());
+    mesh.rest_when_idle();
+    let peer = mesh.peers.get_mut(&B).unwrap();
+    peer.is_restful = true;
+    peer.rest.awaited_since = Some(start);
+    let number = peer.sent.newest() + 1;
+    for &at in asked_at {
+        peer.hello(start + ms(at), true);
+    }
+    let theirs = peer.echo(start).unwrap().number;
+    for (count, &(at, trip)) in (1..).zip(heartbeats) {
+        let (now, echo) = (start + ms(at), Some(Echo { number, held_us: 1_000 * (at - trip) as u32 }));
+        peer.handle_hello(now, &Hello { number: theirs + count, at: now, echo, probe: false });
+    }
+    peer.suspect_at().unwrap().since(start)
+}
+
+#[test]
+fn a_filling_queue_delays_suspicion_and_a_pause_or_a_cut_does_not() {
+    let steadily = [0, 125, 250, 375, 500];
+    assert_eq!(patience(&steadily, &[(10, 10), (600, 500)]), ms(3_750), "a queue");
+    assert_eq!(patience(&steadily, &[(10, 10), (600, 10)]), ms(2_000), "a cut in one direction");
+    assert_eq!(patience(&[0, 600], &[(10, 10), (600, 500)]), ms(2_000), "a pause of this node");
+    assert_eq!(patience(&steadily, &[(600, 600)]), ms(2_600), "a pause of the peer, and then its crash");
+}
+
+#[test]
+fn new_peers_share_a_long_round_trip_until_they_answer_quickly() {
+    for (age, shared) in [(500, 5_000), (2_000, 2_000)] {
+        let (mut net, other) = (MeshNet::new(3, ms(2000), &[]), Incarnation(3));
+        net.run(ms(age));
+        let (mut now, mesh) = (net.now + ms(1), net.a());
+        mesh.rest_when_idle();
+        for (node, trip, limit) in [(B, 500, shared), (other, 1, 2_000)] {
+            let Hello { number, echo, .. } = mesh.heartbeat(now, node, false).unwrap().hello;
+            now += ms(trip);
+            let answer = Hello {
+                number: echo.unwrap().number + 1,
+                at: now,
+                echo: Some(Echo { number, held_us: 0 }),
+                probe: false,
+            };
+            mesh.handle_hello(now, node, Arrival::Direct(address(node)), &answer, None);
+            assert_eq!(mesh.suspect_after_of(other), ms(limit));
+        }
+    }
+}

@@ -76,7 +76,7 @@ impl Timing {
 
     fn stretch(&mut self) {
         let may_stretch = self.rests || self.is_isolated && !self.is_timely();
-        let needed = if may_stretch { STRETCHED_MAX.min(self.trip * TRIPS) } else { Duration::ZERO };
+        let needed = if may_stretch { stretched_by(self.trip) } else { Duration::ZERO };
         self.suspect_after = self.configured.max(needed);
     }
 
@@ -161,6 +161,11 @@ impl Timing {
     pub(super) fn repeat_after(&self, usual: Duration) -> Duration {
         usual.max((self.trip * 5 / 4).min(self.suspect_after / 8))
     }
+}
+
+/// Returns the suspicion time that a slow round trip calls for.
+pub(super) fn stretched_by(trip: Duration) -> Duration {
+    STRETCHED_MAX.min(trip.saturating_mul(TRIPS))
 }
 
 /// Returns the longest round trip that proves life reliably within a suspicion time.
