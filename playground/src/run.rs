@@ -1,4 +1,8 @@
-//! Real endpoints, the network between them, and their clock (`docs/decisions/0048-the-lessons-clock-stops.md`).
+//! Real endpoints, the network between them, and their clock.
+//!
+//! A student holds a packet for as long as it takes to understand. Nodes in real time would repeat it, relay around the link and
+//! suspect a member, so the clock moves only with actions. An action names a packet by sender, receiver, kind and message, which
+//! has a meaning in all four orders. A change of the timers can make an old link name a packet that is not in flight.
 
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, SocketAddr};

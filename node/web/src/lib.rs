@@ -9,7 +9,7 @@
 //! Two pages have no session, and share `small_server`: `welcome` serves the first start, and `lesson` `decury lesson`.
 //!
 //! `docs/decisions/0022-the-page-speaks-json-mode.md` says why there is no framework, and
-//! `docs/decisions/0062-a-pages-work-outlasts-its-socket.md` how lines and files survive a lost connection.
+//! `page/outbox.js` and `page/transfer.js` how lines and files survive a lost connection.
 
 mod access;
 mod certificate;

@@ -1,4 +1,6 @@
 //! A page's own files, prepared for slow links: compressed, and at addresses that a browser may cache for ever.
+//!
+//! A service worker could cache them only over HTTPS, and a bundle would need a build step.
 
 use std::io::Write as _;
 use std::sync::OnceLock;

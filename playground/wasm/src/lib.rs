@@ -1,6 +1,8 @@
 //! The engine of the lesson as a WebAssembly module. `node/web/src/lesson/page/embedded.js` calls it.
 //!
 //! A request and its answer pass through one buffer in the module's memory. That needs neither generated bindings nor a tool for them.
+//!
+//! The target is WASI, for which `ring` needs no bindings either.
 
 use std::cell::RefCell;
 

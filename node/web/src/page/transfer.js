@@ -1,7 +1,7 @@
 // Moves files between the page and its node, over HTTP. A transfer waits for the connection, and resumes.
 //
 // In each direction one part travels at a time, sized to take about a second. So text never queues behind more than
-// that, and a break loses no more.
+// that, and a break loses no more. The secret is in a header, so no address opens a file, and the page assembles a download itself.
 
 import { currentSecret, isConnected, linkEvents } from './link.js';
 

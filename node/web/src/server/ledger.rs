@@ -2,6 +2,8 @@
 //!
 //! Lines are numbered on from the time at which the session began. A page repeats a line with the *mark*, the next number
 //! as it knew it at the first attempt. If all lines from there on are remembered, an unknown id has never arrived.
+//!
+//! The ids stay in memory, because a stored one would not prove that its message had left.
 
 use std::collections::VecDeque;
 

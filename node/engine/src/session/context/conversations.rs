@@ -1,7 +1,8 @@
 //! Gives each group a handle of its own, so that two groups of one name share neither a history nor an audience.
 //!
 //! A handle keeps its meaning for as long as the user is in the group. Only the history of a group that the user has left
-//! makes room for another one (`docs/decisions/0073-a-group-is-not-its-name.md`).
+//! makes room for another one, because a script or a half-typed line may refer to a handle. For the same reason, two computers
+//! that have given one handle to different groups keep their own.
 
 use std::collections::{BTreeMap, BTreeSet};
 

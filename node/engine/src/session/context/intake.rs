@@ -2,6 +2,9 @@
 //!
 //! [`Core::accept`] yields one record and one event. The parts of the session follow the record (`router/records.rs`), and the
 //! front ends follow the event. Sync also brings messages that are here already, so its events wait for the store's answer.
+//!
+//! A feature that hooks into the routes one by one misses some. Besides the store, only two transmit buffers have a text, and a
+//! withdrawal patches both: the endpoint's history, and the queue of private messages.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,7 @@
 //! The one loop that does all follow-up work.
+//!
+//! If each handler called that work itself, a forgotten call would be a stall that no type reveals. A handler's own events come
+//! before those of the work that it causes.
 
 use decury::base::address::outside_address;
 use decury_model::Chat;
