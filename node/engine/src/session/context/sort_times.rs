@@ -27,7 +27,8 @@ struct ChatTimes {
     highest: u64,
     /// The highest one among the messages that do not belong to the current view. Any of them can be a cause.
     past: u64,
-    members: BTreeMap<UserName, MemberTimes>,
+    /// By their places in a vector clock. A member's handle can change within a view, when the user accepts a key.
+    members: BTreeMap<usize, MemberTimes>,
     erasure: Option<Erasure>,
 }
 
@@ -38,6 +39,16 @@ struct MemberTimes {
     latest: VecDeque<u64>,
 }
 
+impl MemberTimes {
+    fn push(&mut self, time: u64) {
+        self.count += 1;
+        if self.latest.len() == KEPT {
+            self.latest.pop_front();
+        }
+        self.latest.push_back(time);
+    }
+}
+
 impl ChatTimes {
     /// Returns the highest time among the messages that must be read before this one.
     fn latest_cause(&self, message: &StoredMessage, has_position: bool) -> u64 {
@@ -45,12 +56,13 @@ impl ChatTimes {
         if has_position || message.clock.is_empty() {
             return self.highest;
         }
-        let of_member = |(name, count): (UserName, u64)| {
-            let member = self.members.get(&name).filter(|_| count > 0)?;
+        let of_member = |(index, count): (usize, u64)| {
+            let member = self.members.get(&index).filter(|_| count > 0)?;
             let later = usize::try_from(member.count.saturating_sub(count)).unwrap_or(usize::MAX);
             member.latest.iter().nth_back(later).or(member.latest.front()).copied()
         };
-        message.clock.iter().filter_map(of_member).fold(self.past, u64::max)
+        let counts = message.clock.iter().map(|(_, count)| count);
+        counts.enumerate().filter_map(of_member).fold(self.past, u64::max)
     }
 }
 
@@ -129,12 +141,9 @@ impl SortTimes {
         let times = self.chats.entry(chat).or_default();
         let time = times::after(times.latest_cause(message, has_position), written.unwrap_or(today));
         times.highest = times.highest.max(time);
-        let member = times.members.entry(message.from).or_default();
-        member.count += 1;
-        if member.latest.len() == KEPT {
-            member.latest.pop_front();
+        if let Some(index) = message.clock.iter().position(|(name, _)| name == message.from) {
+            times.members.entry(index).or_default().push(time);
         }
-        member.latest.push_back(time);
         self.note_doubt(chat, written, time);
         time
     }
