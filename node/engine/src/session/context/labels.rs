@@ -11,6 +11,7 @@ use decury::base::id::{GroupName, MemberId, UserName};
 use decury::base::limits::{GROUPS_MAX, INSERTED_WITHIN, MEMBERS_MAX};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
+use decury::identity::UserKey;
 use decury_model::messages::times::{self, Times};
 use decury_model::payload::private_codec;
 use decury_model::payload::stamp::Stamp;
@@ -87,12 +88,11 @@ impl Core {
 
     fn read_label(&mut self, group: GroupName, message: &StoredMessage, today: u64) -> Times {
         let label = self.endpoint.label(group, message.id).cloned();
-        let signer = message.proof.as_ref().filter(|_| message.proven).map(|proof| proof.author);
         let stamp = label.as_deref().and_then(Stamp::decode);
         let written = stamp.as_ref().map(|stamp| stamp.micros);
         // A label without a name may come from a member who does not know it.
         if let Some(stamp) = stamp.filter(|stamp| stamp.name.is_some())
-            && let Some(key) = signer.or_else(|| self.people.key(message.from))
+            && let Some(key) = self.author(message)
         {
             self.take_stamp(message.from, key, stamp);
         }
@@ -105,16 +105,26 @@ impl Core {
         Times { written, sort_time: Some(sort_time) }
     }
 
-    /// Returns the label of a stored message from this user.
-    pub(crate) fn label(&self, from: UserName, times: Times) -> Option<Bytes> {
-        let name = self.people.names().shown().get(&from).map(|name| name.chosen());
+    /// Returns the key that has signed a message, or else that of its sender.
+    fn author(&self, message: &StoredMessage) -> Option<UserKey> {
+        let signer = message.proof.as_ref().filter(|_| message.proven).map(|proof| proof.author);
+        signer.or_else(|| self.people.key(message.from))
+    }
+
+    /// Returns the label of a stored message.
+    ///
+    /// It has the name that the author's key has chosen. The name on this user's screen can rest on a wrong answer about a key,
+    /// which must not spread to others.
+    fn label(&self, message: &StoredMessage, times: Times) -> Option<Bytes> {
+        let author = self.author(message).and_then(|key| self.people.get(key));
+        let name = author.filter(|it| !it.is_blocked).and_then(|it| it.display_name.clone());
         Some(Stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
     }
 
     /// Encodes a stored message and its label, for a letter.
     pub(crate) fn encode_labelled(&self, message: &StoredMessage, times: Times) -> Vec<u8> {
         let mut bytes = message.encode();
-        if let Some(label) = self.label(message.from, times) {
+        if let Some(label) = self.label(message, times) {
             bytes.extend(message.label(label).encode());
         }
         bytes
@@ -125,14 +135,14 @@ impl Core {
         let Chat::Group(group) = chat else { return };
         let last = &messages[messages.len().saturating_sub(INSERTED_WITHIN)..];
         let labelled =
-            last.iter().map(|(message, times)| (message.clone(), self.label(message.from, *times))).collect();
+            last.iter().map(|(message, times)| (message.clone(), self.label(message, *times))).collect();
         self.endpoint.insert_history(group, labelled, Stamp::sort_time);
     }
 
     /// Puts the labels of a former run behind their messages.
     pub(crate) fn restore_labels(&self, restored: &mut Restored) {
         let labelled = |message: StoredMessage| {
-            let label = restored.times.get(&message.id).and_then(|times| self.label(message.from, *times));
+            let label = restored.times.get(&message.id).and_then(|times| self.label(&message, *times));
             let label = label.map(|label| message.label(label));
             std::iter::once(message).chain(label)
         };

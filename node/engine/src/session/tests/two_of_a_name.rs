@@ -70,6 +70,21 @@ fn the_lines_and_the_new_key_of_the_second_bob_stand_under_his_name() {
 }
 
 #[test]
+fn a_wrong_answer_does_not_rename_an_author_for_those_who_catch_up() {
+    let (mut world, schmidt, handle) = two_bobs();
+    stop(&mut world, ANN);
+    run(&mut world, BOB, "from Miller");
+    stop(&mut world, BOB);
+    assert_eq!(code(&run(&mut world, CID, &format!("!trust {handle} --as bob"))), None);
+    stop(&mut world, schmidt);
+    stop(&mut world, CID);
+    let cid = come_back(&mut world, CID, None);
+    world.peers = vec![address(cid)];
+    let ann = come_back(&mut world, ANN, None);
+    assert_eq!(authors(&open(&mut world, ann, "#camp")), ["Bob Miller"]);
+}
+
+#[test]
 fn a_newcomer_sees_both_bobs_nearby_and_reaches_each() {
     let (mut world, schmidt, _) = two_bobs();
     world.peers = vec![address(ANN)];
