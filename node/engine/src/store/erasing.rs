@@ -1,6 +1,6 @@
 //! Deletes a conversation at the user's request. What tells new messages from repeated ones stays.
 
-use decury_model::records::erasure::Erasure;
+use decury_model::messages::erasure::Erasure;
 use rusqlite::{Error, params};
 
 use super::offered_files;

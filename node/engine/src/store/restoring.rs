@@ -9,12 +9,12 @@ use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury_model::groups::conversation::Conversation;
 use decury_model::groups::group_facts::StoredFacts;
 use decury_model::groups::roster::{Roster, RosterEntry};
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::times::Times;
 use decury_model::people::choice::DatedChoice;
 use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::Retirement;
 use decury_model::people::visit::HostTag;
-use decury_model::records::erasure::Erasure;
 use decury_model::records::journal_record::{
     KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine,
     UnshownMessages,

@@ -2,6 +2,7 @@
 
 pub(crate) mod alerts;
 pub(crate) mod amendment;
+pub mod erasure;
 pub(crate) mod file_offer;
 pub(crate) mod file_report;
 pub mod markup;

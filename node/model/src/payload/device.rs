@@ -14,10 +14,10 @@ use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
 use crate::groups::conversation::{Conversation, GroupIdentity};
 use crate::groups::subscription::{SUBSCRIPTIONS_MAX, Subscription};
+use crate::messages::erasure::Erasure;
 use crate::messages::rows::MessageRange;
 use crate::people::choice::DatedChoice;
 use crate::people::person::PersonFact;
-use crate::records::erasure::Erasure;
 use crate::{Login, PairingSecret};
 
 /// The number of choices in one note.

@@ -16,11 +16,11 @@ use crate::groups::conversation::{Continuation, GroupIdentity};
 use crate::groups::handover::Handover;
 use crate::groups::presence::Presence;
 use crate::groups::roster::RosterEntry;
+use crate::messages::erasure::Erasure;
 use crate::messages::rows::MessageRange;
 use crate::people::choice::{Choice, DatedChoice};
 use crate::people::person::{KnownUser, Person, PersonFact};
 use crate::people::retirement::Retirement;
-use crate::records::erasure::Erasure;
 use crate::{BadInvitation, INVITATION_MAX, Invitation};
 use crate::{DeviceCode, PairingSecret};
 

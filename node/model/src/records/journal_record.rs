@@ -17,7 +17,6 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
-use super::erasure::Erasure;
 use crate::base::chat::Chat;
 use crate::base::host_name::HostName;
 use crate::base::short_text::DisplayName;
@@ -25,6 +24,7 @@ use crate::groups::conversation::Conversation;
 use crate::groups::group_facts::StoredFacts;
 use crate::groups::roster::{Roster, RosterEntry};
 use crate::messages::amendment::Original;
+use crate::messages::erasure::Erasure;
 use crate::messages::file_offer::size;
 use crate::messages::file_report::FileReport;
 use crate::messages::message_ref::MessageRef;

@@ -1,7 +1,6 @@
 //! What the store keeps, and what it reports about that.
 
 pub(crate) mod arrival;
-pub mod erasure;
 pub mod journal_record;
 pub(crate) mod review;
 pub mod sync;

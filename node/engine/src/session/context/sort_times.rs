@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, VecDeque};
 use decury::base::id::{GroupName, UserName};
 use decury::base::limits::UNDELIVERED_MAX;
 use decury::endpoint::StoredMessage;
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::times;
-use decury_model::records::erasure::Erasure;
 use decury_model::{Chat, Restored};
 
 /// The number of each member's latest messages whose times are kept. An earlier cause counts as the first of them.

@@ -16,11 +16,11 @@ use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::groups::subscription::SUBSCRIPTIONS_MAX;
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::Receipt;
 use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupChoice, Status};
 use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::people::person::PersonFact;
-use decury_model::records::erasure::Erasure;
 use decury_model::{Chat, DeviceNotice, JournalRecord, Restored};
 
 use crate::session::context::{Core, Effect, OwnNode, Part};

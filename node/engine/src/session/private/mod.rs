@@ -37,11 +37,11 @@ use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_model::base::obstacle::AbsenceCause;
 use decury_model::groups::invitation_line;
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::Receipt;
 use decury_model::messages::times::Times;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
-use decury_model::records::erasure::Erasure;
 use decury_model::records::journal_record::{UnconfirmedMessage, UnsentLine};
 use decury_model::{
     AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,

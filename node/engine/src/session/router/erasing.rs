@@ -1,6 +1,6 @@
 //! Deletes a conversation for the user alone. `devices` passes that on to the user's other computers.
 
-use decury_model::records::erasure::Erasure;
+use decury_model::messages::erasure::Erasure;
 use decury_model::{Chat, Command, ErrorCode, JournalRecord, PeopleNotice, Sentence, sentence};
 
 use crate::session::Session;
