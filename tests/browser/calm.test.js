@@ -8,7 +8,12 @@ import { attach, button, changingUpdates, isAccessible, lobby, says, sees, setti
 
 const listed = (page) => page.locator('#conversations .lines > bdi').allTextContents();
 const boxes = (page) => page.locator('#log .bubble').evaluateAll((all) => all.map((bubble) => bubble.getBoundingClientRect().toJSON()));
-const directionOf = (locator) => locator.evaluate((element) => getComputedStyle(element).direction);
+
+/** An element that the page has just replaced has no style, so this looks again. */
+async function directionOf(locator) {
+  const direction = await locator.evaluate((element) => getComputedStyle(element).direction);
+  return direction || directionOf(locator);
+}
 
 const drop = (locator, name) => locator.evaluate((element, name) => {
   const dataTransfer = new DataTransfer();

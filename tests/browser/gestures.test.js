@@ -20,7 +20,7 @@ test('a photo answers a message, has a caption, and is large on a click', async 
   const photo = bob.locator('.msg.mention', { has: bob.locator('.picture') });
   assert.deepEqual([await photo.locator('q').textContent(), await photo.locator('.caption').textContent()], ['bob: Show me the tent', 'Here, bob: a/b']);
   assert.equal(await bob.locator('#log q').count(), 1, 'the quote does not move to the next text');
-  assert.equal(await photo.locator('img').evaluate((image) => getComputedStyle(image).objectFit), 'cover');
+  assert.equal(await photo.locator('img').evaluate((image) => getComputedStyle(image).objectFit), 'contain');
   await photo.locator('img').click();
   await bob.getByRole('dialog').getByText('Here, bob: a/b').waitFor();
   await isAccessible(bob);

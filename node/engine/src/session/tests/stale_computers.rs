@@ -114,7 +114,7 @@ fn after_a_new_key_all_members_see_that_the_finders_friend_stays() {
     let bob = come_back(&mut world, BOB, None);
     run(&mut world, bob, "!newkey");
     for node in [ANN, CID] {
-        assert!(last_words(&world, node, "new_key").ends_with("pal"));
+        assert!(last_words(&world, node, "new_key").ends_with("pal and you"));
     }
 }
 

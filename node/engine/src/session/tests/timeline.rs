@@ -101,7 +101,7 @@ fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
             super::people::boot(&mut world, *visitor, Some(host));
         }
         world.pass(8 * SECOND);
-        assert_eq!(open(&mut world, ANN, "#camp").conversations[0].group.as_ref().unwrap().members.len(), 4);
+        assert_eq!(super::stories::away(&mut world, ANN), [""; 0]);
     }
     assert_eq!([ANN, host, visitors[0], visitors[1]].map(|node| conversation(&mut world, node)), before);
 }
