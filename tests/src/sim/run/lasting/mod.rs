@@ -253,6 +253,8 @@ impl Phase<'_> {
         self.world.heal();
         self.gather();
         let (healed_at, missed) = (self.world.now(), self.waits().messages());
+        // A view change that has just begun must not pass for a group that is whole.
+        self.world.run_for(self.latency(self.hop()));
         if self.world.converge(self.group, CONVERGE_WITHIN) {
             // Each member delivers this only after all that he has missed.
             self.talk(TALK_EVERY);
