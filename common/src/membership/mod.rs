@@ -215,6 +215,8 @@ pub struct Membership {
     overflow: Overflow,
     /// Members that did not respond in this node's last attempt. The next attempt leaves them out.
     silent: BTreeSet<MemberId>,
+    /// Members whose bad links have held up this view.
+    holdups: BTreeMap<MemberId, probation::Holdup>,
     /// Whether only this node may know the reason for a change, so that it must not wait for the coordinator.
     is_urgent: bool,
     exclusions: Exclusions,
@@ -265,6 +267,7 @@ impl Membership {
             refusals: 0,
             overflow: Overflow::default(),
             silent: BTreeSet::new(),
+            holdups: BTreeMap::new(),
             is_urgent: false,
             exclusions: Exclusions::default(),
             peers: BTreeSet::new(),

@@ -326,6 +326,7 @@ impl Membership {
         (self.reason_since, self.refusals) = (None, 0);
         self.patience = self.rng.between(self.suspect_after / 2, self.suspect_after);
         self.silent.clear();
+        self.holdups.clear();
         self.roster.restart_freezes(cx.now);
         self.is_urgent = false;
         self.failed_fetches = 0;

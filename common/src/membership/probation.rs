@@ -1,8 +1,8 @@
 //! Protects the well-connected members of a `total` or `safe` group from one whose links are bad.
 //!
 //! In these orders every message waits for every member. One who loses nine datagrams in ten is seldom silent for the whole
-//! suspicion time, and would hold the others up without end. So he is left out once they have waited for him that long. He
-//! returns when good links have led to him for a while, which doubles each time that he drops out (Suresh et al., *Stable and
+//! suspicion time, and would hold the others up without end. So he is left out once they have waited for him that long in all.
+//! He returns when good links have led to him for a while, which doubles each time that he drops out (Suresh et al., *Stable and
 //! consistent membership at scale with Rapid*, 2018).
 //!
 //! `fifo` and `causal` wait for him only when he returns with earlier messages, or their windows are full. They give up after the
@@ -28,6 +28,8 @@ const REPORTED_AFTER: u32 = 2;
 const UNANSWERED_REPORTED_AFTER: u32 = 6;
 /// The least percentage of loss that is reported as a reason.
 const REPORTED_LOSS: u8 = 20;
+/// Number of suspicion times within which two waits for a member with bad links add up.
+const WAITS_ADD_UP: u32 = 4;
 
 /// The reason why two nodes of a group that hear each other are not in one view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,6 +86,25 @@ pub(super) struct Exclusions {
     unread: Vec<KeptOut>,
 }
 
+/// The recent waits for a member with bad links. A lucky datagram ends a single one, so only their sum shows what he costs.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Holdup {
+    total: Duration,
+    /// The end of the time that is counted.
+    until: Instant,
+}
+
+impl Holdup {
+    /// Counts the new part of a wait. One that begins more than `memory` after the last one is the first again.
+    fn add(&mut self, since: Instant, now: Instant, memory: Duration) {
+        if since > self.until + memory {
+            self.total = Duration::ZERO;
+        }
+        self.total += now.since(since.max(self.until));
+        self.until = now;
+    }
+}
+
 impl Membership {
     /// Decides whether this node keeps badly connected ones out.
     pub(super) fn update_guard(&mut self, mesh: &Mesh) {
@@ -116,10 +137,14 @@ impl Membership {
     /// Handles that the group has waited for this member since this time.
     pub fn handle_wait(&mut self, now: Instant, mesh: &Mesh, member: MemberId, since: Instant) {
         let node = member.incarnation;
-        let is_overdue = now.since(since) >= mesh.suspect_after_of(node);
+        if !mesh.is_failing(node) || !self.is_well_connected(mesh) {
+            return;
+        }
+        let suspect_after = mesh.suspect_after_of(node);
+        let holdup = self.holdups.entry(member).or_insert(Holdup { total: Duration::ZERO, until: since });
+        holdup.add(since, now, suspect_after * WAITS_ADD_UP);
         // The leader sees for itself who is suspected.
-        let is_to_blame = mesh.is_failing(node) && !mesh.suspects(node);
-        if is_overdue && is_to_blame && self.is_well_connected(mesh) && !self.silent.contains(&member) {
+        if holdup.total >= suspect_after && !mesh.suspects(node) && !self.silent.contains(&member) {
             logging::debug!("giving up on {node}, whose bad links hold the group up");
             self.silent.insert(member);
             self.is_urgent = true;
