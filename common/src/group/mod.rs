@@ -460,7 +460,7 @@ impl Group {
         if let Some(live) = &mut self.live
             && let Some(rank) = live.rank(node)
         {
-            live.multicast.set_direct(rank, mesh.direct_address(node).is_some());
+            live.multicast.set_route(rank, mesh.direct_address(node).is_some(), mesh.next_hop(node));
         }
     }
 

@@ -9,6 +9,7 @@
 //! does not get everything twice. `congestion` decides how much may be under way.
 
 use std::collections::VecDeque;
+use std::net::SocketAddr;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -78,6 +79,7 @@ pub(super) struct Flight {
     timeouts: u32,
     suspected: bool,
     is_direct: bool,
+    next_hop: Option<SocketAddr>,
     /// `Some` while casts reach the peer.
     cast: Option<CastHealth>,
 }
@@ -105,6 +107,7 @@ impl Flight {
             timeouts: 0,
             suspected: false,
             is_direct: true,
+            next_hop: None,
             cast: None,
         }
     }
@@ -134,12 +137,15 @@ impl Flight {
         self.suspected = suspected;
     }
 
-    /// Notes whether the route is the direct link. Timeouts on that link say nothing about a detour (RFC 9000, section 9.4).
-    pub(super) fn set_direct(&mut self, is_direct: bool) {
-        if self.is_direct && !is_direct {
+    /// Notes the route. Timeouts on the former one say nothing about a detour (RFC 9000, section 9.4).
+    ///
+    /// Each direction finds its detour by itself, so the next hop can change after the route has ceased to be direct.
+    pub(super) fn set_route(&mut self, is_direct: bool, next_hop: Option<SocketAddr>) {
+        if !is_direct && (self.is_direct || self.next_hop != next_hop) {
             self.timeouts = 0;
         }
         self.is_direct = is_direct;
+        self.next_hop = next_hop;
     }
 
     pub(super) fn set_cast(&mut self, is_reached: bool) {

@@ -50,6 +50,7 @@ mod undelivered;
 
 pub use flush::{cut, messages};
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -510,10 +511,10 @@ impl Multicast {
         }
     }
 
-    /// Sets whether the route to a member is the direct link. Casts could follow no other.
-    pub fn set_direct(&mut self, rank: Rank, is_direct: bool) {
+    /// Sets the route to a member. Casts can only follow the direct link.
+    pub fn set_route(&mut self, rank: Rank, is_direct: bool, next_hop: Option<SocketAddr>) {
         let Some(peer) = self.peers.get_mut(rank) else { return };
-        peer.flight.set_direct(is_direct);
+        peer.flight.set_route(is_direct, next_hop);
         if peer.flight.is_cast() && !is_direct {
             self.set_cast(rank, false);
         }
