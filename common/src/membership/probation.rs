@@ -137,7 +137,7 @@ impl Membership {
     /// Handles that the group has waited for this member since this time.
     pub fn handle_wait(&mut self, now: Instant, mesh: &Mesh, member: MemberId, since: Instant) {
         let node = member.incarnation;
-        if !mesh.is_failing(node) || !self.is_well_connected(mesh) {
+        if !mesh.is_failing(now, node) || !self.is_well_connected(mesh) {
             return;
         }
         let suspect_after = mesh.suspect_after_of(node);

@@ -16,6 +16,8 @@ use crate::wire::mesh::{Echo, LinkReport};
 const LAPSES_ADD_UP: u32 = 4;
 /// The percentage of loss from which a peer's report shows that the link to it is bad.
 const REPORTED_LOSSY: u8 = 25;
+/// Number of heartbeats among which one has an echo if none is lost. The peer holds an echo until its own next heartbeat.
+const ECHO_WITHIN: u32 = 3;
 
 /// A round trip that is too long for a suspicion time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,11 +124,13 @@ impl Mesh {
     }
 
     /// Whether no good links lead to a peer, and the direct one is bad at present. It is not just on probation.
-    pub fn is_failing(&self, node: Incarnation) -> bool {
+    pub fn is_failing(&self, now: Instant, node: Incarnation) -> bool {
         let Some(peer) = self.peers.get(&node) else { return false };
         let is_bad = |record: &Record| record.is_lossy() || record.is_late();
         let is_bad_inward = !peer.link.is_up() || peer.link.record.as_ref().is_some_and(is_bad);
-        let is_bad_outward = !peer.hears_me || peer.reports.theirs.loss >= REPORTED_LOSSY;
+        // The reported loss covers 64 rounds, so it outlasts the fault.
+        let is_echo_missing = !peer.is_mutual(now, peer.timing.pace() * ECHO_WITHIN);
+        let is_bad_outward = !peer.hears_me || peer.reports.theirs.loss >= REPORTED_LOSSY && is_echo_missing;
         peer.well_since.is_none() && (is_bad_inward || is_bad_outward)
     }
 
