@@ -41,7 +41,7 @@ pub(super) struct Link {
     newest: u64,
     /// When that number arrived.
     at: Option<Instant>,
-    /// Since when datagrams have arrived over the link without a gap.
+    /// From when datagrams that arrive without a gap count as proof.
     since: Instant,
     slow: bool,
     /// Position, in the peer's list, of the address of this node that works.
@@ -113,9 +113,9 @@ impl Link {
             Some(round) => record.handle_overtaken(round),
             None => {}
         }
-        // After an outage, two lucky datagrams must not make a lossy link look good. So a loss begins the proof again.
+        // After an outage, lucky datagrams must not make a lossy link look good. So a loss begins a proof of twice the length.
         if is_news && !self.up && !record.is_poor() && record.has_just_lost() {
-            self.since = now;
+            self.since = now + pace * PROVEN;
         }
     }
 
@@ -126,7 +126,7 @@ impl Link {
         }
         self.newest = number;
         if self.at.is_none_or(|at| now.since(at) > pace * PROVEN) {
-            self.since = now;
+            self.since = now.max(self.since);
         }
         if self.at.is_none() || now.since(self.since) >= pace * PROVEN {
             self.go_up(now);
