@@ -72,6 +72,9 @@ impl Endpoint {
         let rtt = self.mesh.rtt(node);
         for group in self.groups.values_mut().filter(|group| group.knows(node)) {
             group.set_rtt(node, rtt);
+            if group.has_timeouts(node) && self.mesh.direct_address(node).is_some() {
+                self.mesh.handle_losses(now, node);
+            }
             group.follow_route(&self.mesh, node);
             if heartbeat.has_groups {
                 group.heartbeat(node);

@@ -464,6 +464,12 @@ impl Group {
         }
     }
 
+    /// Whether several retransmissions in a row to this node have had no answer.
+    pub fn has_timeouts(&self, node: Incarnation) -> bool {
+        let Some(live) = &self.live else { return false };
+        live.rank(node).is_some_and(|rank| live.multicast.has_timeouts(rank))
+    }
+
     /// Whether the group waits for this node, so that it must notice if the node fails.
     pub fn awaits(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
         if self.stage == Departure::Over || !self.knows(node) {

@@ -116,6 +116,16 @@ impl Mesh {
         }
     }
 
+    /// Sends a resting peer heartbeats for a while, because messages to it get lost. A few lucky answers would hide that.
+    pub fn handle_losses(&mut self, now: Instant, node: Incarnation) {
+        // With long round trips, losses are the sign of a full queue.
+        if let Some(peer) = self.peers.get_mut(&node)
+            && !peer.timing.is_stretched()
+        {
+            peer.test_link(now);
+        }
+    }
+
     /// Asks all resting peers, because links may have changed unnoticed.
     pub fn wake_all(&mut self, now: Instant) {
         for peer in self.peers.values_mut() {

@@ -158,7 +158,11 @@ impl Flight {
 
     /// Whether the peer is neither suspected nor silent.
     pub(super) fn is_answering(&self) -> bool {
-        !self.suspected && self.timeouts < SILENT_AFTER
+        !self.suspected && !self.has_timeouts()
+    }
+
+    pub(super) fn has_timeouts(&self) -> bool {
+        self.timeouts >= SILENT_AFTER
     }
 
     /// The first fragment that was never sent to this peer.
@@ -389,7 +393,7 @@ impl Flight {
         }
         self.probe = self.runs.front().map(|run| run.first);
         self.timeouts += 1;
-        if self.timeouts >= SILENT_AFTER {
+        if self.has_timeouts() {
             self.congestion.silence();
         }
     }

@@ -520,6 +520,11 @@ impl Multicast {
         }
     }
 
+    /// Whether several retransmissions in a row to a member have had no answer.
+    pub fn has_timeouts(&self, rank: Rank) -> bool {
+        self.peers.get(rank).is_some_and(|peer| peer.flight.has_timeouts())
+    }
+
     /// Sets whether a member is suspected.
     ///
     /// A suspected member is sent hardly anything, and other members repair what it had sent.
