@@ -28,12 +28,11 @@ use super::row::{message_id, number, optional_number};
 const MEMORY_HISTORY: u64 = 8 << 20;
 /// The most pages of 4 KiB in memory. Beyond that, the database behaves like a full disk.
 const MEMORY_PAGES: u32 = 1 << 18;
-/// The most pages in a database that is rebuilt after a withdrawal. That takes twice its size in memory.
-const REBUILT_PAGES: u32 = 2_048;
-/// The same after the deletion of a conversation, which is rare, and which no other user can cause.
-const REBUILT_PAGES_ON_REQUEST: u32 = 32_768;
 /// Room for all statements that are prepared once.
 const STATEMENTS: usize = 128;
+/// With this, only a commit needs room on the disk, so a preview works without any.
+pub(super) const NO_SPILLING: &str = "PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY";
+
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
 #[derive(Debug)]
 pub struct Database {
@@ -61,6 +60,7 @@ impl Database {
         let database = Database::new(connection, me, limit::in_force(history, restored.excess));
         let mut database = database.map_err(|error| explain(path, &error))?;
         database.place = Some(FilePlace::of(&database.connection, path)?);
+        database.resume_wiping();
         Ok((database, restored))
     }
 
@@ -76,12 +76,15 @@ impl Database {
     fn new(connection: Connection, me: UserName, history: u64) -> Result<Database, Error> {
         // A withdrawn text must not stay in free space.
         connection.pragma_update(None, "secure_delete", true)?;
-        // Only a commit needs room on the disk, so a preview works without any.
-        connection.execute_batch("PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY")?;
+        connection.execute_batch(NO_SPILLING)?;
         // Otherwise SQLite compiles some statements anew for each value of their parameters.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
         Ok(Database { connection, place: None, me, history, cache: StoredChats::default(), records: 0 })
+    }
+
+    pub(super) fn is_in_memory(&self) -> bool {
+        self.place.is_none()
     }
 
     /// Raises the limit of this run above all that is stored.
@@ -201,39 +204,9 @@ impl Database {
         if done.is_err() {
             self.cache = StoredChats::default();
         }
-        let (mut erases, mut rebuilt_pages) = (forgets_file, 0);
-        for answer in done.iter().flatten() {
-            match answer {
-                StoreReply::Reviewed(review) => {
-                    erases |= !review.erased.is_empty();
-                    if review.erased.iter().any(|(id, _)| *id == review.original.id) {
-                        rebuilt_pages = REBUILT_PAGES.max(rebuilt_pages);
-                    }
-                }
-                StoreReply::Erased(_) => {
-                    erases = true;
-                    rebuilt_pages = REBUILT_PAGES_ON_REQUEST;
-                }
-                _ => {}
-            }
-        }
-        if rebuilt_pages > 0
-            && let Err(error) = self.rebuild_if_small(rebuilt_pages)
-        {
-            log::warn!("a copy of a deleted text may stay in the store's free space: {error}");
-        }
-        if erases
-            && let Err(error) = self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
-        {
-            log::warn!("a deleted text stays in the store's log for now: {error}");
-        }
-        done
-    }
-
-    /// When SQLite moves rows between pages, it can leave copies behind that `secure_delete` does not reach.
-    fn rebuild_if_small(&self, pages_max: u32) -> Result<(), Error> {
-        let pages: u32 = self.connection.query_row("PRAGMA page_count", [], |row| row.get(0))?;
-        if pages <= pages_max { self.connection.execute_batch("VACUUM") } else { Ok(()) }
+        let mut answers = done?;
+        self.wipe_after(&mut answers, forgets_file);
+        Ok(answers)
     }
 
     /// Writes a conversation to a file as it reads it. Gives up once `is_closing` is set.

@@ -51,6 +51,7 @@ mod thread;
 mod transcript;
 mod trimming;
 mod unsaved;
+mod wiping;
 mod worker;
 
 pub use database::Database;

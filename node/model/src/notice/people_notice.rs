@@ -9,6 +9,7 @@ use super::presentation::Lifetime::{InDetails, Kept, Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, quiet, warning};
 use crate::base::short_text::DisplayName;
 use crate::groups::charter::ROSTER_MAX;
+use crate::records::journal_record::StoreTrouble;
 use crate::{Chat, Sentence, sentence};
 
 /// A notice about a person.
@@ -21,6 +22,8 @@ pub enum PeopleNotice {
     Blocked(UserName, bool),
     /// The user has deleted a conversation, here or on another computer.
     Erased(Chat),
+    /// Parts of a deleted conversation may remain in the store's free space.
+    TracesRemain(StoreTrouble),
     /// Another user has been removed from a group.
     Removed(GroupName, UserName),
     /// This node's user has been removed from a group.
@@ -82,10 +85,10 @@ impl PeopleNotice {
         use PeopleNotice::{
             Admin, Admitted, Blocked, CharterFull, Denied, Erased, Expelled, FilesDeleted, KeysFull, Knock,
             KnockAgain, LeftOut, LetIn, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull,
-            Secured, Visitor,
+            Secured, TracesRemain, Visitor,
         };
         match *self {
-            Nick(..) | PageAddress(_) | FilesDeleted(_) => (None, None),
+            Nick(..) | PageAddress(_) | FilesDeleted(_) | TracesRemain(_) => (None, None),
             Erased(chat) => (chat.group(), chat.user()),
             Blocked(user, _) | KeysFull(user) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) | NotCarriedOver(group) => {
@@ -132,6 +135,10 @@ impl PeopleNotice {
             PeopleNotice::Erased(Chat::Group(group)) => {
                 plain(sentence!("you have deleted your copy of the messages in {group}"))
             }
+            PeopleNotice::TracesRemain(trouble) => warning(format!(
+                "traces of the deleted messages may remain on this computer: {trouble}; each start tries again to remove them"
+            ))
+            .lasts(UntilDismissed),
             PeopleNotice::Removed(group, user) => {
                 plain(sentence!("{user} has been removed from {group}; earlier invitations no longer work"))
                     .lasts(Kept)

@@ -139,6 +139,8 @@ pub enum StoreReply {
     Reviewed(Box<Review>),
     /// A conversation has been deleted, together with the files that have these numbers.
     Erased(Vec<u32>),
+    /// Parts of it may remain in the store's free space. The next run tries again.
+    TracesRemain(StoreTrouble),
     /// The store cannot save records at the moment. It tries again.
     Trouble(StoreTrouble),
     /// The store saves records again.
@@ -166,6 +168,7 @@ impl StoreReply {
                 | StoreReply::Added(..)
                 | StoreReply::Repeated(..)
                 | StoreReply::Erased(_)
+                | StoreReply::TracesRemain(_)
         )
     }
 }

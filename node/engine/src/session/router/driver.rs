@@ -7,7 +7,7 @@ use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_model::payload::holding::HOLDING;
 use decury_model::payload::note::Note;
-use decury_model::{Notice, StoreReply, StoreTask};
+use decury_model::{Notice, PeopleNotice, StoreReply, StoreTask};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
 use crate::session::Session;
@@ -140,6 +140,9 @@ impl Session {
             }
             StoreReply::Restored(restored) => self.handle_restored(restored),
             StoreReply::Erased(files) => self.files.erase(&mut self.core, &files),
+            StoreReply::TracesRemain(trouble) => {
+                core.notice(None, Notice::People(PeopleNotice::TracesRemain(trouble)))
+            }
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),

@@ -1,7 +1,7 @@
 -- The current format.
 
 -- 'user' (the secret key), 'public_key' (to check it), 'current' (a group's name), 'port' (of the UDP socket),
--- 'history' (a limit below the stored size, of which the user has been warned).
+-- 'history' (a limit below the stored size, of which the user has been warned), 'traces' (a rebuild is due).
 CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 
 -- The conversations with groups (kind 0) and with single users (kind 1). `joined` gives the order in which this node has
