@@ -22,10 +22,11 @@ impl Talk<'_> {
         let sql = "DELETE FROM receipts WHERE talk = ?1 AND NOT EXISTS (SELECT 1 FROM messages WHERE number >> 40 = ?1
                    AND incarnation = receipts.incarnation AND joined = receipts.joined AND count BETWEEN first AND last)";
         self.execute(sql, [self.number])?;
-        let sql = "UPDATE talks SET erased = ?2, erased_at = ?3, bytes =
-                   (SELECT coalesce(sum(?4 + length(text) + length(clock)), 0) FROM messages WHERE number >> 40 = ?1)
+        let sql = "UPDATE talks SET erased = ?2, erased_at = ?3, erased_heard = ?4, bytes =
+                   (SELECT coalesce(sum(?5 + length(text) + length(clock)), 0) FROM messages WHERE number >> 40 = ?1)
                    WHERE number = ?1";
-        self.execute(sql, [self.number, sort_time, at, MESSAGE_COST.cast_signed()])?;
+        let heard = erasure.heard.map(|id| id.to_bytes());
+        self.execute(sql, params![self.number, sort_time, at, heard, MESSAGE_COST.cast_signed()])?;
         self.raise_horizon(sort_time.saturating_add(1))?;
         if let Some(read) = read {
             self.keep_read_mark(read)?;

@@ -116,9 +116,8 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         facts: facts(db)?,
         times,
         highest: highest(db)?,
-        erasures: list(db, "SELECT kind, name, erased, erased_at FROM talks WHERE erased > 0", |row| {
-            Ok((chat(row, 0)?, Erasure { sort_time: number(row, 2)?, at: number(row, 3)? }))
-        })?,
+        heard: heard(db)?,
+        erasures: erasures(db)?,
         with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
@@ -153,6 +152,20 @@ fn highest(db: &Connection) -> Result<BTreeMap<Chat, u64>, Error> {
     let sql = "SELECT kind, name,
         (SELECT coalesce(max(sort_time), erased) FROM messages WHERE messages.number >> 40 = +talks.number) FROM talks";
     list(db, sql, |row| Ok((chat(row, 0)?, number(row, 2)?)))
+}
+
+fn heard(db: &Connection) -> Result<BTreeMap<Chat, MessageId>, Error> {
+    let sql = "SELECT incarnation, messages.joined, count, kind, name FROM talks JOIN messages ON messages.number =
+        (SELECT number FROM messages WHERE number >> 40 = +talks.number AND sender = name ORDER BY sort_time DESC LIMIT 1)
+        WHERE kind = 1";
+    list(db, sql, |row| Ok((chat(row, 3)?, message_id(row)?)))
+}
+
+fn erasures(db: &Connection) -> Result<BTreeMap<Chat, Erasure>, Error> {
+    list(db, "SELECT kind, name, erased, erased_at, erased_heard FROM talks WHERE erased > 0", |row| {
+        let heard = row.get::<_, Option<Vec<u8>>>(4)?.and_then(|id| MessageId::from_bytes(&id));
+        Ok((chat(row, 0)?, Erasure { sort_time: number(row, 2)?, at: number(row, 3)?, heard }))
+    })
 }
 
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {

@@ -158,7 +158,7 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
         DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
             ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;
-            ALTER TABLE people DROP COLUMN page_seen_at;
+            ALTER TABLE talks DROP COLUMN erased_heard; ALTER TABLE people DROP COLUMN page_seen_at;
         DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;

@@ -156,7 +156,7 @@ fn notes_between_computers_survive_and_hide_their_secrets_from_logs() {
         DeviceNote::ErasedPrivate(
             "bob".parse().unwrap(),
             UserKey([2; 32]),
-            Erasure { sort_time: 1, at: u64::MAX },
+            Erasure { sort_time: 1, at: u64::MAX, heard: MessageId::from_bytes(&[2; MessageId::BYTES]) },
         ),
         DeviceNote::ErasedGroup(
             Box::new(GroupIdentity::new("camp".parse().unwrap(), None)),

@@ -519,7 +519,9 @@ pub struct Restored {
     pub times: BTreeMap<MessageId, Times>,
     /// The highest sort time in each conversation.
     pub highest: BTreeMap<Chat, u64>,
-    /// What the user has deleted of each one.
+    /// The other person's last message in each private one.
+    pub heard: BTreeMap<Chat, MessageId>,
+    /// What the user has deleted of each conversation.
     pub erasures: BTreeMap<Chat, Erasure>,
     /// The groups whose histories have gaps.
     pub with_gaps: BTreeSet<GroupName>,

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use decury_model::groups::invitation_line;
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::times::Times;
 use decury_model::payload::{self, group_codec, private_codec};
 use decury_model::records::journal_record::HistoryEntry;
@@ -61,16 +62,16 @@ impl Core {
         if !self.people.retired().is_empty() {
             messages.retain_mut(|(message, times)| self.is_in_time(chat, message, *times));
         }
-        // Catching up, a mailbox, or a pull that was under way can bring what the user has deleted.
-        if origin.is_caught_up()
-            && let Some(erasure) = self.sort_times.erasure(chat)
-        {
-            messages.retain(|(_, times)| times.sort_time.is_none_or(|time| time > erasure.sort_time));
+        if let Some(erasure) = self.sort_times.erasure(chat) {
+            messages.retain(|(message, times)| !is_erased(erasure, origin, message.id, *times));
         }
         if messages.is_empty() {
             return false;
         }
         for (message, _) in &messages {
+            if chat == Chat::User(message.from) {
+                self.sort_times.note_heard(chat, message.id);
+            }
             if let Chat::Group(group) = chat {
                 self.note_delivered(group, message.id);
                 if let Origin::Live(delivery) = &mut origin {
@@ -218,5 +219,18 @@ impl Core {
                 arrival.message.text = private_codec::text(erased, content.clone());
             }
         }
+    }
+}
+
+/// Whether a message that comes in now is one that the user has deleted.
+fn is_erased(erasure: Erasure, origin: Origin, id: MessageId, times: Times) -> bool {
+    match origin {
+        Origin::CaughtUp | Origin::Synced { .. } => {
+            times.sort_time.is_some_and(|time| time <= erasure.sort_time)
+        }
+        Origin::Direct(_) | Origin::Stored => {
+            erasure.heard.is_some_and(|last| id.sender == last.sender && id.count <= last.count)
+        }
+        Origin::Live(_) | Origin::Written => false,
     }
 }

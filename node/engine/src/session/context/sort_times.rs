@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::limits::UNDELIVERED_MAX;
 use decury::endpoint::StoredMessage;
-use decury_model::messages::erasure::Erasure;
+use decury_model::messages::erasure::{self, Erasure};
 use decury_model::messages::times;
 use decury_model::{Chat, Restored};
 
@@ -29,6 +29,8 @@ struct ChatTimes {
     past: u64,
     /// By their places in a vector clock. A member's handle can change within a view, when the user accepts a key.
     members: BTreeMap<usize, MemberTimes>,
+    /// The other person's last private message.
+    heard: Option<MessageId>,
     erasure: Option<Erasure>,
 }
 
@@ -71,7 +73,9 @@ impl SortTimes {
         let mut chats = BTreeMap::new();
         for (&chat, &highest) in &restored.highest {
             let erasure = restored.erasures.get(&chat).copied();
-            chats.insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new(), erasure });
+            let heard = restored.heard.get(&chat).copied();
+            chats
+                .insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new(), heard, erasure });
         }
         SortTimes { chats, unsure: BTreeMap::new(), caught_up: BTreeMap::new() }
     }
@@ -99,6 +103,18 @@ impl SortTimes {
 
     pub(crate) fn erasures(&self) -> impl Iterator<Item = (Chat, Erasure)> {
         self.chats.iter().filter_map(|(&chat, times)| Some((chat, times.erasure?)))
+    }
+
+    /// Returns the deletion of all that a conversation has at this time of day.
+    pub(crate) fn erasure_at(&self, chat: Chat, at: u64) -> Erasure {
+        let Some(times) = self.chats.get(&chat) else { return Erasure { at, ..Erasure::default() } };
+        Erasure { sort_time: times.highest, at, heard: times.heard }
+    }
+
+    /// Notes a private message of the other person.
+    pub(super) fn note_heard(&mut self, chat: Chat, id: MessageId) {
+        let times = self.chats.entry(chat).or_default();
+        times.heard = erasure::later(times.heard, Some(id));
     }
 
     /// Notes a deletion. All new messages sort after it, whatever their authors' clocks say.

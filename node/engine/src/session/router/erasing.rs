@@ -12,8 +12,10 @@ impl Session {
         if self.is_history_behind(chat) || !self.files.is_idle(&self.core) {
             return self.postpone(re, Command::Erase(chat));
         }
-        let highest = self.parts_of(chat).into_iter().map(|part| self.core.sort_times.highest_in(part));
-        let sort_time = highest.max().unwrap_or(0);
+        let mut erasure = Erasure::default();
+        for part in self.parts_of(chat) {
+            erasure = erasure.and(self.core.sort_times.erasure_at(part, self.core.time_of_day()));
+        }
         match chat {
             Chat::Group(group) if self.core.history_of(group).is_none() => {
                 let text = Sentence::advising(
@@ -22,11 +24,11 @@ impl Session {
                 );
                 self.core.error(re, ErrorCode::NotAMember, text);
             }
-            Chat::User(user) if sort_time == 0 => {
+            Chat::User(user) if erasure.sort_time == 0 => {
                 self.core.error(re, ErrorCode::NoSuchUser, sentence!("you have no conversation with {user}"));
             }
             _ => {
-                self.apply_erasure(chat, Erasure { sort_time, at: self.core.time_of_day() });
+                self.apply_erasure(chat, erasure);
                 self.core.report_change(re, PeopleNotice::Erased(chat));
             }
         }

@@ -1,5 +1,6 @@
 //! A user deletes a conversation.
 
+use decury_model::Origin;
 use decury_test_support::ScratchDir;
 
 use super::devices::second;
@@ -68,10 +69,26 @@ fn a_message_that_the_user_could_not_see_outlasts_the_deletion() {
     stop(&mut world, CID);
     world.stop_tracker();
     let ann = come_back(&mut world, ANN, None);
+    write(&mut world, ann, ["!p bob later"]);
     erase(&mut world, ann, "@bob");
     come_back(&mut world, BOB, None);
     world.pass(60 * SECOND);
     assert_eq!(typed(&mut world, ann, "@bob"), ["unseen"]);
+}
+
+#[test]
+fn a_late_copy_of_a_deleted_message_stays_out_of_a_computer_that_never_had_it() {
+    for is_restarted in [false, true] {
+        let mut world = camp();
+        write(&mut world, BOB, ["!p ann regret"]);
+        let (bob, id) = world.nodes[ANN].store.restored().last_private[0];
+        let ann = if is_restarted { restart(&mut world, ANN) } else { ANN };
+        erase(&mut world, ann, "@bob");
+        let laptop = second(&mut world, ann);
+        let laptop = restart(&mut world, laptop);
+        let core = &mut world.nodes[laptop].session.core;
+        assert!(!core.accept_private(Origin::Stored, bob, id, "regret".into()));
+    }
 }
 
 #[test]

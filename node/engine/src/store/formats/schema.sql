@@ -11,7 +11,7 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
 -- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
 -- `read_time` are read on another computer. A group's `name` is its handle, and `public_name` what its members call it, if that
--- may differ. After the user has left, `facts` only says who has founded the group. `erased` and `erased_at` are an `Erasure`.
+-- may differ. After the user has left, `facts` only says who has founded the group. The `erased` columns are an `Erasure`.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -30,6 +30,7 @@ CREATE TABLE talks (
     public_name TEXT,
     erased INTEGER NOT NULL DEFAULT 0,
     erased_at INTEGER NOT NULL DEFAULT 0,
+    erased_heard BLOB,
     UNIQUE (kind, name)
 );
 
