@@ -81,7 +81,8 @@ impl Membership {
         let me = self.me.id.incarnation;
         let leads_view = self.view_leader(cx) == Some(me);
         let over_all = self.foreign_leader(cx, &view);
-        if self.standoff.leader != over_all {
+        let is_leader_new = self.standoff.leader != over_all;
+        if is_leader_new {
             self.standoff.leader = over_all;
             // The pause was for the former leader's answer. On slow links, the new one would merge without this view.
             self.request_at = cx.now;
@@ -102,6 +103,10 @@ impl Membership {
         };
         if self.is_urgent {
             return self.start(cx);
+        }
+        // Most requests have gone to the former leader. The new one needs its full time to gather them.
+        if is_leader_new && reason == Reason::TakeIn {
+            self.reason_since = None;
         }
         let since = *self.reason_since.get_or_insert(cx.now);
         let leads = leads_view && (reason == Reason::Internal || over_all.is_none());
