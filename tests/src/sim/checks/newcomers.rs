@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, MessageId, ViewId};
-use decury::base::limits::HISTORY_MAX;
+use decury::base::limits::{HISTORY_MAX, STORE_MESSAGES};
 use decury::base::time::Instant;
 use decury::endpoint::{Former, ViewInfo, ViewMember};
 use decury::order::Order;
@@ -259,8 +259,14 @@ impl Newcomers {
             return Ok(());
         }
         if *is_continued == Some(true) {
-            let may_lack =
-                !alive || matches!(then, Some((Then::Leaving, _))) || *gap && !self.calm.was_well_at(*at);
+            // Promised: "get what they missed, if the others still have it."
+            let outgrows_stores = *gap && told.len() >= STORE_MESSAGES;
+            // Then each source adds what only it still has, and without an agreed order no single log is like the result.
+            if outgrows_stores && matches!(view.order, Order::Fifo | Order::Causal) {
+                return Ok(());
+            }
+            let may_have_gap = outgrows_stores || !self.calm.was_well_at(*at);
+            let may_lack = !alive || matches!(then, Some((Then::Leaving, _))) || *gap && may_have_gap;
             let fits = |(source, log): &(MemberId, &Vec<MessageId>)| {
                 (may_lack || lacks(&log[..least(source, log)]).is_empty()) && is_in_order(told, log)
             };
