@@ -87,6 +87,11 @@ impl PageSocket {
         _ = self.inner.send(Message::binary(bytes));
     }
 
+    /// Sends a ping, which every client of a WebSocket answers by itself.
+    pub(super) fn ping(&mut self) {
+        _ = self.inner.send(Message::Ping(Vec::new().into()));
+    }
+
     /// Says why the server closes the socket.
     pub(super) fn close(&mut self, code: CloseCode, reason: &'static str) {
         _ = self.inner.close(Some(CloseFrame { code, reason: reason.into() }));

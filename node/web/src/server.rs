@@ -119,6 +119,7 @@ struct Page {
     /// The number of lines typed so far.
     typed: u64,
     heard_at: Instant,
+    is_pinged: bool,
     allowance: Allowance,
     /// Lines of JSON for the next message.
     unsent: Vec<u8>,
@@ -126,6 +127,12 @@ struct Page {
 }
 
 impl Page {
+    /// Returns when a visitor's silent page gets a ping, or is closed after one, so that she no longer looks online.
+    fn doubted_at(&self) -> Option<Instant> {
+        let silence = if self.is_pinged { STALE_AFTER } else { STALE_AFTER / 2 };
+        (self.seat != HOST).then_some(self.heard_at + silence)
+    }
+
     fn next_line(&mut self) -> LineNumber {
         self.typed += 1;
         LineNumber { front_end: self.number, line: self.typed }
@@ -353,6 +360,19 @@ impl PageServer {
         }
     }
 
+    fn test_silent_pages(&mut self, now: Instant) {
+        for stream in self.page_streams(|page| page.doubted_at().is_some_and(|at| at <= now)) {
+            match self.connections.get_mut(&stream) {
+                Some(Connection::Page(page)) if !page.is_pinged => {
+                    page.is_pinged = true;
+                    page.socket.ping();
+                    self.actions.extend(write(stream, page.socket.take_bytes()));
+                }
+                _ => self.close(stream, CloseCode::Again, "the page has been silent for too long"),
+            }
+        }
+    }
+
     /// Deletes the uploads and exports that pages have abandoned.
     fn sweep(&mut self, now: Instant) {
         self.sweep_at = now + SWEEP_EVERY;
@@ -398,7 +418,6 @@ impl PageServer {
         let Some(seat) = seat.filter(|_| page.allowance.take(now, cost)) else {
             return self.close(stream, CloseCode::Policy, "too many lines at once");
         };
-        page.heard_at = now;
         if text == PING {
             return page.unsent.extend(page_json::line_of(&serde_json::json!({ "event": "pong" })));
         }
@@ -457,6 +476,7 @@ impl PageServer {
                 is_subscribed: false,
                 number: (self.pages - 1) % routing::LAST_PAGE + 1,
                 heard_at: now,
+                is_pinged: false,
                 typed: 0,
                 allowance: Allowance::for_requests(now),
                 unsent: Vec::new(),
@@ -486,6 +506,10 @@ impl StreamMachine for PageServer {
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
+        if let Some(Connection::Page(page)) = self.connections.get_mut(&stream) {
+            page.heard_at = now;
+            page.is_pinged = false;
+        }
         match self.connections.get_mut(&stream).and_then(Connection::socket) {
             Some(socket) => socket.handle_bytes(bytes),
             None => self.handle_http(now, stream, bytes),
@@ -502,6 +526,7 @@ impl StreamMachine for PageServer {
         self.dismiss(None, |_, until| until.is_some_and(|until| until <= now));
         // A slow browser is no intruder: its page may connect again.
         self.close_where(CloseCode::Again, "the secret did not come in time", is_late);
+        self.test_silent_pages(now);
         if self.sweep_at <= now {
             self.sweep(now);
         }
@@ -512,8 +537,11 @@ impl StreamMachine for PageServer {
     }
 
     fn poll_stream_timeout(&self) -> Option<Wakeup> {
-        let until =
-            self.connections.values().filter_map(Connection::until).chain(self.reception.timeout()).min();
+        let deadline = |connection: &Connection| match connection {
+            Connection::Page(page) => page.doubted_at(),
+            other => other.until(),
+        };
+        let until = self.connections.values().filter_map(deadline).chain(self.reception.timeout()).min();
         let has_uploads = self.seats.values().any(|seat| !seat.uploads.is_empty());
         Wakeup::earliest(
             until.map(|at| Wakeup { at, reason: "web: a browser must say what it wants" }),

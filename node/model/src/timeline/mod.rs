@@ -95,6 +95,8 @@ struct Screen {
     /// What the screen shows after its last update.
     scene: Scene,
     wants_update: bool,
+    /// When its last update left, until it asks for the next.
+    unconfirmed_since: Option<Instant>,
     is_watching: bool,
     /// The items that the user sees, while the user looks at this screen.
     visible: Option<BTreeSet<Key>>,
@@ -124,7 +126,10 @@ impl Timeline {
                 }
                 screen.position = position;
             }
-            Request::Next => screen.wants_update = true,
+            Request::Next => {
+                screen.wants_update = true;
+                screen.unconfirmed_since = None;
+            }
             Request::Watch(is_on) => screen.is_watching = is_on,
             Request::Look(keys) => {
                 screen.visible = keys.map(|keys| keys.into_iter().take(VISIBLE_MAX).collect());
@@ -201,6 +206,15 @@ impl Timeline {
     /// Whether any screen is open.
     pub fn has_screens(&self) -> bool {
         !self.screens.is_empty()
+    }
+
+    /// Returns since when all screens have left an update unconfirmed, if they have.
+    pub fn unconfirmed_since(&self) -> Option<Instant> {
+        let mut latest = None;
+        for screen in self.screens.values() {
+            latest = latest.max(Some(screen.unconfirmed_since?));
+        }
+        latest
     }
 
     /// Notes a command, which may change the present without an event.
@@ -347,6 +361,7 @@ impl Timeline {
                 updates.push_back((id, screen.scene.diff(&scene)));
                 screen.scene = scene;
                 screen.wants_update = false;
+                screen.unconfirmed_since = Some(now);
             }
         }
     }

@@ -21,11 +21,8 @@ impl Session {
     /// Handles a request of a screen, at any time.
     pub fn handle_request(&mut self, now: Instant, screen: ScreenId, request: Request) {
         self.core.now = now;
-        let had_screens = self.core.timeline.has_screens();
         self.core.timeline.handle_request(screen, request);
-        if had_screens != self.core.timeline.has_screens() {
-            self.core.note_visitors_page();
-        }
+        self.core.note_visitors_page();
         if !self.core.timeline.has_screens() {
             self.core.watch_cards();
         }
@@ -57,8 +54,14 @@ impl Session {
         self.notifications.poll_question()
     }
 
-    /// The screens keep their last scene while the session leaves its groups.
     pub(super) fn screens_timeout(&self) -> Option<Wakeup> {
+        let lost =
+            self.core.page_lost_at().map(|at| Wakeup { at, reason: "session: give a visitor's page up" });
+        Wakeup::earliest(lost, self.refresh_timeout())
+    }
+
+    /// The screens keep their last scene while the session leaves its groups.
+    fn refresh_timeout(&self) -> Option<Wakeup> {
         let holds = |(group, _)| !self.core.endpoint.held(group).is_empty();
         let holds_message = || self.groups.memberships(&self.core).any(holds);
         let at = self.core.timeline.due(holds_message).filter(|_| !self.core.phase.is_over())?;
@@ -69,7 +72,8 @@ impl Session {
         while let Some((chat, id)) = self.core.timeline.poll_read() {
             self.core.mark_read(None, chat, id);
         }
-        if self.screens_timeout().is_none_or(|wakeup| self.core.now < wakeup.at) {
+        self.core.note_visitors_page();
+        if self.refresh_timeout().is_none_or(|wakeup| self.core.now < wakeup.at) {
             return;
         }
         self.receipts.look(&mut self.core, &self.keeper);

@@ -575,4 +575,12 @@ fn a_visitor_is_away_while_her_page_is_closed_and_only_her_host_has_new_messages
     assert_eq!(shown(&mut world, ann), waiting);
     world.nodes[pia].session.handle_request(world.now, 0, Request::Open(None));
     assert_eq!(shown(&mut world, ann), (0, vec![Delivery::Delivered; 2]));
+
+    // Her phone loses its network, and confirms no update.
+    world.answer(ann, "!p pia three");
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Next);
+    world.pass(10 * SECOND);
+    assert_eq!(shown(&mut world, ann), (1, vec![Delivery::Delivered, Delivery::Delivered, Delivery::Stored]));
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Next);
+    assert_eq!(shown(&mut world, ann), (0, vec![Delivery::Delivered; 3]));
 }

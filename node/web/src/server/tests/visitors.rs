@@ -207,6 +207,20 @@ fn knocks_visitors_and_their_pages_have_limits() {
 }
 
 #[test]
+fn the_silent_page_of_a_visitor_is_closed() {
+    let home = ScratchDir::new();
+    let (mut test, mut pia) = visited(&home);
+    test.now = test.now + STALE_AFTER / 2;
+    test.server.handle_stream_timeout(test.now);
+    test.types(&mut pia, PING);
+    for silence in [STALE_AFTER / 2, STALE_AFTER] {
+        assert_eq!(test.server.poll_stream_timeout().unwrap().at, test.now + silence);
+        test.server.handle_stream_timeout(test.now + silence);
+    }
+    assert!(test.closes(&pia).contains("silent"));
+}
+
+#[test]
 fn the_end_of_the_link_closes_only_its_pages() {
     let mut test = TestServer::new();
     let link = test.secret_for(DoorRequest::Link(Some(Encryption::Optional)));
