@@ -1,11 +1,13 @@
 // Measures how quick the page stays with 100,000 messages in the history, and while 10,000 a second arrive: `node measure.js`.
-// The figures depend on the machine, so no test checks them.
+// Last comes its memory with twenty videos, which needs ffmpeg. The figures depend on the machine, so no test checks them.
 
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { World, startBrowser } from './world.js';
 
 const HISTORY = 100_000;
+const VIDEOS = 20;
 const [BURST_PER_S, BURST_S] = [10_000, 5];
 
 const browser = await startBrowser();
@@ -46,6 +48,8 @@ try {
   const shown = performance.now();
   await report(page, `typing while ${Math.round((BURST_PER_S * BURST_S) / seconds)} messages a second arrive`);
   console.log(`  ms until the page shows the last one: ${Math.round(shown - arrived)}`);
+  await page.close();
+  await playVideos(bob, ann);
 } finally {
   await world.end();
   await browser.close();
@@ -63,6 +67,40 @@ async function write(from, to, word, count, perSecond = Infinity) {
   }
   await to.says(new RegExp(`"message".*"${word} ${count}"`), 120_000);
   return (performance.now() - began) / 1000;
+}
+
+/** Sends videos in full HD, and plays each. The page fetches the short ones by itself, and every fifth one has 20 MB. */
+async function playVideos(from, to) {
+  const film = (rate) => {
+    const options = `-v error -f lavfi -i testsrc2=s=1920x1080:d=2 -preset ultrafast -b:v ${rate} -maxrate ${rate} -bufsize ${rate}`;
+    const format = '-nal-hrd cbr -movflags frag_keyframe -f mp4 -';
+    return execFileSync('ffmpeg', `${options} ${format}`.split(' '), { maxBuffer: 1e8 });
+  };
+  const [short, long] = [film('5M'), film('80M')];
+  const sender = await world.page(from);
+  for (let n = 1; n <= VIDEOS; n++) {
+    // A box that players skip makes each file a different one.
+    const box = Buffer.from([0, 0, 0, 9, ...Buffer.from('free'), n]);
+    const path = world.path(`film-${n}.mp4`);
+    writeFileSync(path, Buffer.concat([n % 5 ? short : long, box]));
+    const [chooser] = await Promise.all([sender.waitForEvent('filechooser'), sender.locator('#attach').click()]);
+    await chooser.setFiles(path);
+    await sender.locator('#attached li').waitFor();
+    await sender.locator('#send').click();
+    await to.says(new RegExp(`film-${n}.mp4`));
+  }
+  await sender.close();
+  const page = await world.page(to);
+  let peak = 0;
+  for (let n = 1; n <= VIDEOS; n++) {
+    const row = page.locator('#log .msg', { hasText: `film-${n}.mp4` });
+    await row.scrollIntoViewIfNeeded();
+    if (n % 5 === 0) await row.getByRole('button', { name: 'Play' }).click();
+    await row.locator('video[src]').evaluate((video) => video.play());
+    await wait(1000);
+    peak = Math.max(peak, await memory());
+  }
+  console.log(`playing ${VIDEOS} videos:\n  MB of memory at most: ${peak}`);
 }
 
 /** Runs in the page: notes how long each key takes until the page is laid out again, and each frame. */

@@ -44,7 +44,11 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
   await attach(page, large('second.mp4'));
   await button(page, 'Dismiss').click();
   for (const screen of [page, phone]) {
-    for (const name of ['wide.webm', 'tone.mp3']) await playsAndSeeks(rowOf(screen, name).locator('[src^="blob:"]'));
+    for (const name of ['wide.webm', 'tone.mp3']) {
+      await rowOf(screen, 'second.mp4').waitFor();
+      await rowOf(screen, name).scrollIntoViewIfNeeded();
+      await playsAndSeeks(rowOf(screen, name).locator('[src^="blob:"]'));
+    }
     for (const name of ['first.mp4', 'second.mp4']) {
       const { height } = await rowOf(screen, name).boundingBox();
       await button(rowOf(screen, name), 'Play 0:06').click();
@@ -57,7 +61,10 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
   assert.equal(await phone.getByText('a video keeps its location').count(), 0);
   await suitsFingers(phone);
 
-  const player = rowOf(page, 'wide.webm').locator('video');
+  // A video that is out of sight has no decoder, and keeps its place.
+  await rowOf(page, 'wide.webm').locator('video:not([src])').scrollIntoViewIfNeeded();
+  const player = rowOf(page, 'wide.webm').locator('video[src]');
+  assert.ok(await player.evaluate((element) => element.currentTime) > 5);
   await player.evaluate((element) => Object.assign(element, { loop: true }).play());
   await write(phone, `!react ${await rowOf(page, 'wide.webm').getAttribute('data-key')} +1`);
   await page.locator('.reactions').waitFor();

@@ -3,7 +3,7 @@
 import { $, make } from './dom.js';
 import { download } from './download.js';
 import { ask } from './link.js';
-import { isSmall, kindOf, typeOf, unload } from './media.js';
+import { isSmall, kindOf, load, typeOf, unload } from './media.js';
 import { me } from './scene.js';
 import { report } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
@@ -157,7 +157,7 @@ export function elementOf(copy) {
   copy.element = element;
   copy.content = read(copy, typeOf(name));
   copy.content.then((blob) => {
-    if (copy.element === element) element.src = URL.createObjectURL(blob);
+    if (copy.element === element) load(element, blob);
     changed();
   }, (/** @type {Failure} */ failure) => end(!copy.isGone && failure.code !== 'cancelled'));
   setTimeout(releaseUnseen);
@@ -172,7 +172,7 @@ export function play(copy) {
   }
   const player = /** @type {HTMLMediaElement} */ (elementOf(copy));
   // The user may have gone elsewhere by then. A phone may want another tap, for which the player has its button.
-  player.onloadedmetadata = () => player.offsetParent && player.play().catch(() => {});
+  player.addEventListener('loadedmetadata', () => player.offsetParent && player.play().catch(() => {}), { once: true });
   changed();
 }
 

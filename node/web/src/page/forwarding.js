@@ -13,7 +13,10 @@ import { open } from './view.js';
 /** @import { KeyedMessage } from './scene.js' */
 
 /** @param {KeyedMessage} message A file must be in the browser, as a photo or a recording is. */
-export const canForward = ({ key, file, invitation }) => (file ? Boolean(copies.get(key)?.element?.src) : !invitation);
+export function canForward({ key, file, invitation }) {
+  const copy = copies.get(key);
+  return file ? Boolean(copy?.content && !copy.reading) : !invitation;
+}
 
 /** @param {KeyedMessage} message */
 export async function forward({ key, text, file }) {

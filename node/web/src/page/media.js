@@ -93,10 +93,49 @@ export async function measure(file) {
   return isLoaded ? shape : undefined;
 }
 
+/** @type {WeakMap<Element, { url: string, time: number }>} What each video plays, and where it has stopped. */
+const videos = new WeakMap();
+/** A video's decoder takes tens of megabytes. So it has one only while it plays, or is in sight. */
+const sight = new IntersectionObserver((entries) => {
+  for (const { target, isIntersecting } of entries) {
+    const video = /** @type {HTMLVideoElement} */ (target);
+    const source = videos.get(video);
+    if (!source) continue;
+    // On a phone, the list hides the conversation, and no one could stop it.
+    if (!video.offsetWidth) video.pause();
+    if (isIntersecting && !video.src) {
+      video.src = source.url;
+      video.currentTime = source.time;
+    } else if (!isIntersecting && video.src && video.paused) {
+      source.time = video.currentTime;
+      video.removeAttribute('src');
+      video.load();
+    }
+  }
+});
+
+/** @type {(element: HTMLImageElement | HTMLMediaElement, content: Blob) => void} */
+export function load(element, content) {
+  const url = URL.createObjectURL(content);
+  if (!(element instanceof HTMLVideoElement)) {
+    element.src = url;
+    return;
+  }
+  videos.set(element, { url, time: 0 });
+  sight.observe(element);
+  // It may have left the screen while it played. Observing it anew reports where it is.
+  element.onpause = () => {
+    sight.unobserve(element);
+    sight.observe(element);
+  };
+}
+
 /** @param {HTMLImageElement | HTMLMediaElement} element Frees its content and its decoder, without waiting for the garbage collector. */
 export function unload(element) {
   element.onerror = null;
-  URL.revokeObjectURL(element.src);
+  URL.revokeObjectURL(videos.get(element)?.url ?? element.src);
+  videos.delete(element);
+  sight.unobserve(element);
   element.removeAttribute('src');
   if (element instanceof HTMLMediaElement) element.load();
 }
