@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::Mesh;
 use super::peer::Peer;
 use super::record::Record;
+use super::timing::longest_trip;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::mesh::{Echo, LinkReport};
@@ -95,8 +96,11 @@ impl Peer {
         let trip = sent.least_trip(now, Duration::from_micros(u64::from(echo.held_us)));
         let limit = self.timing.longest_trip();
         // If a relay carries the other direction, both links may be used again at the same moment. So each gets half.
+        let half = longest_trip(self.timing.configured()) / 2;
+        // A slow route stretches the limit, but is no reason to change to a link that is many times as slow.
+        let margin = self.timing.trip().clamp(half, limit / 2);
         let route = self.rtt.map_or(trip, |rtt| rtt.smoothed);
-        Some(trip > limit || !sent.is_direct && trip > route + limit / 2)
+        Some(trip > limit || !sent.is_direct && trip > route + margin)
     }
 
     pub(super) fn note_outage(&mut self, now: Instant) {
