@@ -88,6 +88,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await pair(ann, laptop);
     await Promise.all([showsPhoto(laptop), says(laptop, 'Our tent')]);
     assert.deepEqual(await laptop.getByRole('status').locator('p').allTextContents(), [], 'nothing is wrong with a second computer');
+    await setting(laptop, 'Notifications');
+    assert.equal(await laptop.getByRole('radio', { name: 'All' }).isChecked(), true);
 
     const backup = await backUp(ann, 'grüne Wiese');
     await ann.keyboard.press('Escape');

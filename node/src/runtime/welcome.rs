@@ -15,8 +15,8 @@ use decury_cli::status;
 use decury_engine::store::data_dir::default_path;
 use decury_files::data_dir::{self, DataDir};
 use decury_files::private_file;
-use decury_model::DeviceCode;
 use decury_model::payload::device::Welcome;
+use decury_model::{AlertRules, Alerts, DeviceCode};
 use decury_tracker::tcp::Streams;
 use decury_web::welcome::{Asker, Beginning, WelcomeServer};
 
@@ -180,7 +180,15 @@ fn settle(user: FirstUser, args: &mut NodeArgs, page: SocketAddr, secret: &[u8; 
     let _lock = DataDir::open(&directory)?;
     match user {
         FirstUser::New(_) => {}
-        FirstUser::Paired(code, welcome) => new_device::keep(args, &code, *welcome, &directory)?,
+        FirstUser::Paired(code, welcome) => {
+            new_device::keep(args, &code, *welcome, &directory)?;
+            // The key is not new, so the node would take this for a computer that has its habits.
+            let mut settings = remembered::Remembered::read(&directory)?;
+            if settings.notify == AlertRules::default() {
+                settings.notify.set(None, Alerts::All);
+                settings.save(&directory);
+            }
+        }
         FirstUser::Restored(_, unpacked) => _ = unpacked.install()?,
     }
     remembered::keep_page(&directory, page.port(), secret)?;
