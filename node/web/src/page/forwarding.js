@@ -7,7 +7,7 @@ import { draftOf, setContext, setDraft } from './drafts.js';
 import { faceOf, titleOf } from './names.js';
 import { isFormer } from './scene.js';
 import { afterClosing, showSheet } from './sheet.js';
-import { byTime } from './sidebar.js';
+import { byTime, otherPeople } from './sidebar.js';
 import { open } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
@@ -32,6 +32,6 @@ export async function forward({ key, text, file }) {
   };
   /** @param {string} chat */
   const target = (chat) => make('button', { class: 'entry', onclick: afterClosing(() => to(chat)) }, faceOf(chat), make('bdi', {}, titleOf(chat)));
-  const chats = byTime().map(({ chat }) => chat);
+  const chats = [...byTime().map(({ chat }) => chat), ...otherPeople().map(({ user }) => `@${user}`)];
   showSheet('Forward to', () => chats.filter((chat) => !isFormer(chat)).map((chat) => [chat, () => target(chat)]));
 }

@@ -34,7 +34,7 @@ export function byTime() {
 }
 
 /** Returns the members and the people nearby with whom the user has no conversation yet. */
-function otherPeople() {
+export function otherPeople() {
   const away = scene.conversations.flatMap(({ group }) => (group ? awayFrom(group) : []));
   const known = scene.people.filter(({ user, route, is_nearby }) => is_nearby || route || away.includes(user));
   return known.filter(({ user, is_blocked }) => user !== me.user && !is_blocked && !conversationOf(`@${user}`));
