@@ -88,6 +88,7 @@ test('a damaged file, an ending that lies and an absurd shape give a plain downl
   await attach(ann, ...files);
   for (const { name } of files) await button(rowOf(bob, name).and(bob.locator(':not(.photo, .sound)')), 'Download').waitFor();
   assert.equal(await bob.locator('#log :is(video, audio, img)').count(), 0);
+  await rowOf(bob, 'cut.mp4').getByText('This browser cannot open it').waitFor();
   assert.equal(await bob.evaluate(() => window.hasRun), undefined);
   await isAccessible(bob);
 });
@@ -108,8 +109,6 @@ test('a photo has its shape before it arrives, and the viewer zooms, goes on and
   assert.deepEqual(await frame.boundingBox(), before);
 
   await attach(ann, await picture(ann, 'long.png', 500, 4000));
-  await write(ann, '!p bob hello');
-  await says(ann, 'hello');
   await rowOf(bob, 'long.png').locator('.picture:has(img[src])').click();
   const photo = bob.locator('#stage img');
   await photo.evaluate((image) => image.decode());
@@ -133,5 +132,7 @@ test('a photo has its shape before it arrives, and the viewer zooms, goes on and
   await button(bob.getByRole('dialog'), 'ann').click();
   await button(bob, 'Remove upright.png').waitFor();
   await bob.locator('#send').click();
+  await write(ann, '!p bob hello');
+  await says(ann, 'hello');
   await rowOf(ann, 'upright.png').locator('img[src]').waitFor();
 });

@@ -18,7 +18,7 @@ export const isErasable = (chat) => Boolean(goesOn(chat) ? conversationOf(chat)?
 export function askToErase(chat) {
   const where = me.host ? 'for you' : 'on all your computers';
   const others = isGroup(chat) ? 'The members keep their copies' : `${titled(chat)} keeps a copy`;
-  const text = `All its messages are deleted ${where}, even those that have not been sent yet. ${others}${goesOn(chat) ? ', and you stay in the group' : ''}.`;
+  const text = `All its messages are deleted ${where}, even those that have not been sent yet. ${others}${goesOn(chat) ? ', and you stay in the group' : ''}. Files that no one has downloaded yet are no longer offered.`;
   confirmFirst({ title: 'Delete this conversation?', text, yes: 'Delete' }, () => run(`!erase ${chat}`));
 }
 

@@ -52,7 +52,7 @@ export function fileParts({ key, at, author }, file) {
   if (file.number === null || !here) return at ? [paragraph('Not available here')] : [];
   const copy = copyOf(key, file, file.number);
   if (isReceived(author, file)) return receivedParts(copy, here);
-  const receivers = others.map((other) => paragraph(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
+  const receivers = others.filter(({ by }) => by !== me.user).map((other) => paragraph(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
   if (here.state === 'cancelled') return [paragraph('No longer offered'), ...receivers];
   if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
   // A visitor's own files come from the same device.
@@ -95,10 +95,10 @@ export function savedAt(file) {
   return isSaved && file.path ? `Saved as ${file.path}` : '';
 }
 
-/** @type {(copy: Copy, words?: string) => Item[]} */
+/** @type {(copy: Copy, words?: string) => MaybeItem[]} */
 function downloadParts(copy, words = 'Download') {
   const { file, reading } = copy;
-  if (!reading) return [action(words, () => save(copy))];
+  if (!reading) return [copy.isBroken && paragraph('This browser cannot open it'), action(words, () => save(copy))];
   return [progressBar(file.name, reading.done, file.bytes), action('Cancel', () => reading.stop.abort())];
 }
 
@@ -117,7 +117,7 @@ export function downloading(message) {
  * @type {(file: File, transfer: Transfer) => string}
  */
 function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
-  if (author) return `Waiting for ${isolated(author)} to be online`;
+  if (author) return `No one in reach has it. ${isolated(author)} may be away, or have deleted it`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
   if (!speed) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
