@@ -241,7 +241,8 @@ impl Reception {
             &[name] => Ok(name),
             [] => {
                 let waiting = self.callers().map(|it| format!("; {} waits", it.display_name));
-                let text = format!("{typed} has not asked to join, and is no visitor of yours");
+                let text =
+                    format!("{typed} has not asked to join, and is no visitor of yours on this computer");
                 Err((ErrorCode::NoSuchUser, String::from_iter([text].into_iter().chain(waiting)).into()))
             }
             several => {

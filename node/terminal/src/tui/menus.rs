@@ -174,7 +174,7 @@ pub(super) fn person(state: &State, user: UserName) -> Menu {
     if let Some((group, Group { roles: Some(roles), .. })) = state.joined_group() {
         let group = state.label(Chat::Group(group));
         if roles.appointable.contains(&user) {
-            let question = format!("Make {name} an admin of {group}? Only a removal takes that back.");
+            let question = format!("Make {name} an admin of {group}? To undo it, you must remove them.");
             items.push(item("Make admin", Action::Confirm(question, format!("!admin {user}"))));
         }
         if roles.removable.contains(&user) {
@@ -304,7 +304,7 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
         && !state.viewport.items.is_empty()
     {
         let question = format!(
-            "Delete all messages of {} on all your computers, even unsent ones? The others keep theirs.",
+            "Delete all messages of {} on all your computers, even unsent ones? The others keep what they have.",
             state.label(chat)
         );
         let line = format!("!erase {}", String::from(chat));

@@ -6,6 +6,7 @@ import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { askToErase, isErasable } from './erasing.js';
 import { canInvite, invite, inviteButton } from './invite.js';
+import { isConnected } from './link.js';
 import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
 import { toggleOrder } from './order.js';
 import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
@@ -51,9 +52,10 @@ function aboutGroup(chat) {
   const group = groupOf(chat);
   if (!group?.members.length) return [];
   const away = awayFrom(group);
+  const presence = isConnected() ? `${group.members.length} online` : 'Not connected';
   return [
     field('Group name', { value: group.title ?? '', placeholder: titleOf(chat) }, (title) => command(`!topic ${title}`, chat)),
-    heading(`${group.members.length} online · ${group.is_secret ? 'by invitation' : 'open to all'}`),
+    heading(`${presence} · ${group.is_secret ? 'by invitation' : 'open to all'}`),
     ...[...group.members].sort().map((user) => member(chat, user)),
     away.length > 0 && heading(group.waits_for_room ? 'Not with you' : 'Away'),
     ...away.map((user) => member(chat, user)),
@@ -107,8 +109,7 @@ function member(chat, user) {
     isMe ? 'div' : 'button',
     { class: 'entry', onclick: isMe ? null : () => showPerson(chat, user) },
     avatar(user),
-    make('span', { class: 'lines' }, make('bdi', {}, nameOf(user)), make('small', {}, about)),
-    make('small', { class: 'reach' }),
+    make('span', { class: 'lines' }, make('bdi', {}, nameOf(user)), make('small', {}, about), make('small', { class: 'reach' })),
   );
   return [`member ${user} ${about} ${nameOf(user)}`, create, (element) => $('.reach', element).replaceChildren(absence(chat, user))];
 }
@@ -143,7 +144,7 @@ function absence(chat, user) {
  * @type {(chat: string, user: string) => void}
  */
 function showPerson(chat, user) {
-  const appointment = { title: `Make ${named(user)} an admin?`, text: 'An admin can remove other members. Only a removal takes that back.', yes: 'Make admin' };
+  const appointment = { title: `Make ${named(user)} an admin?`, text: 'An admin can remove other members. You cannot undo this, except by removing this person.', yes: 'Make admin' };
   showSheet(nameOf(user), () => [
     summary(chat, user),
     action('Message', afterClosing(() => open(`@${user}`)), 'main'),
@@ -176,7 +177,7 @@ function removing(chat, user) {
   /** @type {(text: string, line: string) => () => void} */
   const asking = (text, line) => () => confirmFirst({ title: `Remove ${named(user)}?`, text, yes: 'Remove' }, () => run(line));
   if (isOwnVisitor(user)) {
-    return action('Remove visitor', asking('The visit ends in all your groups, and this computer deletes the visitor’s data.', `!deny ${user}`), 'danger');
+    return action('Remove visitor', asking('Do this on the computer that has let the visitor in. The visit ends in all your groups, and the visitor’s data is deleted.', `!deny ${user}`), 'danger');
   }
   if (group?.roles) {
     const text = 'This person gets no more messages of the group, and earlier invitations stop working.';
