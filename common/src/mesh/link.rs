@@ -235,8 +235,8 @@ mod tests {
             link.is_good()
         };
         assert!(is_good_after(&[10, 11, 12]));
-        assert!(!is_good_after(&[10, 12]));
-        assert!(is_good_after(&[10, 12, 13, 14]));
+        assert!(!is_good_after(&[10, 12, 13, 14]));
+        assert!(is_good_after(&[10, 12, 13, 14, 15, 16]));
     }
 
     #[test]

@@ -210,7 +210,7 @@ fn knocks_visitors_and_their_pages_have_limits() {
 fn the_silent_page_of_a_visitor_is_closed() {
     let home = ScratchDir::new();
     let (mut test, mut pia) = visited(&home);
-    test.now = test.now + STALE_AFTER / 2;
+    test.now += STALE_AFTER / 2;
     test.server.handle_stream_timeout(test.now);
     test.types(&mut pia, PING);
     for silence in [STALE_AFTER / 2, STALE_AFTER] {
