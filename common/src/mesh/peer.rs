@@ -33,6 +33,8 @@ const PINGED_FOR: u32 = 16;
 const TEST_AFTER: u32 = 3;
 /// Number of heartbeats in which a resting node tries to reach a peer directly.
 const TRIES: u32 = 16;
+/// Number of slowest recent round trips above which a timeout is outdated. A first estimate has three.
+const OUTDATED_FROM: u32 = 4;
 
 /// What a resting node expects of one peer.
 #[derive(Clone, Debug, Default)]
@@ -121,6 +123,8 @@ pub(super) struct Peer {
     pub(super) doubted: bool,
     /// Whether it is doubted, and a relay claims to hear it. This matters only if either node rests.
     pub(super) is_heard_elsewhere: bool,
+    /// Whether it is doubted, and relays that are not have good links around a bad one.
+    pub(super) has_way_around: bool,
     pub(super) rtt: Option<Rtt>,
     /// Whether a round trip has been confirmed.
     pub(super) is_measured: bool,
@@ -200,6 +204,7 @@ impl Peer {
             has_ended: false,
             doubted: false,
             is_heard_elsewhere: false,
+            has_way_around: false,
             rtt: None,
             is_measured: false,
             proof: None,
@@ -359,6 +364,9 @@ impl Peer {
             return if is_newest { self.handle_repeated_echo(now, echo) } else { None };
         };
         let sample = self.timing.plausible(sample);
+        if sample <= self.timing.usual_pace() && self.is_rtt_outdated() {
+            self.is_measured = false;
+        }
         let expected = match self.rtt {
             Some(rtt) if self.is_measured => rtt.timeout(),
             Some(_) | None => Duration::ZERO,
@@ -405,9 +413,19 @@ impl Peer {
         if may_be_drift && self.rtt.is_some() {
             // It is no sample, but it was quick. Otherwise the next pause would confirm the last one.
             self.pauses = PauseFilter::default();
+            // A node that only answers keepalives gets no samples unless it asks.
+            if self.is_rtt_outdated() {
+                self.wake(now);
+            }
             return None;
         }
         Some(now.since(sent_at).saturating_sub(held))
+    }
+
+    /// Whether the estimate is long, and no recent round trip accounts for that.
+    fn is_rtt_outdated(&self) -> bool {
+        let recent = self.timing.trip().max(self.timing.usual_pace());
+        self.rtt.is_some_and(|rtt| rtt.timeout() > recent * OUTDATED_FROM)
     }
 
     /// When to answer its request for a heartbeat.

@@ -100,6 +100,11 @@ impl Mesh {
             let is_witness = |relay| may_relay(relay) && (slow.contains(node) || !slow.contains(&relay));
             peer.is_heard_elsewhere =
                 involves_rest && peer.doubted && graph.first_relay(*node, self.me, &is_witness).is_some();
+            let is_sure_witness = |relay| is_sure(relay) && is_witness(relay);
+            peer.has_way_around = peer.doubted
+                && !(is_direct && peer.link.is_good())
+                && graph.has_good_path(self.me, *node, &is_sure_witness)
+                && graph.has_good_path(*node, self.me, &is_sure_witness);
             // A resting peer may take much longer than this node to notice that it no longer hears it.
             let relay = match is_direct && peer.is_heard_elsewhere && !peer.link.is_up() {
                 true => graph

@@ -109,14 +109,19 @@ impl Peer {
     /// Resting nodes find dead links only by trying them, one after the other. So a peer gets more time while a relay
     /// still claims to hear it. After a crash, all have withdrawn that claim within the suspicion time.
     pub(super) fn suspect_at(&self) -> Option<Instant> {
+        if !self.wanted || self.suspected {
+            return None;
+        }
         let suspect_after = self.timing.suspect_after();
-        let is_watched = self.wanted && !self.suspected;
         let limit = if self.may_rest() && self.is_heard_elsewhere && self.relay.is_some() {
             suspect_after * 2
+        } else if self.has_way_around {
+            // A detour begins only after the silence, and may be as slow as any good link.
+            suspect_after + self.timing.silence()
         } else {
             suspect_after
         };
-        let since = self.unproven_since().filter(|_| is_watched)?;
+        let since = self.unproven_since()?;
         Some(since + limit).max(self.excused_until(since))
     }
 
