@@ -341,7 +341,7 @@ impl<'a> Batch<'a> {
         let files = self.created(chat)?.erase(erasure)?;
         self.cache.rows.remove(&chat);
         self.answers.push(StoreReply::Erased(files));
-        self.set_fact(super::wiping::TRACES, Some(true))
+        self.set_fact(super::erasing::TRACES, Some(true))
     }
 
     fn retired(&self, retirement: &Retirement) -> Result<(), Error> {

@@ -9,6 +9,9 @@ use super::reading::Talk;
 use super::row::{chat_key, time_column};
 use super::trimming::MESSAGE_COST;
 
+/// The fact that a rebuild is due. It is committed with the deletion, and so outlasts a crash or a full disk.
+pub(super) const TRACES: &str = "traces";
+
 impl Talk<'_> {
     /// Deletes messages, system lines and receipts. Returns the numbers of the files that are forgotten with them.
     pub(super) fn erase(self, erasure: Erasure) -> Result<Vec<u32>, Error> {

@@ -7,10 +7,9 @@ use decury_model::StoreReply;
 use rusqlite::Error;
 
 use super::database::{Database, NO_SPILLING};
+use super::erasing::TRACES;
 use super::unsaved::trouble;
 
-/// The fact that a rebuild is due. It is committed with the deletion, and so outlasts a crash or a full disk.
-pub(super) const TRACES: &str = "traces";
 /// The most pages in a database that is rebuilt after a withdrawal, which other users can cause at will.
 const WITHDRAWAL_PAGES_MAX: u32 = 2_048;
 /// The most pages that are rebuilt without a temporary file. That takes twice their size in memory.
