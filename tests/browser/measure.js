@@ -1,5 +1,5 @@
 // Measures how quick the page stays with 100,000 messages in the history, and while 10,000 a second arrive: `node measure.js`.
-// Last comes its memory with twenty videos, which needs ffmpeg. The figures depend on the machine, so no test checks them.
+// First comes its memory with twenty videos, which needs ffmpeg. The figures depend on the machine, so no test checks them.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -15,6 +15,7 @@ const world = new World(browser);
 try {
   const [ann, bob] = [await world.node('ann', '--join', 'lobby'), await world.node('bob', '--join', 'lobby')];
   await ann.says(/"members":\["ann","bob"\]/);
+  await playVideos(bob, ann);
   await write(bob, ann, 'old', HISTORY);
   const page = await world.page(ann);
   for (const name of ['Latest messages', 'Mark as read']) await page.getByRole('button', { name }).click();
@@ -48,8 +49,6 @@ try {
   const shown = performance.now();
   await report(page, `typing while ${Math.round((BURST_PER_S * BURST_S) / seconds)} messages a second arrive`);
   console.log(`  ms until the page shows the last one: ${Math.round(shown - arrived)}`);
-  await page.close();
-  await playVideos(bob, ann);
 } finally {
   await world.end();
   await browser.close();
@@ -101,6 +100,7 @@ async function playVideos(from, to) {
     peak = Math.max(peak, await memory());
   }
   console.log(`playing ${VIDEOS} videos:\n  MB of memory at most: ${peak}`);
+  await page.close();
 }
 
 /** Runs in the page: notes how long each key takes until the page is laid out again, and each frame. */
