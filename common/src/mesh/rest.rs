@@ -34,7 +34,9 @@ impl Peer {
         if let Some(at) = self.flood.at().filter(|_| self.takes_links()) {
             return at.min(again);
         }
-        if asked_since.is_some() || self.has_news() || self.link.is_slow() || again < testing_until {
+        // An unconfirmed round trip may stem from a pause, and would stretch the timers until the next keepalive.
+        let is_unsure = self.link.is_slow() || !self.is_measured && self.timing.is_stretched();
+        if asked_since.is_some() || self.has_news() || is_unsure || again < testing_until {
             return again;
         }
         awaited_since.map_or(keepalive_at, |since| again.max(since + pace))

@@ -86,6 +86,41 @@ fn a_pause_does_not_delay_the_detection_of_a_crash() {
     }
 }
 
+/// Returns how long a crash holds up a resting group, one of whose members has paused so soon after they began to meet.
+fn wait_after_early_pause(start: Duration, length: Duration, paused: usize, victim: usize) -> Duration {
+    let mut stage = GroupStage::of_habits(&[Habits { rests: true, ..Habits::default() }; 3], Order::Total);
+    delay(&mut stage, Hosts::ALL, Hosts::ALL, millis(10));
+    for &host in &N[..3] {
+        stage.join(host);
+    }
+    stage.pass(start);
+    stage.world.pause(N[paused], length);
+    stage.pass(length + millis(500));
+    stage.until_view(&N[..3]);
+    stage.kill(N[victim]);
+    let killed_at = stage.world.now();
+    stage.says(N[0]);
+    stage.until("the others go on", |stage| !stage.members(N[0]).contains(&N[victim]));
+    stage.world.now().since(killed_at)
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_pause_during_the_first_meeting_does_not_delay_the_detection_of_a_crash() {
+    let mut late = Vec::new();
+    for start in [0, 30, 60, 90, 125, 160, 200, 400] {
+        for length in [300, 700, 1_500] {
+            for (paused, victim) in [(0, 2), (1, 1), (1, 2), (2, 1)] {
+                let wait = wait_after_early_pause(millis(start), millis(length), paused, victim);
+                if wait > millis(2_300) {
+                    late.push((start, length, paused, victim, wait));
+                }
+            }
+        }
+    }
+    assert_eq!(late, []);
+}
+
 fn delay(stage: &mut GroupStage, from: impl Into<Hosts>, to: impl Into<Hosts>, time: Duration) {
     let effect = Fault::Delay(time, time).into();
     stage.world.add_rule(NetworkRule { from: from.into(), to: to.into(), effect });
