@@ -52,7 +52,7 @@ pub(super) struct StatusLines {
     pub(super) settings: LineSettings,
     files: FileLines,
     nearby: NearbyLines,
-    /// The members that have not followed a group to its new key yet.
+    /// The members that are missing since this node has entered a group anew, with its new key or to avoid a retired one.
     following: BTreeMap<GroupName, Vec<UserName>>,
     /// The members that have said that they leave for good, and are still in the view.
     leaving: BTreeSet<(GroupName, UserName)>,
@@ -286,7 +286,7 @@ impl StatusLines {
         let went = if cause <= Cause::Suspected { "disconnected from" } else { "went away from" };
         let mut parts = Vec::new();
         for (names, what) in
-            [(&followed[..], "got the new key of"), (&back, "rejoined"), (&new, "joined"), (&away, went)]
+            [(&followed[..], "met you again in"), (&back, "rejoined"), (&new, "joined"), (&away, went)]
         {
             if !names.is_empty() {
                 let names = Sentence::list(names.iter().copied().map(Sentence::in_full), ", ");

@@ -215,7 +215,7 @@ fn both_sides_of_a_removal_are_told_the_truth() {
     stage.joins("camp", &["ann"]);
     let (view, joined) = (view(&["ann", "bob"]), vec![user("bob")]);
     stage.hears(SessionEvent::View { group: camp, view, joined, left: vec![], cause: Cause::Join });
-    stage.shows("bob got the new key of #camp");
+    stage.shows("bob met you again in #camp");
 
     stage.camp().membership = Membership::Removed;
     stage.hears(SessionEvent::Left { re: None, group: camp });
