@@ -62,6 +62,15 @@ pub enum KeyNotice {
     AdminAwaited(GroupName, Vec<UserName>),
     /// The retired key of this user still has a group's key.
     RekeyAwaited(GroupName, UserName),
+    /// The user could remove a retired key from a group, but it may be another person's.
+    OldKeyStays {
+        /// The group.
+        group: GroupName,
+        /// The person for whom the user has accepted a new key.
+        user: UserName,
+        /// The handle of the retired key.
+        old: UserName,
+    },
     /// A group has a new key, which the retired key of this user does not get.
     Rekeyed(GroupName, UserName),
     /// The messages that waited for a user are deleted, except for copies that are out of reach.
@@ -90,7 +99,9 @@ impl KeyNotice {
             | Self::Recalled { user, .. } => (None, Some(user)),
             Self::TakenForFounder { group, founder, .. } => (Some(group), Some(founder)),
             Self::AdminAwaited(group, _) => (Some(group), None),
-            Self::RekeyAwaited(group, user) | Self::Rekeyed(group, user) => (Some(group), Some(user)),
+            Self::RekeyAwaited(group, user)
+            | Self::OldKeyStays { group, user, .. }
+            | Self::Rekeyed(group, user) => (Some(group), Some(user)),
         }
     }
 
@@ -179,6 +190,12 @@ impl KeyNotice {
                  too. Tell an admin"
             ))
             .typing("If none comes, !secret continues the group")
+            .lasts(Standing),
+            Self::OldKeyStays { group, user, old } => warning(sentence!(
+                "{old} can still read {group}. That key was in use at the same time as the new one, so these \
+                 may be two people. Remove it only if {user} has lost that computer"
+            ))
+            .typing(sentence!("To do so, type !remove {old:#} #{group:#}"))
             .lasts(Standing),
             Self::Rekeyed(group, user) => plain(sentence!(
                 "{group} has a new key, because {user} has replaced theirs; earlier invitations no longer \

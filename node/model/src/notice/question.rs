@@ -83,6 +83,9 @@ impl Notice {
                 let yes = choice("The codes match", confirmation(*user, code, *replaces));
                 [yes].into_iter().chain(replaces.and(Some(someone_else(*user)))).collect()
             }
+            Notice::Key(KeyNotice::OldKeyStays { group, old, .. }) => {
+                vec![choice("Remove the old key", format!("!remove {old} #{group}"))]
+            }
             Notice::Key(KeyNotice::TrustNeeded(user)) => {
                 vec![choice("Compare codes", format!("!verify {user}"))]
             }
@@ -109,7 +112,7 @@ mod tests {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
         let claim = Claim { user: marked, code: "123".to_owned() };
-        let questions: [Notice; 12] = [
+        let questions: [Notice; 13] = [
             PeopleNotice::Knock(group, bob, name.clone()).into(),
             PeopleNotice::KnockAgain(group, bob, name, cid).into(),
             PeopleNotice::LeftOut(group, bob).into(),
@@ -118,6 +121,7 @@ mod tests {
             Notice::KeyChanged { user: marked, candidates: vec![bob, cid] },
             KeyNotice::TakenForFounder { group, by: cid, founder: marked, me: bob }.into(),
             KeyNotice::TrustNeeded(bob).into(),
+            KeyNotice::OldKeyStays { group, user: bob, old: marked }.into(),
             KeyNotice::KeyRetired(bob, claim.clone()).into(),
             Notice::VerifyCode {
                 user: marked,

@@ -201,12 +201,19 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
                 | MembershipNotice::FollowWaits(..)
                 | MembershipNotice::LeftBehind(..),
             )
-            | Notice::Key(KeyNotice::AdminAwaited(..) | KeyNotice::RekeyAwaited(..)),
+            | Notice::Key(
+                KeyNotice::AdminAwaited(..) | KeyNotice::RekeyAwaited(..) | KeyNotice::OldKeyStays { .. },
+            ),
             Notice::Membership(MembershipNotice::Followed(..)) | Notice::People(PeopleNotice::Secured(..)),
         )
         | (Notice::Key(KeyNotice::RekeyAwaited(..)), Notice::Key(KeyNotice::Rekeyed(..))) => {
             standing.group() == news.group()
         }
+        // Another admin has removed it.
+        (
+            Notice::Key(KeyNotice::OldKeyStays { group, old, .. }),
+            Notice::People(PeopleNotice::Removed(..)),
+        ) => (news.group(), news.user()) == (Some(*group), Some(*old)),
         (Notice::MergeRefused { group }, Notice::Device(DeviceNotice::Following(followed, users))) => {
             group == followed && !users.is_empty()
         }
@@ -227,6 +234,7 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::People(PeopleNotice::LeftOut(..)),
             Notice::People(PeopleNotice::LetIn(..) | PeopleNotice::Removed(..)),
         )
+        | (Notice::Key(KeyNotice::OldKeyStays { .. }), Notice::Key(KeyNotice::Rekeyed(..)))
         | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {
             (standing.group(), standing.user()) == (news.group(), news.user())
         }

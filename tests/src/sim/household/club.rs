@@ -14,7 +14,6 @@ use crate::sim::HostId;
 
 struct Club {
     founder: HostId,
-    admin: HostId,
     /// Those who answer questions.
     people: Vec<HostId>,
     /// The Pi and the visitor.
@@ -43,7 +42,8 @@ impl HouseholdRun<'_> {
             self.change_a_key(&mut club)?;
         }
         if self.rng.chance(1, 2) {
-            self.answer_wrongly(&club, friend)?;
+            let mistaken = self.pick(&[friend, FOUNDER]);
+            self.answer_wrongly(&club, mistaken)?;
         }
         require(asked.is_none(), "questions", || {
             format!("{asked:?} is asked about namesakes who share a group")
@@ -61,7 +61,7 @@ impl HouseholdRun<'_> {
         let people = [&toms[..], &[FOUNDER, friend]].concat();
         let founder = self.pick(&[toms[0], toms[0], FOUNDER]);
         let admin = self.pick(&[toms[1], friend]);
-        let mut club = Club { founder, admin, people, others: vec![self.setup.club_pi()] };
+        let mut club = Club { founder, people, others: vec![self.setup.club_pi()] };
         self.morning(&club.members());
         for tom in toms {
             self.introduce(tom);
@@ -152,13 +152,10 @@ impl HouseholdRun<'_> {
         self.invite_to_club(inviter, &[tom]);
     }
 
-    /// A member takes one Tom for another, whom he has no right to remove. All others keep their places and their messages.
+    /// A member, an admin or the founder takes one Tom for another. All others keep their places and their messages.
     fn answer_wrongly(&mut self, club: &Club, mistaken: HostId) -> Verdict {
         const PROMISE: &str = "a wrong answer";
         let [victim, _, other] = self.setup.toms();
-        if club.admin == mistaken && club.founder != victim {
-            return Ok(());
-        }
         self.diary.borrow_mut().users[mistaken.0].is_misled = true;
         let [stranger, person] = [other, victim].map(|tom| self.handle(mistaken, tom));
         self.run_line(mistaken, format!("!trust {stranger} --as {person}"));

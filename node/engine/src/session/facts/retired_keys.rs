@@ -68,7 +68,10 @@ impl Facts {
             return self.secure(core, request, &[]);
         }
         let inside = known.retired_inside(core);
-        if let Some(&(key, name)) = inside.iter().find(|(key, _)| may_expel(core, &charter, *key)) {
+        // A wrong answer must not cost a member the place, so a contested key takes a removal of its own.
+        let certain =
+            Vec::from_iter(inside.iter().copied().filter(|(key, _)| !core.people.is_contested(*key)));
+        if let Some(&(key, name)) = certain.iter().find(|(key, _)| may_expel(core, &charter, *key)) {
             return self.remove_key(core, outbox, request, charter, (name, key));
         }
         for &(key, name) in &inside {
@@ -78,11 +81,14 @@ impl Facts {
             if core.people.successors(key).contains(&core.me) {
                 let admins = known.other_admins(core, group, &charter);
                 core.notice(None, KeyNotice::AdminAwaited(group, admins));
+            } else if may_expel(core, &charter, key) {
+                let (user, old) = (core.people.person_of(name, key), core.people.name_of(name, key));
+                core.notice(None, KeyNotice::OldKeyStays { group, user, old });
             } else if key != charter.founder() {
                 core.notice(None, KeyNotice::RekeyAwaited(group, core.people.person_of(name, key)));
             }
         }
-        if inside.is_empty() && charter.may_remove(core.me) {
+        if certain.is_empty() && charter.may_remove(core.me) {
             self.let_successors_in(core, outbox, group, charter);
         }
     }

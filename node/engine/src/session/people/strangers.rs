@@ -130,6 +130,20 @@ impl People {
         }
     }
 
+    /// Notes if a person's former key is in reach at the moment at which the user accepts a new one.
+    pub(crate) fn note_overlap(&mut self, person: UserName, in_reach: &BTreeSet<UserKey>) {
+        let Some(key) = self.key(person) else { return };
+        if self.keys.iter().any(|it| it.new == key && in_reach.contains(&it.old)) {
+            self.learn(PersonFact::Namesake(key));
+        }
+    }
+
+    /// Whether only the user's answer has retired a key that was in use beside its successor. They may be two people.
+    pub(crate) fn is_contested(&self, key: UserKey) -> bool {
+        !self.has_statement(key)
+            && self.keys.iter().any(|it| it.old == key && self.namesakes.contains(&it.new))
+    }
+
     /// Notes that an admin has shut out a key, because its user has a new one.
     pub(crate) fn note_replacement(&mut self, name: Login, old: UserKey, new: Option<UserKey>) {
         if !self.is_known(name, old) || self.is_retired(old) || self.replaced.contains_key(&old) {

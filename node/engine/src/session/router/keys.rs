@@ -76,7 +76,12 @@ impl Session {
                 replaced.is_online =
                     old.is_some_and(|key| core.is_in_reach(key) && !core.people.is_retired(key));
             }
-            Notice::Verified { user, former: Some(_) } => self.recall_letters(user),
+            Notice::Verified { user, former: Some(_) } => {
+                let mut in_reach = core.people.retired().clone();
+                in_reach.retain(|&key| core.is_in_reach(key) && !core.people.has_statement(key));
+                core.update_people(|people| people.note_overlap(user, &in_reach));
+                self.recall_letters(user);
+            }
             _ => self.private.look_again(core, |other, _| Login::from(user).is_of(other)),
         }
         self.core.report_change(re, notice);

@@ -175,6 +175,44 @@ fn an_admin_who_takes_a_second_ann_for_the_founder_moves_neither_the_pi_nor_her(
 }
 
 #[test]
+fn an_admins_wrong_yes_removes_no_member_who_was_there_beside_the_other() {
+    for is_away in [false, true] {
+        let (mut world, schmidt, handle) = two_bobs();
+        if is_away {
+            stop(&mut world, BOB);
+        }
+        run(&mut world, ANN, &format!("!trust {handle} --as bob"));
+        if !is_away {
+            stop(&mut world, BOB);
+        }
+        // Nor does another removal take him along.
+        run(&mut world, ANN, "!remove cid");
+        assert_eq!(standing(&mut world, ANN), ["old_key_stays"]);
+        run(&mut world, schmidt, "for all");
+        let miller = come_back(&mut world, BOB, None);
+        world.pass(10 * SECOND);
+        assert_eq!(typed(&mut world, miller, "#camp"), ["for all"], "away: {is_away}");
+    }
+}
+
+#[test]
+fn an_admin_removes_a_lost_laptop_that_is_online_with_one_more_answer() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    let fresh = enter(&mut world, "bob", ANN, None);
+    let laptop = come_back(&mut world, BOB, None);
+    accept_key(&mut world, ANN, "bob");
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    assert!(key(&world, laptop) == key(&world, ann));
+    assert!(last_words(&world, ann, "old_key_stays").ends_with(" #camp"));
+    press(&mut world, ann, "Remove the old key");
+    run(&mut world, CID, "after");
+    assert_eq!([fresh, laptop].map(|node| typed(&mut world, node, "#camp").len()), [1, 0]);
+    assert_eq!(standing(&mut world, ann), [""; 0]);
+}
+
+#[test]
 fn a_new_key_ends_the_marks_that_another_computer_has_given() {
     let mut world = camp();
     let stolen = second(&mut world, ANN);
