@@ -199,8 +199,8 @@ pub(super) fn people(bytes: &[u8]) {
     }
     if let Some(host) = HostTag::from_card(bytes) {
         assert_eq!(HostTag::from_card(&host.add_to_card(&[0; 8])), Some(host));
-        if let Some(since) = visit::away_since(bytes) {
-            assert_eq!(visit::away_since(&visit::mark_away(&host.add_to_card(&[0; 8]), since)), Some(since));
+        if let Some(page) = visit::Page::from_card(bytes) {
+            assert_eq!(visit::Page::from_card(&page.add_to_card(&host.add_to_card(&[0; 8]))), Some(page));
         }
     }
     if let Ok(facts) = StoredFacts::decode(bytes) {

@@ -92,7 +92,7 @@ pub struct Person {
     pub is_blocked: bool,
     /// About when this node's own user has last typed a message, or 0.
     pub typed_at: u64,
-    /// Since when a visitor's page is known to be closed, or 0. In the visitor's own profile: when it was last open.
+    /// When a visitor's page was last known to be there, or 0.
     ///
     /// Each computer notes that for itself.
     #[serde(skip)]

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 const PURPOSE: &str = "visit";
 /// Ends the display name on a card, and announces a host.
 const HOST_FIELD: [u8; 2] = [0, b'h'];
-/// Follows the host while the visitor's page is closed, and announces a time. There is room only for seconds.
-const AWAY_FIELD: u8 = b'a';
+/// Follows the host once the visitor has had a page.
+const PAGE_FIELD: u8 = b'p';
 const SECOND: u64 = 1_000_000;
 
 /// The first half of a host's key. A card has no room for all of it.
@@ -44,17 +44,34 @@ fn split_card(card: &[u8]) -> Option<(&[u8; 16], &[u8])> {
     after_time[name_len..].strip_prefix(&HOST_FIELD)?.split_first_chunk()
 }
 
-/// Returns a visitor's card that says since when the page is closed, in microseconds since 1970.
-pub fn mark_away(card: &[u8], since: u64) -> Bytes {
-    let seconds = u32::try_from(since / SECOND).unwrap_or(u32::MAX);
-    [card, &[AWAY_FIELD], &seconds.to_le_bytes()].concat().into()
+/// What a visitor's card says about the page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Page {
+    /// When it was last known to be there, in microseconds since 1970. A card has room only for the seconds.
+    pub seen_at: u64,
+    /// While it is open, a number that changes whenever it confirms new messages.
+    pub confirmation: Option<u8>,
 }
 
-/// Returns that time, if a card has it.
-pub fn away_since(card: &[u8]) -> Option<u64> {
-    let (_, rest) = split_card(card)?;
-    let seconds = rest.strip_prefix(&[AWAY_FIELD])?.first_chunk()?;
-    Some(u64::from(u32::from_le_bytes(*seconds)) * SECOND)
+impl Page {
+    /// Returns what follows the host on a card.
+    pub fn from_card(card: &[u8]) -> Option<Page> {
+        let (_, rest) = split_card(card)?;
+        let (seconds, rest) = rest.strip_prefix(&[PAGE_FIELD])?.split_first_chunk()?;
+        let seen_at = u64::from(u32::from_le_bytes(*seconds)) * SECOND;
+        Some(Page { seen_at, confirmation: rest.first().copied() })
+    }
+
+    /// Returns a card that has this after its host.
+    pub fn add_to_card(self, card: &[u8]) -> Bytes {
+        let seconds = u32::try_from(self.seen_at / SECOND).unwrap_or(u32::MAX);
+        [card, &[PAGE_FIELD], &seconds.to_le_bytes(), self.confirmation.as_slice()].concat().into()
+    }
+
+    /// Whether a page is open, and answers.
+    pub fn is_open(self) -> bool {
+        self.confirmation.is_some()
+    }
 }
 
 /// A user's statement to be a visitor.
@@ -92,12 +109,15 @@ mod tests {
             let stamp = Stamp { micros: 7, name };
             assert_eq!(HostTag::from_card(&stamp.encode()), None);
             let card = host.add_to_card(&stamp.encode());
-            assert_eq!((HostTag::from_card(&card), away_since(&card)), (Some(host), None));
+            assert_eq!((HostTag::from_card(&card), Page::from_card(&card)), (Some(host), None));
             assert_eq!(HostTag::from_card(&card[..card.len() - 1]), None);
-            let card = mark_away(&card, 9 * SECOND + 1);
-            assert!(card.len() <= LABEL_MAX);
-            assert_eq!((HostTag::from_card(&card), away_since(&card)), (Some(host), Some(9 * SECOND)));
-            assert_eq!(Stamp::decode(&card), Some(stamp));
+            for confirmation in [None, Some(0)] {
+                let page = Page { seen_at: 9 * SECOND, confirmation };
+                let card = page.add_to_card(&card);
+                assert!(card.len() <= LABEL_MAX);
+                assert_eq!((HostTag::from_card(&card), Page::from_card(&card)), (Some(host), Some(page)));
+                assert_eq!(Stamp::decode(&card).as_ref(), Some(&stamp));
+            }
         }
     }
 

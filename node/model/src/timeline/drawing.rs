@@ -320,10 +320,10 @@ impl Drawing<'_> {
             let known = message.receipts.entry(user).or_insert(live);
             *known = live.max(*known);
         }
-        let written_at = entry.text.written_at.unwrap_or(entry.at);
+        let written_at = entry.text.written_at.filter(|_| entry.from == me).unwrap_or(entry.at);
         for (user, receipt) in &mut message.receipts {
             // Only the visitor's host has it so far.
-            if self.present.closed_pages.get(user).is_some_and(|since| *since <= written_at) {
+            if self.present.pages_seen_at.get(user).is_some_and(|seen_at| *seen_at <= written_at) {
                 *receipt = Receipt::Stored.min(*receipt);
             }
         }

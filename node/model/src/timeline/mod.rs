@@ -87,6 +87,9 @@ pub struct Timeline {
     is_stale: bool,
     /// When the last refresh began that followed an event.
     active_at: Instant,
+    /// How often messages have come in: in all, and before the last refresh began.
+    arrivals: u64,
+    refreshed_arrivals: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -97,6 +100,8 @@ struct Screen {
     wants_update: bool,
     /// When its last update left, until it asks for the next.
     unconfirmed_since: Option<Instant>,
+    /// The number of arrivals that the scene covers.
+    arrivals: u64,
     is_watching: bool,
     /// The items that the user sees, while the user looks at this screen.
     visible: Option<BTreeSet<Key>>,
@@ -189,8 +194,11 @@ impl Timeline {
             self.is_stale = true;
             self.reported.forget_file(number);
         }
-        // Nor does a visitor's page open or close with one.
+        // Nor does a profile change with one.
         self.is_stale |= matches!(record, JournalRecord::Person(_));
+        if matches!(record, JournalRecord::Accepted(_)) {
+            self.arrivals += 1;
+        }
         if let JournalRecord::Erased(chat, _) = *record {
             self.is_stale = true;
             // An answer of the store only adds to the list of conversations, so all must be read again.
@@ -217,8 +225,14 @@ impl Timeline {
         latest
     }
 
-    /// Notes a command, which may change the present without an event.
-    pub fn handle_command(&mut self) {
+    /// Returns how many arrivals of messages a screen is known to have, unless all owe a confirmation.
+    pub fn confirmed_arrivals(&self) -> Option<u64> {
+        let confirmed = self.screens.values().filter(|screen| screen.unconfirmed_since.is_none());
+        confirmed.map(|screen| screen.arrivals).max()
+    }
+
+    /// Notes that the present may have changed without an event, as it does with a command.
+    pub fn note_change(&mut self) {
         self.is_stale = true;
     }
 
@@ -298,6 +312,7 @@ impl Timeline {
             self.active_at = now;
         }
         self.pending = pending;
+        self.refreshed_arrivals = self.arrivals;
         let changed = std::mem::take(&mut self.changed);
         let is_new_reader = self.reader.replace((me.clone(), hidden.clone())) != self.reader;
         if is_new_reader {
@@ -354,10 +369,12 @@ impl Timeline {
         let taken = self.asked_at.take().map_or(PAUSE, |at| now.since(at));
         self.rest = Some((now, taken.clamp(PAUSE, PAUSE_MAX)));
         self.reported.note_time(now, &present.held);
-        let Timeline { reported, stored, seen, pending, screens, updates, .. } = self;
+        let Timeline { reported, stored, seen, pending, screens, updates, refreshed_arrivals, .. } = self;
         let drawing = Drawing { now, present, reported, stored, seen, pending };
         for (&id, screen) in screens.iter_mut().filter(|(_, screen)| screen.wants_update) {
-            if let Some(scene) = screen.draw(&drawing).filter(|scene| *scene != screen.scene) {
+            let Some(scene) = screen.draw(&drawing) else { continue };
+            screen.arrivals = *refreshed_arrivals;
+            if scene != screen.scene {
                 updates.push_back((id, screen.scene.diff(&scene)));
                 screen.scene = scene;
                 screen.wants_update = false;

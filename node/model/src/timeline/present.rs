@@ -43,6 +43,8 @@ pub struct Present {
     pub hosts: BTreeMap<UserName, UserName>,
     /// The visitors whose pages are closed, and since when, in microseconds since 1970.
     pub closed_pages: BTreeMap<UserName, u64>,
+    /// The time before which each visitor's page has the messages that the visitor's node has.
+    pub pages_seen_at: BTreeMap<UserName, u64>,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
     /// Their stored titles. Events tell a title only after the group was joined.

@@ -1,14 +1,12 @@
 //! The card from which peers learn this user's name and time of day, and what their cards say.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use decury::base::id::{Incarnation, UserName};
-use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury_model::ScreenNames;
 use decury_model::payload::stamp::Stamp;
-use decury_model::people::visit::{self, HostTag};
+use decury_model::people::visit::{HostTag, Page};
 
 use super::Core;
 
@@ -20,10 +18,6 @@ const STRANGERS_MAX: usize = 16;
 pub(crate) const DAY: u64 = 24 * 3_600 * 1_000_000;
 /// How long a service counts as a person's computer after its user has typed a message on any computer.
 const ATTENDED_FOR: u64 = 30 * DAY;
-/// The time in which a visitor's page must confirm an update. A phone that loses its network closes no connection.
-const CONFIRMED_WITHIN: Duration = Duration::from_secs(10);
-/// The time between the writing of a message and the update that shows it.
-const SHOWN_WITHIN: Duration = Duration::from_secs(1);
 
 /// The cards of peers.
 #[derive(Clone, Debug, Default)]
@@ -36,8 +30,6 @@ pub(super) struct Cards {
     relayed: BTreeSet<UserKey>,
     /// Whether this node's own says that it is unattended.
     says_unattended: bool,
-    /// Whether this node is a visitor's, and has a page that answers.
-    has_page: bool,
 }
 
 impl Core {
@@ -75,56 +67,10 @@ impl Core {
             None if self.cards.says_unattended => Stamp::mark_unattended(&stamp),
             None => stamp,
         };
-        // A visitor that has never had a screen is a program, which gets its messages as events.
-        let page_seen_at = self.people.get(self.me).map_or(0, |me| me.page_seen_at);
-        if page_seen_at > 0 && !self.cards.has_page {
-            card = visit::mark_away(&card, page_seen_at);
+        if let Some(page) = self.own_page() {
+            card = page.add_to_card(&card);
         }
         self.endpoint.set_card(self.now, card);
-    }
-
-    /// Tells the members if a visitor has opened the first page or lost the last one. The node runs either way.
-    pub(crate) fn note_visitors_page(&mut self) {
-        if self.config.host.is_none() {
-            return;
-        }
-        let silence = self.timeline.unconfirmed_since().map_or(Duration::ZERO, |since| self.now.since(since));
-        let is_lost = silence >= CONFIRMED_WITHIN;
-        let has_page = self.timeline.has_screens() && !is_lost;
-        if has_page == self.cards.has_page {
-            return;
-        }
-        self.cards.has_page = has_page;
-        let missed = if is_lost { CONFIRMED_WITHIN + SHOWN_WITHIN } else { Duration::ZERO };
-        let seen_at = self.time_of_day().saturating_sub(missed.as_micros() as u64);
-        let (user, me) = (self.config.name, self.me);
-        self.update_people(|people| people.edit(user, me, |me| me.page_seen_at = seen_at));
-        self.show_card();
-    }
-
-    /// Returns when a visitor's pages count as lost, unless one answers before.
-    pub(crate) fn page_lost_at(&self) -> Option<Instant> {
-        if !self.cards.has_page {
-            return None;
-        }
-        Some(self.timeline.unconfirmed_since()? + CONFIRMED_WITHIN)
-    }
-
-    /// Returns the other visitors whose pages are closed, and since when.
-    pub(crate) fn closed_pages(&self) -> BTreeMap<UserName, u64> {
-        let mut closed = BTreeMap::new();
-        for (user, key) in self.people.iter() {
-            let since = self.people.get(key).map_or(0, |person| person.page_seen_at);
-            if since == 0 || key == self.me {
-                continue;
-            }
-            // While another computer of the user is in the group, this one gets no cards, and its note may be outdated.
-            let is_with_other = |group| self.company_elsewhere(group).any(|member| member == key);
-            if !self.rosters.groups_of(key).any(is_with_other) {
-                closed.insert(user, since);
-            }
-        }
-        closed
     }
 
     /// Returns the host that a node's card names.
@@ -232,7 +178,7 @@ impl Core {
         let Some(Stamp { name, .. }) = Stamp::decode(card) else { return };
         let (host, is_unattended, now) =
             (HostTag::from_card(card), Stamp::is_unattended(card), self.time_of_day());
-        let away_since = visit::away_since(card);
+        let page = Page::from_card(card);
         // A stranger in reach must not fill the table.
         if !self.people.is_known(its.name, its.user) {
             return;
@@ -241,8 +187,8 @@ impl Core {
             people.edit(its.name, its.user, |person| {
                 (person.display_name, person.is_unattended, person.named_at) = (name, is_unattended, now);
                 (person.has_card, person.host) = (true, person.host.or(host));
-                person.page_seen_at = away_since.unwrap_or(0);
             });
         });
+        self.read_page(its.name, its.user, page);
     }
 }

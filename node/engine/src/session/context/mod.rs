@@ -21,6 +21,7 @@ mod secret_groups;
 mod shared_errors;
 mod sort_times;
 mod subscriptions;
+mod visitors_pages;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -92,6 +93,7 @@ pub(crate) struct Core {
     /// Whether a fact about people is new since the cards were last read.
     has_people_changed: bool,
     cards: cards::Cards,
+    pages: visitors_pages::VisitorsPages,
     pub(crate) rosters: roster::Rosters,
     conversations: conversations::Conversations,
     /// The titles that the user may see, also of the groups that the user has left or is joining.
@@ -186,6 +188,7 @@ impl Core {
             people,
             has_people_changed: false,
             cards: cards::Cards::default(),
+            pages: visitors_pages::VisitorsPages::default(),
             rosters: roster::Rosters::new(restored),
             conversations: conversations::Conversations(std::mem::take(&mut restored.conversations)),
             titles: BTreeMap::new(),

@@ -288,7 +288,7 @@ impl Devices {
         if let Some(link) = self.links.get_mut(&node).filter(|_| is_first) {
             link.told = None;
         }
-        core.timeline.handle_command();
+        core.timeline.note_change();
         core.push(Effect::ShareFacts);
         core.push(Effect::ShareSubscribers);
     }

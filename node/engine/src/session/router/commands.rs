@@ -60,7 +60,7 @@ impl Session {
     }
 
     fn execute(&mut self, request: InputLine) {
-        self.core.timeline.handle_command();
+        self.core.timeline.note_change();
         if matches!(request.command, Command::Send { .. } | Command::Private { .. }) {
             self.note_typed();
         }

@@ -135,6 +135,7 @@ impl Session {
                 .filter_map(|(user, _)| Some((user, core.people.host_of(user)?)))
                 .collect(),
             closed_pages: core.closed_pages(),
+            pages_seen_at: core.pages_seen_at(),
             roles: groups.keys().filter_map(|&group| Some((group, self.facts.roles(core, group)?))).collect(),
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
@@ -144,5 +145,6 @@ impl Session {
             lacking,
         };
         self.core.timeline.draw(self.core.now, &present);
+        self.core.note_visitors_page();
     }
 }

@@ -561,6 +561,7 @@ fn a_visitor_is_away_while_her_page_is_closed_and_only_her_host_has_new_messages
     };
     world.nodes[pia].session.handle_request(world.now, 0, Request::Open(None));
     world.answer(ANN, "!p pia one");
+    follow(&mut world, pia, &mut Scene::default());
     assert_eq!(shown(&mut world, ANN), (0, vec![Delivery::Delivered]));
     world.nodes[pia].session.handle_request(world.now, 0, Request::Close);
     world.answer(ANN, "!p pia two");
@@ -579,8 +580,9 @@ fn a_visitor_is_away_while_her_page_is_closed_and_only_her_host_has_new_messages
     // Her phone loses its network, and confirms no update.
     world.answer(ann, "!p pia three");
     world.nodes[pia].session.handle_request(world.now, 0, Request::Next);
-    world.pass(10 * SECOND);
-    assert_eq!(shown(&mut world, ann), (1, vec![Delivery::Delivered, Delivery::Delivered, Delivery::Stored]));
+    let unconfirmed = vec![Delivery::Delivered, Delivery::Delivered, Delivery::Stored];
+    assert_eq!(shown(&mut world, ann), (0, unconfirmed.clone()));
+    assert_eq!(shown(&mut world, ann), (1, unconfirmed));
     world.nodes[pia].session.handle_request(world.now, 0, Request::Next);
     assert_eq!(shown(&mut world, ann), (0, vec![Delivery::Delivered; 3]));
 }
