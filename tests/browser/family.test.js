@@ -52,10 +52,13 @@ test('a visitor is away while her page is closed, and reads plainly that her hos
   await page.getByRole('img', { name: 'Kept for them on your computer' }).waitFor();
   await phone.goto(url);
   await page.getByRole('img', { name: 'Delivered' }).waitFor();
+  await write(page, 'again');
+  await page.getByRole('img', { name: 'Delivered' }).nth(1).waitFor();
   await button(phone, 'Details').click();
   assert.equal(await phone.getByRole('radio', { name: 'All' }).isChecked(), true);
   await node.kill();
   await phone.getByText('ann’s computer is off or out of reach. Your messages are sent when it is back.').waitFor();
+  await phone.getByRole('dialog').getByRole('heading', { name: 'Not connected' }).waitFor();
 });
 
 test('only a new user of decury is notified of all messages', async () => {
@@ -81,4 +84,10 @@ test('the page follows a font of twice the size', async (t) => {
     await button(screen, 'Details').click();
     await check(screen);
   }
+
+  // A member's absence stands below her name, and leaves it the whole width.
+  await phone.goto('about:blank');
+  const member = page.getByRole('dialog').locator('.entry', { hasText: 'last seen' });
+  const [name, absence] = await Promise.all(['bdi', '.reach'].map((part) => member.locator(part).boundingBox()));
+  assert.equal(absence.x, name.x);
 });

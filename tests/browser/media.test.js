@@ -72,6 +72,13 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
   await rowOf(page, 'first.mp4').locator('.meta').click();
   const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
   assert.ok(readFileSync(await download.path()).equals(large('first.mp4').buffer));
+
+  // On a phone, the list hides the conversation, and no one could stop a video there.
+  await rowOf(phone, 'wide.webm').scrollIntoViewIfNeeded();
+  const hidden = await rowOf(phone, 'wide.webm').locator('video[src]').elementHandle();
+  await hidden.evaluate((element) => Object.assign(element, { loop: true }).play());
+  await phone.locator('#back').click();
+  await phone.waitForFunction((element) => element.paused, hidden);
 });
 
 test('a damaged file, an ending that lies and an absurd shape give a plain download', async () => {

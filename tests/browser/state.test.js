@@ -61,7 +61,11 @@ test('a wrong “Someone else” is corrected by mouse, and the conversation goe
   lost.types('!p ann old times\n!q');
   await sees(page, 'ann');
   await startBob();
-  await button(page.getByRole('status'), 'Someone else').click();
+  await button(page.getByRole('status'), 'Someone else').waitFor();
+  await button(page, 'Details').press('Enter');
+  assert.equal(await page.getByRole('button', { name: 'Someone else' }).count(), 1);
+  await button(page.getByRole('dialog'), 'Someone else').click();
+  await page.keyboard.press('Escape');
   await button(page.getByRole('navigation'), 'bob (2)').click();
   await button(page, 'Details').click();
   for (const words of ['This is someone I know', 'It is bob', 'The codes match']) await button(page.getByRole('dialog'), words).click();

@@ -37,5 +37,5 @@ export function openQuestions(chat) {
   const group = groupOf(chat);
   const people = group ? [...group.members, ...awayFrom(group)] : [chat.slice(1)];
   const concerning = scene.notices.filter((notice) => !notice.knock && (notice.chat ? notice.chat === chat : people.includes(notice.user ?? '')));
-  return concerning.map(advise).filter(({ choices }) => choices);
+  return concerning.filter(({ choices }) => choices.length > 0);
 }

@@ -5,7 +5,7 @@ import { showRestart } from './door.js';
 import { copyable } from './invite.js';
 import { ask } from './link.js';
 import { named } from './names.js';
-import { close } from './notices.js';
+import { close, takeOver } from './notices.js';
 import { questionsAbout, scene } from './scene.js';
 import { action, afterClosing, closeSheet, command, confirmFirst, form, labelled, paragraph, report, run, showSheet } from './sheet.js';
 import { open, view } from './view.js';
@@ -94,6 +94,7 @@ export function showComparison(answer) {
 
 /** @type {(user: string, choices: NoticeChoice[]) => void} */
 export function askWhoIs(user, choices) {
+  takeOver(questionsAbout(user));
   showSheet(`Who is ${named(user)}?`, () => [
     paragraph('Someone who has lost a computer comes back with a new key. You compare a code before anything changes.'),
     ...choices.map(({ label, command: line }) => action(label, afterClosing(() => run(line).then(showComparison)))),
@@ -111,9 +112,7 @@ export function showVerifyCode({ user, code, page_text: text, choices: [yes, oth
   const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line).then(follow)) }, label);
   const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, 'Cancel'));
   showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => {
-    // The question that has led here would stand above the dialog, also when it comes again in other words. It stays in the
-    // conversation's details.
-    close((notice) => questionsAbout(user).some((it) => it.kind === notice.kind && it.user === notice.user));
+    takeOver(questionsAbout(user));
     return [paragraph(text), paragraph(code, 'digits'), ['buttons', () => make('footer', {}, no(), button(yes, 'main'))]];
   });
 }

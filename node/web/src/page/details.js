@@ -1,6 +1,6 @@
 // The details of a conversation: its title and members, and what can be done about them.
 
-import { openQuestions } from './advice.js';
+import { advise, openQuestions } from './advice.js';
 import { askWhoIs, compareCodes } from './computers.js';
 import { $, make } from './dom.js';
 import { exportChat } from './download.js';
@@ -8,6 +8,7 @@ import { askToErase, isErasable } from './erasing.js';
 import { canInvite, invite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
+import { takeOver } from './notices.js';
 import { toggleOrder } from './order.js';
 import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
 import { awayFrom, earlierParts, groupOf, isFormer, isGroup, me, personOf, scene } from './scene.js';
@@ -28,7 +29,7 @@ const isOwnVisitor = (user) => personOf(user)?.host === me.user;
 export function showDetails(chat) {
   const isMember = () => Boolean(groupOf(chat)?.members.length);
   showSheet(titleOf(chat), () => [
-    ...openQuestions(chat).flatMap(question),
+    ...questions(chat),
     ...(isGroup(chat) ? aboutGroup(chat) : aboutPrivate(chat)),
     !isFormer(chat) && notifications(chat),
     actions(['Search', afterClosing(() => beginSearch(chat))], ['Export as text', () => exportChat(chat, 'text')], ['Advanced', () => showAdvanced(chat)]),
@@ -38,6 +39,13 @@ export function showDetails(chat) {
     isErasable(chat) && action('Delete conversation', () => askToErase(chat), 'danger'),
     Boolean(me.host) && readersOfVisitor(named(me.host)),
   ]);
+}
+
+/** @type {(chat: string) => Item[]} */
+function questions(chat) {
+  const waiting = openQuestions(chat);
+  takeOver(waiting);
+  return waiting.map(advise).flatMap(question);
 }
 
 /** @type {(question: Pick<Notice, 'text' | 'choices'>) => Item[]} */

@@ -52,7 +52,7 @@ export function showStanding() {
 function standingNotice(standing) {
   const { number, kind, severity, text, user } = standing;
   // The numbers begin anew when the node starts.
-  return { state: `${number} ${text}`, standing: true, kind, severity, user: user ?? undefined, ...advise(standing) };
+  return { number, state: `${number} ${text}`, standing: true, kind, severity, user: user ?? undefined, ...advise(standing) };
 }
 
 /**

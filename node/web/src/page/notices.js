@@ -4,8 +4,8 @@ import { isAttended } from './attention.js';
 import { $, make } from './dom.js';
 import { icon } from './icons.js';
 
-/** @import { Severity } from 'timeline' */
-/** @typedef {{ event?: string, kind?: string, user?: string, state?: string, standing?: boolean, stays?: boolean, severity?: Severity, title?: string, text: string, choices?: any[] }} Notice */
+/** @import { Severity, Standing } from 'timeline' */
+/** @typedef {{ event?: string, kind?: string, user?: string, number?: number, state?: string, standing?: boolean, stays?: boolean, severity?: Severity, title?: string, text: string, choices?: any[] }} Notice */
 
 const SHOWN_S = 12;
 
@@ -14,7 +14,7 @@ const SHOWN_S = 12;
  * is over, and one that `stays` until the user closes it. `choices` are pairs of a button's text and its action.
  * @param {Notice} notice
  */
-export function notice({ event = 'error', kind = event, user, state, standing, stays, severity, title, text, choices = [] }) {
+export function notice({ event = 'error', kind = event, user, number, state, standing, stays, severity, title, text, choices = [] }) {
   close((other) => other.state === state && other.user === user && other.kind === kind);
   if (severity === 'quiet') return;
   const end = () => element.remove();
@@ -26,7 +26,7 @@ export function notice({ event = 'error', kind = event, user, state, standing, s
     make('p', {}, title && make('b', {}, `${title} `), text, buttons.length > 0 && make('span', { class: 'choices' }, ...buttons)),
     kind !== 'knock' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
   );
-  $('#notices').append(Object.assign(element, { kind, user, state }));
+  $('#notices').append(Object.assign(element, { kind, user, number, state }));
   if (!standing && !stays) element.secondsLeft = SHOWN_S;
 }
 
@@ -45,6 +45,14 @@ setInterval(() => { if (isAttended()) close((element) => --element.secondsLeft <
  * @param {(notice: Notice) => boolean} isOver
  */
 export const close = (isOver) => [...$('#notices')?.children ?? []].filter(isOver).forEach((element) => element.remove());
+
+/**
+ * Removes the notices of questions that a dialog asks itself, and above which they would stand. Their conversations keep them.
+ * @param {Standing[]} questions
+ */
+export function takeOver(questions) {
+  close(({ number }) => questions.some((question) => question.number === number));
+}
 
 /**
  * Hides some notices for the time being, and shows the others.
