@@ -56,7 +56,7 @@ async function inNamespace() {
   test('a host without a network is told so', async () => {
     const node = await start();
     node.types('!visitors on');
-    await node.says(/no phone can reach it/);
+    await node.says(/no network address for phones/);
   });
 
   test('a visitor who is admitted just as the address of --bind goes joins', async () => {
@@ -79,7 +79,7 @@ async function inNamespace() {
       await node.says(/phones now reach this computer at 192.168.2.30/);
       const url = await codeAt(node, '192.168.2.30');
       const tom = await admit(node, url, 'Tom', 'tom');
-      await steps.sees(tom, 'ann', 'Pia', 'Tom');
+      await tom.locator('header').getByText('ann, Tom · Pia is away').waitFor();
       const pia = await admit(node, url, 'Pia', 'pia2');
       await steps.sees(pia, 'ann', 'Pia', 'Tom');
       await steps.write(pia, 'back again');
