@@ -182,7 +182,7 @@ impl Endpoint {
             me: node,
             gossip: Watched::new(gossip),
             announced_views: Vec::new(),
-            conversations: Watched::new(Conversations::new(me, config.suspect_after)),
+            conversations: Watched::new(Conversations::new(me)),
             datagrams: Watched::new(AppDatagrams::default()),
             cards: Watched::new(cards::Cards::default()),
             names: Watched::new(UserNames::default()),
@@ -452,7 +452,8 @@ impl Endpoint {
 
     /// Returns the next deadline outside of the groups.
     fn outside_timeout(&self) -> Option<Wakeup> {
-        let others = Wakeup::earliest(self.conversations.poll_timeout(), self.gossip.poll_timeout());
+        let others =
+            Wakeup::earliest(self.conversations.poll_timeout(&self.mesh), self.gossip.poll_timeout());
         Wakeup::earliest(self.mesh.poll_timeout(), others)
     }
 

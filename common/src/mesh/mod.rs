@@ -12,7 +12,7 @@
 //! Heartbeats travel with everything else that leaves for the peer in the same turn, along the peer's *route*. It is
 //! direct if the peer is known to receive from this node; otherwise it leads over other peers, which pass the datagrams
 //! on. So if two nodes reach each other, both are in one strongly connected part of the graph of links. The graph is
-//! known from sets of [`Links`], which all nodes pass on. These sets, and the pings that test whether a link works
+//! known from sets of `Links`, which all nodes pass on. These sets, and the pings that test whether a link works
 //! again, only travel directly.
 //!
 //! Each direction of a link is good, poor or dead, as its receiver judges (`link`, `record`, `judgement`). Routes avoid poor

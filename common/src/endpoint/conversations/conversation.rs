@@ -190,11 +190,11 @@ impl Conversation {
     }
 
     /// Handles the passing of time.
-    pub(super) fn advance(&mut self, now: Instant, suspect_after: Duration) {
+    pub(super) fn advance(&mut self, now: Instant, mesh: &Mesh) {
         self.live.multicast.handle_timeout(now);
         let progress = self.live.progress().filter(|_| self.suspected_since.is_none());
-        let is_stuck = self.watchdog.is_stuck(now, progress, suspect_after);
-        if is_stuck || self.end_at(suspect_after).is_some_and(|wakeup| wakeup.at <= now) {
+        let is_stuck = self.watchdog.is_stuck(now, progress, mesh.suspect_after());
+        if is_stuck || self.end_at(mesh).is_some_and(|wakeup| wakeup.at <= now) {
             self.close();
         }
         self.pump(now);
@@ -329,13 +329,15 @@ impl Conversation {
     }
 
     /// Returns when the conversation ends if nothing happens until then.
-    fn end_at(&self, suspect_after: Duration) -> Option<Wakeup> {
+    fn end_at(&self, mesh: &Mesh) -> Option<Wakeup> {
         if self.over {
             return None;
         }
         let idle = if self.is_speaker() { SPEAKER_IDLE } else { LISTENER_IDLE };
         match self.suspected_since {
             Some(since) if self.has_unconfirmed() => {
+                // Another peer's slow link is no reason to wait longer for this one.
+                let suspect_after = mesh.suspect_after_of(self.peer().id.incarnation);
                 Some(Wakeup { at: since + suspect_after * PATIENCE, reason: "conversation: no answer" })
             }
             _ if self.has_unconfirmed() => None,
@@ -344,7 +346,7 @@ impl Conversation {
     }
 
     /// Returns the next deadline.
-    pub(super) fn poll_timeout(&self, suspect_after: Duration) -> Option<Wakeup> {
+    pub(super) fn poll_timeout(&self, mesh: &Mesh) -> Option<Wakeup> {
         if self.over {
             return None;
         }
@@ -353,7 +355,7 @@ impl Conversation {
             .then_some(Wakeup { at: self.open_at, reason: "conversation: repeat the opening" });
         let resume = (self.paused && self.events.len() < DELIVERIES_MAX / 2)
             .then_some(Wakeup { at: self.used_at, reason: "conversation: continue deliveries" });
-        let own = [open, resume, self.end_at(suspect_after)].into_iter().fold(None, Wakeup::earliest);
+        let own = [open, resume, self.end_at(mesh)].into_iter().fold(None, Wakeup::earliest);
         Wakeup::earliest(own, self.live.poll_timeout())
     }
 

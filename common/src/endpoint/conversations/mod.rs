@@ -62,7 +62,6 @@ impl FormerSpeaker {
 #[derive(Clone, Debug)]
 pub(super) struct Conversations {
     me: Member,
-    suspect_after: Duration,
     /// The conversations by view id, which the speaker's member id makes unique.
     of: BTreeMap<ViewId, Conversation>,
     /// Speakers whose conversations are over. The one that ended first comes first.
@@ -82,10 +81,9 @@ pub(super) struct Conversations {
 }
 
 impl Conversations {
-    pub(super) fn new(me: Member, suspect_after: Duration) -> Conversations {
+    pub(super) fn new(me: Member) -> Conversations {
         Conversations {
             me,
-            suspect_after,
             of: BTreeMap::new(),
             speakers: VecDeque::new(),
             served: None,
@@ -279,7 +277,6 @@ impl Conversations {
 
     /// Handles the passing of time.
     pub(super) fn advance(&mut self, now: Instant, mesh: &mut Mesh) {
-        self.suspect_after = mesh.suspect_after();
         for conversation in self.of.values_mut() {
             let peer = conversation.peer();
             if !mesh.knows(peer.id.incarnation) {
@@ -288,7 +285,7 @@ impl Conversations {
             if !mesh.knows(peer.id.incarnation) {
                 conversation.close();
             }
-            conversation.advance(now, self.suspect_after);
+            conversation.advance(now, mesh);
         }
         self.drop_over();
         self.report_room(now, mesh);
@@ -401,8 +398,8 @@ impl Conversations {
     }
 
     /// Returns the next deadline.
-    pub(super) fn poll_timeout(&self) -> Option<Wakeup> {
-        let deadlines = self.of.values().map(|c| c.poll_timeout(self.suspect_after));
+    pub(super) fn poll_timeout(&self, mesh: &Mesh) -> Option<Wakeup> {
+        let deadlines = self.of.values().map(|c| c.poll_timeout(mesh));
         deadlines.fold(None, Wakeup::earliest)
     }
 
