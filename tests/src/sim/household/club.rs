@@ -157,6 +157,12 @@ impl HouseholdRun<'_> {
         const PROMISE: &str = "a wrong answer";
         let [victim, _, other] = self.setup.toms();
         self.diary.borrow_mut().users[mistaken.0].is_misled = true;
+        // Promised: "unless you have confirmed a wrong code". Only the letters between these two go to the other Tom.
+        for audience in self.diary.borrow_mut().audiences.values_mut() {
+            if *audience == [mistaken, victim].into() {
+                audience.insert(other);
+            }
+        }
         let [stranger, person] = [other, victim].map(|tom| self.handle(mistaken, tom));
         self.run_line(mistaken, format!("!trust {stranger} --as {person}"));
         self.await_notice(mistaken, "verified", PROMISE)?;

@@ -109,6 +109,8 @@ impl Screens {
     /// Makes the next turn compare the screens, and read all marks.
     pub(super) fn compare_soon(&mut self) {
         self.must_compare = true;
+        // Promised: "For a visitor, her page must have been connected since."
+        self.are_open |= self.config.host.is_some();
     }
 
     /// Takes a turn.
