@@ -1,6 +1,6 @@
 //! The tracker's TCP server: it answers the nodes' requests to join, leave and list groups, and expects their heartbeats.
 //!
-//! Bytes and the time go in, and answers, notices and deadlines come out. `tcp` has the sockets. [`Server::carry_out`] has a
+//! Bytes and the time go in, and answers, notices and deadlines come out. `tcp` has the sockets. `Server::carry_out` has a
 //! line for each request, the `directory` knows who is in which group, and `heartbeats` finds the nodes that are gone.
 //! The tracker never sees a group's messages, unless it relays them, sealed, for nodes without a direct path.
 //!
