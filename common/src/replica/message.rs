@@ -13,6 +13,7 @@ use super::history::Probe;
 use super::limits::{NUMBER_MAX, PART_BYTES};
 use super::requests::Proposed;
 use super::snapshot::Head;
+use super::voters::Voters;
 use crate::base::id::ViewId;
 use crate::base::time::Instant;
 
@@ -45,6 +46,9 @@ pub(super) enum Message {
     Hash(u64, Option<StateHash>),
     /// A report whose sender needs no further statuses. It needs the capability `REPLICA_REST`.
     RestingReport(Box<(Status, Checks)>, Ping),
+    /// The voters that are not committed yet in a log with this end. A member without a leader sends them after its status.
+    /// They only explain a standstill, so older releases lose nothing when they drop this.
+    NextVoters(LogEnd, Voters),
 }
 
 /// What a member tells one other member with its status.
@@ -210,7 +214,11 @@ impl Message {
             Message::Part(Part { bytes, head, .. }) | Message::Appendix(Part { bytes, head, .. }) => {
                 bytes.len() <= PART_BYTES && head.as_ref().is_none_or(|it| it.index.max(it.term) < NUMBER_MAX)
             }
-            Message::Propose(_) | Message::Fetch(_) | Message::CannotSave(_) | Message::Hash(..) => true,
+            Message::Propose(_)
+            | Message::Fetch(_)
+            | Message::CannotSave(_)
+            | Message::Hash(..)
+            | Message::NextVoters(..) => true,
         }
     }
 }
@@ -224,10 +232,9 @@ mod tests {
     use crate::replica::history::Leadership;
     use crate::replica::limits::COMMAND_MAX;
     use crate::replica::packed::{CommandId, Packed};
-    use crate::replica::voters::Voters;
 
     /// Returns messages with these numbers, and commands or parts of this size.
-    fn envelopes(n: u64, size: usize) -> [Envelope; 9] {
+    fn envelopes(n: u64, size: usize) -> [Envelope; 10] {
         let mut packed = Vec::new();
         Packed::Once(CommandId::new("ann", u64::MAX), &vec![7; size]).append_to(&mut packed);
         let batch = Batch { packed: packed.into(), version: u32::MAX, has_ids: true };
@@ -235,7 +242,8 @@ mod tests {
         let entries = vec![Entry { term: n, author, content: Content::Requests(batch.clone()) }];
         let lineage = Lineage { founders: n, origin: n, era: n };
         let voters = Voters::new((0..10).map(|it| format!("{it}").repeat(50).parse().unwrap()).collect());
-        let head = Some(Head { lineage, index: n, term: n, ledger: Ledger::new(voters, 1), version: 1 });
+        let head =
+            Some(Head { lineage, index: n, term: n, ledger: Ledger::new(voters.clone(), 1), version: 1 });
         let status = Status {
             term: n,
             stance: Stance::Leading,
@@ -267,6 +275,7 @@ mod tests {
                 bytes: vec![1; size.min(PART_BYTES)].into(),
                 head: None,
             }),
+            Message::NextVoters(LogEnd { term: n, view: None, index: n }, voters),
             Message::Hash(n, Some([7; 32])),
             Message::Propose(Propose {
                 term: n,

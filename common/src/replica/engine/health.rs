@@ -8,10 +8,12 @@ use std::time::Duration;
 use super::divergence::Continuity;
 use super::peers::Pace;
 use super::{Engine, Role};
+use crate::base::id::UserName;
 use crate::base::time::Instant;
 use crate::replica::entry::Content;
 use crate::replica::errors::NoQuorum;
 use crate::replica::limits::LATE;
+use crate::replica::message::Message;
 
 /// The time between two attempts to save a state that could not be saved.
 const SAVE_AGAIN_AFTER: Duration = Duration::from_secs(5);
@@ -84,7 +86,8 @@ impl Engine {
             Role::Seeker | Role::Candidate(_) => {
                 // Two histories can keep each other from winning the votes of those who have only their common part.
                 let waiting = if self.has_strange_voter() { NoQuorum::OtherState } else { NoQuorum::Forming };
-                return Err(self.mandate(|_, _| true).err().unwrap_or(waiting));
+                self.mandate(|_, _| true)?;
+                return Err(self.minority_ahead().unwrap_or(waiting));
             }
         };
         match (&self.local.log, continuity) {
@@ -97,6 +100,27 @@ impl Engine {
             }
             _ => Err(NoQuorum::CatchingUp),
         }
+    }
+
+    /// Returns the lack of a majority that only a newer log shows, because this member has missed a change of the voters.
+    fn minority_ahead(&self) -> Option<NoQuorum> {
+        let own_end = self.own_status().copy.map(|copy| copy.end);
+        self.fellows().find_map(|(fellow, status)| {
+            let (end, voters) = self.peers.0.get(&fellow)?.next_voters.as_ref()?;
+            let is_ahead = status.copy?.end == *end && own_end < Some(*end);
+            let present = voters.count(|name| name == self.local.me || self.peers.status(name).is_some());
+            let minority = NoQuorum::Minority { present, voters: voters.len() };
+            (is_ahead && present < voters.majority()).then_some(minority)
+        })
+    }
+
+    /// Tells a member of a change of the voters that no leader can bring it.
+    pub(super) fn poll_next_voters(&mut self, to: UserName) -> Option<Message> {
+        if self.leader().is_some() || !std::mem::take(&mut self.peers.0.get_mut(&to)?.are_next_voters_due) {
+            return None;
+        }
+        let voters = self.electorates().nth(1)?.clone();
+        Some(Message::NextVoters(self.own_status().copy?.end, voters))
     }
 
     /// Whether all in reach are empty, and `join_only` here or at a voter rules out a first start.
@@ -139,5 +163,65 @@ impl Engine {
             self.append(None, Content::Mark { is_extended: false });
         }
         self.health.sampled = (self.now, self.local.last());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::{Incarnation, MemberId, ViewId};
+    use crate::replica::engine::{Abilities, Settings};
+    use crate::replica::entry::{Entry, Ledger, Lineage};
+    use crate::replica::limits::{HEARTBEAT, LogLimits};
+    use crate::replica::log::Log;
+    use crate::replica::snapshot::Head;
+    use crate::replica::voters::Voters;
+
+    fn names(list: &str) -> Vec<UserName> {
+        list.split(' ').map(|name| name.parse().unwrap()).collect()
+    }
+
+    /// Returns a member of a replica whose voter Cid is down. Dan is no voter.
+    fn holder(me: &str, seed: u64) -> Engine {
+        let settings = Settings {
+            me: me.parse().unwrap(),
+            voters: names("ann bob cid"),
+            is_join_only: false,
+            version: 0,
+            patience: LATE,
+            limits: LogLimits::default(),
+            seed,
+        };
+        let mut engine = Engine::new(Instant::ZERO, settings, None);
+        let lineage = Lineage { founders: engine.founders.hash(), origin: 1, era: 0 };
+        let ledger = Ledger::new(engine.founders.clone(), 0);
+        engine.local.log = Some(Log::after(&Head { lineage, index: 0, term: 0, ledger, version: 0 }));
+        engine.local.is_holder = true;
+        let view = ViewId { number: 1, coordinator: MemberId { incarnation: Incarnation(1), join: 0 } };
+        engine.handle_view(Instant::ZERO, view, names("ann bob dan"));
+        for name in names("ann bob dan").into_iter().filter(|name| name.as_str() != me) {
+            engine.handle_reach(Instant::ZERO, name, true, Abilities::default());
+        }
+        engine
+    }
+
+    #[test]
+    fn a_member_that_has_missed_a_change_of_the_voters_learns_that_they_lack_a_majority() {
+        let mut engines = [holder("ann", 1), holder("bob", 2), holder("dan", 3)];
+        for voter in &mut engines[..2] {
+            let content = Content::Voters(Voters::new(names("ann cid")));
+            voter.local.log.as_mut().unwrap().append(Entry { term: 0, author: None, content });
+        }
+        for now in (0..4).map(|beats| Instant::ZERO + HEARTBEAT * beats) {
+            for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+                let [from, to] = engines.get_disjoint_mut([from, to]).unwrap();
+                from.advance(now);
+                while let Some(bytes) = from.poll_direct(now, to.local.me, &[]) {
+                    to.handle_direct(now, from.local.me, &bytes);
+                }
+            }
+        }
+        let minority = Err(NoQuorum::Minority { present: 1, voters: 2 });
+        assert_eq!(engines.map(|engine| engine.status()), [minority; 3]);
     }
 }

@@ -316,6 +316,9 @@ impl Engine {
             Message::Part(part) => self.handle_part(from, part, false),
             Message::Appendix(part) => self.handle_part(from, part, true),
             Message::Hash(number, hash) => self.handle_hash(from, number, hash),
+            Message::NextVoters(end, voters) => {
+                self.peers.0.entry(from).and_modify(|peer| peer.next_voters = Some((end, voters)));
+            }
             Message::CannotSave(reason) => self.handle_cannot_save(from, reason),
         }
     }
@@ -440,6 +443,7 @@ impl Engine {
         let run = peer.run();
         let message = if std::mem::take(&mut peer.is_status_due) {
             let (ping, asks) = (peer.ping(now), peer.is_asked());
+            peer.are_next_voters_due = true;
             self.status_for(to, ping, asks)
         } else if let Some(hash) = peer.hashes.pop_front() {
             hash
@@ -448,6 +452,7 @@ impl Engine {
                 .or_else(|| self.poll_proposal(to).map(Message::Propose))
                 .or_else(|| self.poll_append(to))
                 .or_else(|| self.poll_fetch(to))
+                .or_else(|| self.poll_next_voters(to))
                 .or_else(|| self.uploads.poll(to, self.peers.has_checks(to)))?
         };
         Some(Envelope { from: self.local.run, to: run, message }.encode(tag).into())

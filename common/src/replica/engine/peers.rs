@@ -7,7 +7,8 @@ use crate::base::id::UserName;
 use crate::base::time::Instant;
 use crate::replica::entry::Run;
 use crate::replica::limits::{HEARTBEAT, LATE};
-use crate::replica::message::{Checks, Message, Ping, Status};
+use crate::replica::message::{Checks, LogEnd, Message, Ping, Status};
+use crate::replica::voters::Voters;
 
 /// Number of round trips without a status after which a member's node is no longer taken to run a replica. A status may queue
 /// behind large entries.
@@ -70,6 +71,9 @@ pub(super) struct Peer {
     pub(super) abilities: Abilities,
     /// What has come with its last status.
     checks: Option<Checks>,
+    /// The uncommitted voters that it has last told of, and whether this member's own may be due for it.
+    pub(super) next_voters: Option<(LogEnd, Voters)>,
+    pub(super) are_next_voters_due: bool,
     /// The answers to its comparisons.
     pub(super) hashes: VecDeque<Message>,
 }
@@ -92,6 +96,8 @@ impl Peer {
             pace: Pace::default(),
             abilities: Abilities::default(),
             checks: None,
+            next_voters: None,
+            are_next_voters_due: false,
             hashes: VecDeque::new(),
         }
     }
