@@ -171,9 +171,9 @@ impl Notice {
             Notice::Verified { user, former: None } => {
                 plain(sentence!("{user} is verified")).typing("!lm shows it")
             }
-            Notice::Verified { user, former: Some(_) } => {
-                plain(sentence!("{user} now uses the new key; the old one gets nothing more"))
-            }
+            Notice::Verified { user, former: Some(_) } => plain(sentence!(
+                "{user} now uses the new key; the old one gets nothing more of your conversation"
+            )),
             Notice::LeftUnheard { group } => plain(sentence!(
                 "left {group} before the others confirmed it; if you have just written there, they may lack \
                  that"
