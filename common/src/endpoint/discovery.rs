@@ -17,7 +17,7 @@ use crate::machine::Transmit;
 use crate::mesh::{Arrival, MeshEvent};
 use crate::order::Order;
 use crate::wire::gossip::{GroupInfo, LanAnnouncement};
-use crate::wire::{Frame, Packer};
+use crate::wire::{Frame, Header, Packer};
 
 /// Shortest datagram for a former node that gets a greeting. The greeting is hardly longer.
 const CALL_BACK_BYTES: usize = 64;
@@ -359,15 +359,21 @@ impl Endpoint {
 
     /// Relays a datagram for another node, or greets its sender if that takes this node for a former one.
     pub(super) fn handle_for_other(&mut self, now: Instant, datagram: RelayedDatagram<'_>) {
+        let RelayedDatagram { from, to, hops, came_from, bytes } = datagram;
         if self.relay.handle_datagram(&self.mesh, datagram) {
             self.stats.datagrams_relayed += 1;
-            if self.mesh.needs_relay_trial(now, datagram.to, datagram.bytes.len()) {
-                self.mesh.begin_trial(now, datagram.to);
+            if self.mesh.needs_relay_trial(now, to, bytes.len()) {
+                self.mesh.begin_trial(now, to);
+            }
+            // Only the first relay copies, so that copies cannot multiply.
+            if hops == 0
+                && let Some(relay) = self.mesh.quietly().second_hop(now, to, bytes.len(), Some(came_from))
+            {
+                self.relay.add_copy(Transmit { to: relay, bytes: Header::pass_on(bytes), segment: None });
             }
             return;
         }
         self.stats.datagrams_refused += 1;
-        let RelayedDatagram { from, to, hops, came_from, bytes } = datagram;
         if hops == 0 && bytes.len() >= CALL_BACK_BYTES && !self.mesh.knows(from) && !self.mesh.knows(to) {
             self.gossip.call_back(now, came_from);
         }

@@ -1,8 +1,8 @@
 //! Passes on datagrams that are for another node, along this node's own route.
 //!
-//! Only the count of hops changes. Each datagram leads to at most one other, which never goes back to where the first
-//! came from. The receiver must be a peer that this node wants, and the datagram must come from such a peer or
-//! through one. So an unknown node cannot use this one to reach or flood others.
+//! Only the count of hops changes. Each datagram leads to one other, or to two if the next link is lossy. None goes back
+//! to where the first came from. The receiver must be a peer that this node wants, and the datagram must come from such a peer
+//! or through one. So an unknown node cannot use this one to reach or flood others.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -43,6 +43,13 @@ impl Relay {
         let Some(next) = mesh.next_hop(to).filter(|&next| next != came_from) else { return false };
         self.queue.push_back(Transmit { to: next, bytes: Header::pass_on(bytes), segment: None });
         true
+    }
+
+    /// Queues the copy of a datagram whose next link is lossy, if there is room.
+    pub(super) fn add_copy(&mut self, copy: Transmit) {
+        if self.queue.len() < RELAYED_MAX {
+            self.queue.push_back(copy);
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {

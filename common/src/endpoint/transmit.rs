@@ -33,7 +33,10 @@ impl Endpoint {
         if !packer.has_frames() {
             return None;
         }
-        if !has_heartbeat && packer.room() >= HEARTBEAT_ROOM && self.mesh.is_heartbeat_due(now, node, true) {
+        if !has_heartbeat {
+            if packer.room() < HEARTBEAT_ROOM || !self.mesh.is_heartbeat_due(now, node, true) {
+                return self.transmit_and_copy(now, node, to, packer);
+            }
             self.write_all(now, node, true, &mut packer);
         }
         self.transmit(now, node, to, packer)
@@ -197,7 +200,7 @@ impl Endpoint {
             && packer.allows_runs
             && packer.begin_next()
         {}
-        if packer.has_frames() { self.transmit(now, node, to, packer) } else { None }
+        if packer.has_frames() { self.transmit_and_copy(now, node, to, packer) } else { None }
     }
 
     /// Asks all layers for each peer in turn.
@@ -240,6 +243,22 @@ impl Endpoint {
             self.schedule.sweep = Sweep::Done(self.outside_timeout());
         }
         None
+    }
+
+    /// Seals datagrams without a heartbeat. If the link is lossy, a relay gets a copy.
+    #[inline]
+    fn transmit_and_copy(
+        &mut self,
+        now: Instant,
+        node: Incarnation,
+        to: SocketAddr,
+        packer: Packer,
+    ) -> Option<Transmit> {
+        let transmit = self.transmit(now, node, to, packer)?;
+        if let Some(relay) = self.mesh.quietly().second_hop(now, node, transmit.bytes.len(), None) {
+            self.relay.add_copy(Transmit { to: relay, ..transmit.clone() });
+        }
+        Some(transmit)
     }
 
     /// Seals datagrams for a node. Returns `None` if there is no session yet, and no message to open one is due.

@@ -72,6 +72,8 @@ impl Peer {
 impl Mesh {
     /// Whether a heartbeat is due for this peer. With `may_ride`, one that is half due counts, since a datagram leaves anyway.
     pub fn is_heartbeat_due(&self, now: Instant, node: Incarnation, may_ride: bool) -> bool {
+        // A datagram with a heartbeat would get no copy.
+        let may_ride = may_ride && self.second_way(now, node, None).is_none();
         self.peers.get(&node).is_some_and(|peer| self.needs_heartbeat(now, peer, may_ride))
     }
 

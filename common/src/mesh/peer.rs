@@ -12,6 +12,7 @@ use super::narrow_path::PathSize;
 use super::path_validation::PathValidation;
 use super::record::Reports;
 use super::rtt::Rtt;
+use super::second_way::Copied;
 use super::timing::Timing;
 use super::trips::{PauseFilter, Sent, SentLog};
 use crate::base::address::{Addresses, outside_node};
@@ -86,6 +87,7 @@ pub(super) struct Peer {
     /// Whether this node receives from it directly.
     pub(super) link: Link,
     pub(super) reports: Reports,
+    pub(super) copied: Copied,
     /// Since when it has been in reach over good links in both directions.
     pub(super) well_since: Option<Instant>,
     /// Sets of links that it must still get.
@@ -183,6 +185,7 @@ impl Peer {
             was_heard: false,
             link: Link::default(),
             reports: Reports::default(),
+            copied: Copied::default(),
             well_since: None,
             flood: LinkFlood::default(),
             heard_at: None,

@@ -50,6 +50,18 @@ fn a_lossy_link_is_avoided() {
 
 #[test]
 #[ignore = "slow: .ci/run"]
+fn a_link_that_loses_too_little_to_be_avoided_delays_no_message() {
+    for (rests, percent) in [(WATCHFUL, 30), (WATCHFUL, 40), (RESTING, 30), (RESTING, 40)] {
+        let mut links = [(0, 2), (2, 0)].map(|(from, to)| link(from, to, Defect::Lossy(percent))).to_vec();
+        endures(3, rests, 120, Ailment::Links(links.clone()));
+        // The route around a dead link may lead over the lossy one.
+        links.extend([(1, 2), (2, 1)].map(|(from, to)| link(from, to, Defect::Lossy(100))));
+        endures(4, rests, 60, Ailment::Links(links));
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
 fn members_whose_links_are_all_slow_form_one_view() {
     for (delay, is_from_the_start) in [(1, false), (5, true)] {
         let pairs = [(0, 1), (1, 0), (0, 2), (2, 0), (1, 2), (2, 1)];

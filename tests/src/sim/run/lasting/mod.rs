@@ -162,7 +162,7 @@ impl Phase<'_> {
         let hops = longest_path(self.healthy.len(), links).unwrap_or_default();
         let usual = self.latency(self.hop() * hops + allowed_delay(links));
         // The other defects show only in the course of time.
-        let is_obvious = |link: &BadLink| matches!(link.defect, Defect::Slow(_) | Defect::Lossy(90..));
+        let is_obvious = |link: &BadLink| matches!(link.defect, Defect::Slow(_) | Defect::Lossy(_));
         if links.iter().any(|link| link.defect == Defect::Narrow) {
             self.delivers_within(NARROW_WITHIN + usual, self.began)
         } else if links.iter().all(is_obvious) {

@@ -1,0 +1,106 @@
+//! Sends messages over another relay as well, while the next link of their route loses some datagrams but is not poor.
+//!
+//! Heartbeats need many seconds to tell a loss of one half from bad luck, and a smaller loss never makes a link poor. Meanwhile
+//! each message that is lost twice or more would wait for timeouts that double. A route must not follow such weak evidence,
+//! since two nodes could then each choose the other as their relay. A copy can, because it does no harm if it is lost.
+//!
+//! A node doesn't copy its heartbeats, so they still measure the direct link.
+//! The receiver drops the later of two datagrams, as it does any duplicate.
+
+use std::net::SocketAddr;
+
+use super::Mesh;
+use super::peer::Peer;
+use crate::base::id::Incarnation;
+use crate::base::time::Instant;
+
+/// The percentage of loss that a peer must report: two of the last 64 rounds.
+const LOSS_MIN: u8 = 3;
+/// The longest round trip of a link that gets copies or carries them, in heartbeats.
+const NEAR: u32 = 2;
+/// Bytes that are copied for one peer in the time of a heartbeat. A stream needs no copies, as later datagrams show its gaps.
+const COPIED_MAX: usize = 8 << 10;
+
+/// How many bytes have been copied for a peer, and since when.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Copied {
+    bytes: usize,
+    since: Instant,
+}
+
+impl Peer {
+    /// Whether it reports losses on the link from this node.
+    pub(super) fn reports_losses(&self) -> bool {
+        self.reports.theirs.loss >= LOSS_MIN
+    }
+
+    /// Whether its link is being tested at rest, where no report may have come yet. A recent proof rules out a mere delay.
+    fn may_lose(&self, now: Instant) -> bool {
+        self.may_rest()
+            && now < self.rest.testing_until
+            && self.is_mutual(now, self.timing.usual_pace() * NEAR)
+    }
+
+    /// Whether it is reached directly and quickly. With long round trips, losses are the sign of a full queue.
+    fn is_near(&self) -> bool {
+        self.is_in_touch() && self.is_direct() && self.timing.trip() <= self.timing.usual_pace() * NEAR
+    }
+}
+
+impl Mesh {
+    /// Returns the relay to which a copy of so many bytes for this peer goes, if any. It is not the one they `came_from`.
+    #[inline]
+    pub(crate) fn second_hop(
+        &mut self,
+        now: Instant,
+        node: Incarnation,
+        bytes: usize,
+        came_from: Option<SocketAddr>,
+    ) -> Option<SocketAddr> {
+        let hop = self.second_way(now, node, came_from)?;
+        let copied = &mut self.peers.get_mut(&node)?.copied;
+        if now.since(copied.since) >= self.timing.usual_pace() {
+            *copied = Copied { bytes: 0, since: now };
+        }
+        copied.bytes += bytes;
+        (copied.bytes <= COPIED_MAX).then_some(hop)
+    }
+
+    #[inline]
+    pub(super) fn second_way(
+        &self,
+        now: Instant,
+        node: Incarnation,
+        came_from: Option<SocketAddr>,
+    ) -> Option<SocketAddr> {
+        if self.may_have_losses || self.rests() { self.find_second_way(now, node, came_from) } else { None }
+    }
+
+    fn find_second_way(
+        &self,
+        now: Instant,
+        node: Incarnation,
+        came_from: Option<SocketAddr>,
+    ) -> Option<SocketAddr> {
+        let peer = self.peers.get(&node)?;
+        let first = match peer.relay {
+            Some(relay) => self.peers.get(&relay)?,
+            None => peer,
+        };
+        if !(first.reports_losses() || first.may_lose(now)) || !first.is_near() {
+            return None;
+        }
+        let serves = |&(&name, relay): &(&Incarnation, &Peer)| {
+            let is_other = relay.path != first.path && relay.path != came_from;
+            let leads_there = self.links.hears(node, name).is_some_and(|link| link.is_heard_steadily());
+            is_other && leads_there && relay.is_near() && !relay.doubted
+        };
+        let (_, relay) =
+            self.peers.iter().filter(serves).min_by_key(|(_, relay)| relay.reports.theirs.loss)?;
+        // If all links lose alike, copies would only add to the load. But at rest, the relay's figure may be minutes old.
+        let is_waiting =
+            peer.rest.awaited_since.is_some_and(|since| now.since(since) >= self.timing.usual_pace() / 2);
+        let is_better = relay.reports.theirs.loss <= first.reports.theirs.loss / 2;
+        relay.path.filter(|_| is_better || is_waiting)
+    }
+}
