@@ -254,8 +254,11 @@ impl Endpoint {
         to: SocketAddr,
         packer: Packer,
     ) -> Option<Transmit> {
+        // Repetitions of a large fragment show whether the path is too narrow, which a copy would hide.
+        let may_copy = packer.repeated.is_none();
         let transmit = self.transmit(now, node, to, packer)?;
-        if let Some(relay) = self.mesh.quietly().second_hop(now, node, transmit.bytes.len(), None) {
+        if may_copy && let Some(relay) = self.mesh.quietly().second_hop(now, node, transmit.bytes.len(), None)
+        {
             self.relay.add_copy(Transmit { to: relay, ..transmit.clone() });
         }
         Some(transmit)
