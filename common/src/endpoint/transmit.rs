@@ -75,9 +75,6 @@ impl Endpoint {
         let rtt = self.mesh.rtt(node);
         for group in self.groups.values_mut().filter(|group| group.knows(node)) {
             group.set_rtt(node, rtt);
-            if group.has_timeouts(node) && self.mesh.direct_address(node).is_some() {
-                self.mesh.handle_losses(now, node);
-            }
             group.follow_route(&self.mesh, node);
             if heartbeat.has_groups {
                 group.heartbeat(node);
@@ -89,11 +86,14 @@ impl Endpoint {
         heartbeat.has_profile
     }
 
-    /// Tells the mesh whether anything waits for this peer.
+    /// Tells the mesh whether anything waits for this peer, and whether messages to it get lost.
     fn note_waits(&mut self, now: Instant, node: Incarnation) {
         let is_awaited = self.groups.values().any(|group| group.awaits(now, &self.mesh, node))
             || self.conversations.await_node(node);
         self.mesh.set_awaited(now, node, is_awaited);
+        if is_awaited && self.groups.values().any(|group| group.has_timeouts(node)) {
+            self.mesh.handle_losses(now, node);
+        }
     }
 
     /// Discards what is due for nodes that the mesh has no room for. Otherwise their deadlines would stay in the past.

@@ -122,6 +122,7 @@ impl Mesh {
     pub fn handle_losses(&mut self, now: Instant, node: Incarnation) {
         // With long round trips, losses are the sign of a full queue.
         if let Some(peer) = self.peers.get_mut(&node)
+            && peer.is_direct()
             && !peer.timing.is_stretched()
         {
             peer.test_link(now);
