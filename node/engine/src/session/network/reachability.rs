@@ -56,6 +56,8 @@ struct AbsentNode {
     answered_at: Option<Instant>,
     /// Number of attempts to meet the node at one tracker.
     meetings: u32,
+    /// Whether it had completed no handshake when it was last judged.
+    is_unknown: bool,
     /// The reason, once known.
     why: Option<AbsenceCause>,
 }
@@ -70,6 +72,7 @@ impl AbsentNode {
             asked_at: now,
             answered_at: None,
             meetings: 0,
+            is_unknown: false,
             why: None,
         }
     }
@@ -221,6 +224,9 @@ impl Reachability {
         if !absent.groups.is_empty() {
             core.endpoint.allow_outside_relay(core.now, node);
         }
+        let is_known = core.endpoint.certificate(node).is_some();
+        let has_just_met = absent.is_unknown && is_known;
+        absent.is_unknown = !is_known;
         let Some(answered_at) = absent.answered_at else {
             absent.answered_at = Some(core.now);
             absent.ask_at = Some(core.now.max(absent.since + core.endpoint.suspect_after() + GRACE));
@@ -238,6 +244,9 @@ impl Reachability {
             // Nothing blocks its datagrams. They are only slow, which the group reports with the round trip.
             absent.why = None;
             absent.ask_at = Some(core.now + CHECK_EVERY);
+        } else if has_just_met {
+            // On a slow link, the first proof of contact is still under way.
+            absent.ask_at = Some(core.now + core.endpoint.suspect_after());
         } else if is_running {
             let obstacle = find_obstacle(&core.config.addresses, addresses);
             let cause =

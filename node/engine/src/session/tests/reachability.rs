@@ -46,6 +46,20 @@ fn wait_for_view(world: &mut SessionWorld, node: usize, size: usize) {
     world.wait(node, |event| matches!(event, SessionEvent::View { view, .. } if view.members.len() == size));
 }
 
+#[test]
+fn a_slow_first_meeting_is_not_reported_as_an_obstacle() {
+    let mut world = SessionWorld::with(&[]);
+    let nodes = ["ann", "bob"].map(|name| world.add_in_lab(name, true, &["delay=500ms"]));
+    for node in nodes {
+        world.wait(node, |event| matches!(event, SessionEvent::Ready { .. }));
+        world.type_line(node, "!j lobby");
+    }
+    world.pass(20 * SECOND);
+    for node in nodes {
+        assert_eq!((unreachable(&world, node), reached(&mut world, node)), (vec![], vec![Reached::Direct]));
+    }
+}
+
 /// Creates a world with ann and bob in one group, who can only talk over the tracker.
 fn relayed() -> SessionWorld {
     let mut world = SessionWorld::with(&["ann", "bob"]);
