@@ -58,7 +58,12 @@ impl Mesh {
         came_from: Option<SocketAddr>,
     ) -> Option<SocketAddr> {
         let hop = self.second_way(now, node, came_from)?;
-        let copied = &mut self.peers.get_mut(&node)?.copied;
+        let peer = self.peers.get_mut(&node)?;
+        // With copies, no message waits long enough to cause a question. The link could die or recover unnoticed.
+        if peer.rest.awaited_since.is_some() {
+            peer.wake(now);
+        }
+        let copied = &mut peer.copied;
         if now.since(copied.since) >= self.timing.usual_pace() {
             *copied = Copied { bytes: 0, since: now };
         }
