@@ -106,6 +106,6 @@ impl Mesh {
         let is_waiting =
             peer.rest.awaited_since.is_some_and(|since| now.since(since) >= self.timing.usual_pace() / 2);
         let is_better = relay.reports.theirs.loss <= first.reports.theirs.loss / 2;
-        relay.path.filter(|_| is_better || is_waiting)
+        if is_better || is_waiting { relay.path } else { None }
     }
 }
