@@ -12,7 +12,6 @@ use super::narrow_path::PathSize;
 use super::path_validation::PathValidation;
 use super::record::Reports;
 use super::rtt::Rtt;
-use super::second_way::Copied;
 use super::timing::Timing;
 use super::trips::{PauseFilter, Sent, SentLog};
 use crate::base::address::{Addresses, outside_node};
@@ -36,6 +35,13 @@ const TEST_AFTER: u32 = 3;
 const TRIES: u32 = 16;
 /// Number of slowest recent round trips above which a timeout is outdated. A first estimate has three.
 const OUTDATED_FROM: u32 = 4;
+
+/// How many bytes have been copied for a peer, and since when.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Copied {
+    pub(super) bytes: usize,
+    pub(super) since: Instant,
+}
 
 /// What a resting node expects of one peer.
 #[derive(Clone, Debug, Default)]

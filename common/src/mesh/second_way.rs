@@ -10,7 +10,7 @@
 use std::net::SocketAddr;
 
 use super::Mesh;
-use super::peer::Peer;
+use super::peer::{Copied, Peer};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 
@@ -20,13 +20,6 @@ const LOSS_MIN: u8 = 3;
 const NEAR: u32 = 2;
 /// Bytes that are copied for one peer in the time of a heartbeat. A stream needs no copies, as later datagrams show its gaps.
 const COPIED_MAX: usize = 8 << 10;
-
-/// How many bytes have been copied for a peer, and since when.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Copied {
-    bytes: usize,
-    since: Instant,
-}
 
 impl Peer {
     /// Whether it reports losses on the link from this node.
