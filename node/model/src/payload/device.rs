@@ -60,6 +60,8 @@ pub enum DeviceNote {
     ErasedGroup(Box<GroupIdentity>, Erasure),
     /// The user has deleted the conversation with this person.
     ErasedPrivate(Login, UserKey, Erasure),
+    /// The sender lacks the receiver's status. It may have given the receiver up for a while, which that has not noticed.
+    StatusWanted,
 }
 
 /// The user has joined a group, or has left it.

@@ -153,6 +153,7 @@ fn notes_between_computers_survive_and_hide_their_secrets_from_logs() {
     let notes = [
         DeviceNote::Pair(PairingSecret([99; 16]), 123_456),
         DeviceNote::Asked,
+        DeviceNote::StatusWanted,
         DeviceNote::ErasedPrivate(
             "bob".parse().unwrap(),
             UserKey([2; 32]),

@@ -101,8 +101,8 @@ impl Core {
         self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(PEOPLE))
     }
 
-    /// Whether a node reads the notes about deleted conversations. They have come with the same release as this capability.
-    pub(crate) fn knows_erasures(&self, node: Incarnation) -> bool {
+    /// Whether a node reads deletions and questions for its status. They have come with the same release as this capability.
+    pub(crate) fn reads_all_device_notes(&self, node: Incarnation) -> bool {
         self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(WITHDRAWN_LISTS))
     }
 

@@ -73,7 +73,10 @@ impl Link {
         let chunks = newer.chunks(FACTS_MAX).chain(older.chunks(FACTS_MAX));
         let people = chunks.map(|some| DeviceNote::People(some.iter().cloned().collect()));
         let erasures = core.sort_times.erasures().filter_map(|(chat, it)| erasure_note(core, node, chat, it));
-        Link { told: None, unsent: people.chain(notes(core, node, choices.all())).chain(erasures).collect() }
+        let question = core.reads_all_device_notes(node).then_some(DeviceNote::StatusWanted);
+        let unsent =
+            question.into_iter().chain(people).chain(notes(core, node, choices.all())).chain(erasures);
+        Link { told: None, unsent: unsent.collect() }
     }
 }
 
@@ -105,7 +108,7 @@ fn notes<'a>(
 
 /// Returns the note that tells a node of a deleted conversation. Handles differ between computers, so it has none.
 fn erasure_note(core: &Core, node: Incarnation, chat: Chat, erasure: Erasure) -> Option<DeviceNote> {
-    if !core.knows_erasures(node) {
+    if !core.reads_all_device_notes(node) {
         return None;
     }
     match chat {
@@ -284,13 +287,21 @@ impl Devices {
         self.repeat_erasures(core, node, &status);
         let is_first =
             core.devices.nodes.get_mut(&node).is_some_and(|own| own.status.replace(status).is_none());
-        // The other node may have been told before it knew this one.
-        if let Some(link) = self.links.get_mut(&node).filter(|_| is_first) {
-            link.told = None;
+        // A node of an older release does not ask, and may have been told before it knew this one.
+        if is_first && !core.reads_all_device_notes(node) {
+            self.repeat_status(core, node);
         }
         core.timeline.note_change();
         core.push(Effect::ShareFacts);
         core.push(Effect::ShareSubscribers);
+    }
+
+    /// Sends a node this one's status again.
+    pub(crate) fn repeat_status(&mut self, core: &mut Core, node: Incarnation) {
+        if let Some(link) = self.links.get_mut(&node) {
+            link.told = None;
+        }
+        self.send(core);
     }
 
     /// Tells a node what is deleted in the groups that it has just entered. It has ignored that while it did not know them.

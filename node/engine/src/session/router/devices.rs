@@ -30,6 +30,7 @@ impl Session {
                 self.groups.handle_own_status(core);
                 self.groups.tell_of_full_views(core);
             }
+            DeviceNote::StatusWanted => self.devices.repeat_status(core, node),
             DeviceNote::Choices(choices) => {
                 for dated in choices {
                     if let Choice::Group(handle, Some((order, key))) = dated.choice {

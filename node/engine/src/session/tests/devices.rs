@@ -73,6 +73,22 @@ fn a_group_rests_beside_a_second_computer_which_still_takes_over() {
 }
 
 #[test]
+fn a_computer_that_has_given_the_other_up_unnoticed_passes_its_messages_on_again() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    // That is what remains when only one of two resting nodes has noticed an outage.
+    let session = &mut world.nodes[ANN].session;
+    session.core.devices.nodes.clear();
+    session.devices.tell_anew(&mut session.core);
+    session.devices.look(&mut session.core);
+    session.sync.look(&mut session.core);
+    world.pass(SECOND);
+
+    write(&mut world, laptop, ["from the laptop"]);
+    assert!(world.nodes[BOB].texts().iter().any(|text| text.contains("from the laptop")));
+}
+
+#[test]
 fn the_key_goes_only_to_the_computer_whose_digits_the_user_types() {
     let mut world = camp();
     world.nodes[ANN].session.core.config.is_guest = false;
