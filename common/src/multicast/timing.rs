@@ -17,6 +17,8 @@ const UNMEASURED: Rtt = Rtt { smoothed: Duration::from_millis(50), variation: Du
 const MARGIN: Duration = Duration::from_millis(10);
 /// Smallest allowance for reordering.
 const REORDERING_MIN: Duration = Duration::from_millis(1);
+/// Two acknowledgements in a row within this time refute a long estimate. A thin link has none so quick.
+const QUICK: Duration = Duration::from_millis(25);
 /// Upper limit of the backed-off timeout, unless a single round trip takes longer.
 const TIMEOUT_MAX: Duration = Duration::from_secs(1);
 
@@ -36,6 +38,10 @@ impl Timing {
 
     /// Adds the time that an acknowledgement took. It includes the queues under load, which heartbeats do not show.
     pub(super) fn sample(&mut self, took: Duration) {
+        // With few messages, a pause or a queue that is long gone would delay repetitions for minutes.
+        if self.acks.is_some_and(|rtt| rtt.timeout() > QUICK * 4) && took.max(self.latest) <= QUICK {
+            self.acks = None;
+        }
         self.acks = Some(Rtt::update(self.acks, took));
         self.latest = took;
     }
@@ -87,6 +93,17 @@ mod tests {
             timing.sample(took);
             assert!(timing.patience() >= took + REORDERING_MIN, "{took:?}");
         }
+    }
+
+    #[test]
+    fn two_quick_acknowledgements_end_the_effect_of_a_pause() {
+        let mut timing = Timing::default();
+        for took in [1, 4_000, 1] {
+            timing.sample(Duration::from_millis(took));
+        }
+        assert!(timing.timeout() > Duration::from_secs(1));
+        timing.sample(Duration::from_millis(1));
+        assert!(timing.timeout() < QUICK);
     }
 
     #[test]
