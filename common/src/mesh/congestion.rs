@@ -3,6 +3,7 @@
 //! A long round trip usually needs a second one as its confirmation, for each peer. On a thin link, that one takes longer than
 //! the suspicion time, and the node would meanwhile keep filling the queue. These signs come earlier.
 
+use std::mem::take;
 use std::time::Duration;
 
 use super::Mesh;
@@ -63,7 +64,20 @@ impl Mesh {
         self.timing.note_trip(now, trip);
         for peer in self.peers.values_mut().filter(|peer| peer.is_new(now) && peer.timing.trip() < trip) {
             peer.timing.note_trip(now, trip);
+            peer.is_assumed_slow |= peer.is_measured;
             peer.is_measured = false;
+        }
+    }
+
+    /// Ends that assumption for all once this peer's confirmed round trip refutes it. One that has crashed could not do so.
+    pub(super) fn review_shared_queue(&mut self, node: Incarnation, trip: Duration) {
+        let was_assumed = self.peers.get_mut(&node).is_some_and(|peer| take(&mut peer.is_assumed_slow));
+        if !was_assumed || trip > self.timing.usual_pace() {
+            return;
+        }
+        for peer in self.peers.values_mut().filter(|peer| peer.is_assumed_slow) {
+            peer.timing.forget_trips();
+            peer.is_assumed_slow = false;
         }
     }
 }

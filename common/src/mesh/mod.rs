@@ -282,6 +282,7 @@ impl Mesh {
         // A peer that is too slow for this node is none of its other timers' concern.
         if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
             self.timing.note_trip(now, trip);
+            self.review_shared_queue(node, trip);
         }
         if let Some(echo) = hello.echo {
             self.assume_shared_queue(now, node, echo);

@@ -136,6 +136,8 @@ pub(super) struct Peer {
     pub(super) rtt: Option<Rtt>,
     /// Whether a round trip has been confirmed.
     pub(super) is_measured: bool,
+    /// Whether an assumed queue has replaced its confirmed round trip.
+    pub(super) is_assumed_slow: bool,
     /// The heartbeat whose echo was the last proof, and its round trip, be it unconfirmed.
     pub(super) proof: Option<(u64, Duration)>,
     pauses: PauseFilter,
@@ -216,6 +218,7 @@ impl Peer {
             has_way_around: false,
             rtt: None,
             is_measured: false,
+            is_assumed_slow: false,
             proof: None,
             pauses: PauseFilter::default(),
             buffer: None,

@@ -107,7 +107,7 @@ fn wait_after_early_pause(start: Duration, length: Duration, paused: usize, vict
     }
     stage.pass(start);
     stage.world.pause(N[paused], length);
-    stage.pass(length + millis(500));
+    stage.pass(length);
     stage.until_view(&N[..3]);
     stage.kill(N[victim]);
     let killed_at = stage.world.now();
