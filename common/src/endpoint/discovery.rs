@@ -14,7 +14,7 @@ use crate::gossip::GossipPeer;
 use crate::group::ViewInfo;
 use crate::identity::UserKey;
 use crate::machine::Transmit;
-use crate::mesh::{Arrival, MeshEvent};
+use crate::mesh::{Arrival, MeshEvent, Original};
 use crate::order::Order;
 use crate::wire::gossip::{GroupInfo, LanAnnouncement};
 use crate::wire::{Frame, Header, Packer};
@@ -367,7 +367,8 @@ impl Endpoint {
             }
             // Only the first relay copies, so that copies cannot multiply.
             if hops == 0
-                && let Some(relay) = self.mesh.quietly().second_hop(now, to, bytes.len(), Some(came_from))
+                && let Some(relay) =
+                    self.mesh.quietly().second_hop(now, to, bytes.len(), Original::Relayed(came_from))
             {
                 self.relay.add_copy(Transmit { to: relay, bytes: Header::pass_on(bytes), segment: None });
             }

@@ -9,6 +9,7 @@ use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::group::Group;
 use crate::machine::Transmit;
+use crate::mesh::Original;
 use crate::wire::{BATCHES, Frame, LINK_REPORTS, Packer, QUIET};
 
 /// The room that a heartbeat needs to ride on a datagram, with a card.
@@ -254,11 +255,13 @@ impl Endpoint {
         to: SocketAddr,
         packer: Packer,
     ) -> Option<Transmit> {
-        // Repetitions of a large fragment show whether the path is too narrow, which a copy would hide.
-        let may_copy = packer.repeated.is_none();
+        let original = match (packer.repeated, packer.has_repetition) {
+            (Some(_), _) => Original::LargeRepetition,
+            (None, true) => Original::Repetition,
+            (None, false) => Original::New,
+        };
         let transmit = self.transmit(now, node, to, packer)?;
-        if may_copy && let Some(relay) = self.mesh.quietly().second_hop(now, node, transmit.bytes.len(), None)
-        {
+        if let Some(relay) = self.mesh.quietly().second_hop(now, node, transmit.bytes.len(), original) {
             self.relay.add_copy(Transmit { to: relay, ..transmit.clone() });
         }
         Some(transmit)

@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::Mesh;
 use super::carriers::Carriers;
 use super::peer::Peer;
+use super::second_way::Original;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::QUIET;
@@ -73,7 +74,7 @@ impl Mesh {
     /// Whether a heartbeat is due for this peer. With `may_ride`, one that is half due counts, since a datagram leaves anyway.
     pub fn is_heartbeat_due(&self, now: Instant, node: Incarnation, may_ride: bool) -> bool {
         // A datagram with a heartbeat would get no copy.
-        let may_ride = may_ride && self.second_way(now, node, None).is_none();
+        let may_ride = may_ride && self.second_way(now, node, Original::New).is_none();
         self.peers.get(&node).is_some_and(|peer| self.needs_heartbeat(now, peer, may_ride))
     }
 

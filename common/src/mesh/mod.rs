@@ -54,6 +54,7 @@ pub use departed::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
 pub use heartbeat::Heartbeat;
 pub use judgement::Slowness;
 pub use rtt::Rtt;
+pub(crate) use second_way::Original;
 pub use timing::longest_trip;
 
 use crate::base::address::{outside_address, outside_node};

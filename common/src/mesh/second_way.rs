@@ -21,6 +21,18 @@ const NEAR: u32 = 2;
 /// Bytes that are copied for one peer in the time of a heartbeat. A stream needs no copies, as later datagrams show its gaps.
 const COPIED_MAX: usize = 8 << 10;
 
+/// A datagram that may get a copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Original {
+    New,
+    /// It has something that this node has sent before.
+    Repetition,
+    /// That is a large fragment. Unless heartbeats get lost too, the path may be too narrow, which a copy would hide.
+    LargeRepetition,
+    /// It has come from this address, and must not go back there.
+    Relayed(SocketAddr),
+}
+
 impl Peer {
     /// Whether it reports losses on the link from this node.
     pub(super) fn reports_losses(&self) -> bool {
@@ -41,16 +53,16 @@ impl Peer {
 }
 
 impl Mesh {
-    /// Returns the relay to which a copy of so many bytes for this peer goes, if any. It is not the one they `came_from`.
+    /// Returns the relay to which a copy of so many bytes for this peer goes, if any.
     #[inline]
     pub(crate) fn second_hop(
         &mut self,
         now: Instant,
         node: Incarnation,
         bytes: usize,
-        came_from: Option<SocketAddr>,
+        original: Original,
     ) -> Option<SocketAddr> {
-        let hop = self.second_way(now, node, came_from)?;
+        let hop = self.second_way(now, node, original)?;
         let peer = self.peers.get_mut(&node)?;
         // With copies, no message waits long enough to cause a question. The link could die or recover unnoticed.
         if peer.rest.awaited_since.is_some() {
@@ -69,35 +81,36 @@ impl Mesh {
         &self,
         now: Instant,
         node: Incarnation,
-        came_from: Option<SocketAddr>,
+        original: Original,
     ) -> Option<SocketAddr> {
-        if self.may_have_losses || self.rests() { self.find_second_way(now, node, came_from) } else { None }
+        if self.may_have_losses || self.rests() { self.find_second_way(now, node, original) } else { None }
     }
 
-    fn find_second_way(
-        &self,
-        now: Instant,
-        node: Incarnation,
-        came_from: Option<SocketAddr>,
-    ) -> Option<SocketAddr> {
+    fn find_second_way(&self, now: Instant, node: Incarnation, original: Original) -> Option<SocketAddr> {
         let peer = self.peers.get(&node)?;
         let first = match peer.relay {
             Some(relay) => self.peers.get(&relay)?,
             None => peer,
         };
-        if !(first.reports_losses() || first.may_lose(now)) || !first.is_near() {
+        let is_waiting =
+            peer.rest.awaited_since.is_some_and(|since| now.since(since) >= self.timing.usual_pace() / 2);
+        // At rest, too few heartbeats flow for a timely report.
+        let may_lose = match original {
+            Original::New | Original::Relayed(_) => first.may_lose(now),
+            Original::Repetition => first.may_lose(now) || is_waiting && peer.may_rest(),
+            Original::LargeRepetition => false,
+        };
+        if !(first.reports_losses() || may_lose) || !first.is_near() {
             return None;
         }
         let serves = |&(&name, relay): &(&Incarnation, &Peer)| {
-            let is_other = relay.path != first.path && relay.path != came_from;
+            let is_other = relay.path != first.path && relay.path.map(Original::Relayed) != Some(original);
             let leads_there = self.links.hears(node, name).is_some_and(|link| link.is_heard_steadily());
             is_other && leads_there && relay.is_near() && !relay.doubted
         };
         let (_, relay) =
             self.peers.iter().filter(serves).min_by_key(|(_, relay)| relay.reports.theirs.loss)?;
         // If all links lose alike, copies would only add to the load. But at rest, the relay's figure may be minutes old.
-        let is_waiting =
-            peer.rest.awaited_since.is_some_and(|since| now.since(since) >= self.timing.usual_pace() / 2);
         let is_better = relay.reports.theirs.loss <= first.reports.theirs.loss / 2;
         if is_better || is_waiting { relay.path } else { None }
     }

@@ -43,6 +43,8 @@ pub struct Packer {
     pub(crate) allows_runs: bool,
     /// The number of the first large fragment here that was sent before.
     pub(crate) repeated: Option<u64>,
+    /// Whether any fragment, proposal or decision here was sent before.
+    pub(crate) has_repetition: bool,
 }
 
 /// Appends what postcard encodes, up to a length.
@@ -108,6 +110,7 @@ impl Packer {
             is_in_section: false,
             allows_runs: false,
             repeated: None,
+            has_repetition: false,
         }
     }
 
@@ -193,6 +196,7 @@ impl Packer {
 
     /// Notes that the fragment just added, which has this number and size, was sent before.
     pub(crate) fn note_repetition(&mut self, number: u64, size: usize) {
+        self.has_repetition = true;
         if size >= LARGE_FRAGMENT {
             self.repeated.get_or_insert(number);
         }

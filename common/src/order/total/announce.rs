@@ -289,6 +289,7 @@ impl AnnouncedTo {
         self.proposals.confirm(theirs.finals.upto());
         let first = self.decisions.next(now);
         if first <= mine.finals.upto() {
+            out.packer.has_repetition |= first <= self.decisions.sent;
             let ranges = mine.finals.from(first).map(|run| run.to_wire());
             if !write_ranges(
                 ranges,
@@ -303,6 +304,7 @@ impl AnnouncedTo {
         if first > theirs.mine.upto() {
             return false;
         }
+        out.packer.has_repetition |= first <= self.proposals.sent;
         let ranges = theirs.mine.from(first).map(|run| run.to_wire());
         !write_ranges(
             ranges,
