@@ -85,7 +85,7 @@ fn a_computer_that_has_given_the_other_up_unnoticed_passes_its_messages_on_again
     world.pass(SECOND);
 
     write(&mut world, laptop, ["from the laptop"]);
-    assert!(world.nodes[BOB].texts().iter().any(|text| text.contains("from the laptop")));
+    assert_eq!(stored(&mut world, BOB, "#camp"), ["from the laptop"]);
 }
 
 #[test]
