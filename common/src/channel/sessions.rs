@@ -232,7 +232,7 @@ impl Sessions {
 
     /// Returns the entry of a peer. If there is no room for it, the one that was of no use for longest goes.
     fn peer(&mut self, now: Instant, node: Incarnation) -> Option<&mut PeerSessions> {
-        if !self.peers.contains_key(&node) && self.peers.len() >= SESSIONS_MAX {
+        if self.peers.len() >= SESSIONS_MAX && !self.peers.contains_key(&node) {
             let closed = self.peers.iter().filter(|(_, peer)| !peer.is_open());
             let oldest = closed.min_by_key(|(_, peer)| peer.used_at).map(|(&node, _)| node)?;
             self.peers.remove(&oldest);

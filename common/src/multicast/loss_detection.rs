@@ -204,6 +204,7 @@ impl Flight {
     }
 
     /// Returns a new packet number for a datagram with messages, unless it has one already.
+    #[inline(always)]
     pub(super) fn number_packet(&mut self, now: Instant) -> Option<PacketNumber> {
         self.packets.open(now).map(PacketNumber)
     }
