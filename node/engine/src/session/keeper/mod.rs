@@ -77,7 +77,9 @@ impl Keeper {
     ) {
         let mut changes = BTreeMap::new();
         if theirs.len() < SUBSCRIPTIONS_MAX {
-            changes.extend(core.names_elsewhere(group).into_iter().map(|user| (user, None)));
+            // A computer that has just woken still has members in its view of whom it has heard nothing for long.
+            let (members, in_reach) = (core.names_elsewhere(group), core.users_in_reach());
+            changes.extend(members.intersection(&in_reach).map(|&user| (user, None)));
         }
         for &(name, subscription) in theirs.iter().filter(|(_, its)| its.key != core.me) {
             changes.insert(core.people.name_of(name, subscription.key), Some(subscription));
