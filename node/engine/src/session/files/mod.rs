@@ -251,13 +251,18 @@ impl Files {
         } else {
             offer.chat
         };
-        let is_it = |file: &&FileReport| (file.from, file.to, file.offer.hash) == (offer.from, to, hash);
+        // A file keeps the handle that its sender had before the user accepted the key, and may be known under both.
+        let author = core.people.current_name(offer.from);
+        let is_it = |file: &&FileReport| {
+            (file.to, file.offer.hash) == (to, hash) && core.people.current_name(file.from) == author
+        };
         if self.withdrawn.len() == FILES_MAX {
             self.withdrawn.pop_front();
         }
         self.withdrawn.push_back((offer.chat, offer.id));
-        let found = self.known.iter().rfind(is_it).map(|file| file.number);
-        if let Some(number) = found {
+        let latest =
+            BTreeMap::from_iter(self.known.iter().filter(is_it).map(|file| (file.from, file.number)));
+        for number in latest.into_values() {
             self.erase(core, &[number]);
         }
     }
