@@ -85,6 +85,7 @@ impl Mesh {
         // relays only if no other route exists.
         let (gone, doubted) = (those(|peer| peer.suspected), those(|peer| peer.suspected || peer.doubted));
         let slow = those(|peer| !peer.timing.is_timely());
+        let sluggish = those(|peer| peer.timing.suspect_after() > peer.timing.configured() * 2);
         for (node, peer) in &mut self.peers {
             let is_away = peer.is_away();
             let may_relay = |relay: Incarnation| is_away || !gone.contains(&relay);
@@ -92,6 +93,17 @@ impl Mesh {
             let is_direct = peer.follow_links(now, *node, &self.links);
             let way = |over: &dyn Fn(Incarnation) -> bool| graph.first_hop(self.me, *node, over);
             let hop = if is_direct { None } else { way(&is_sure).or_else(|| way(&may_relay)) };
+            // A quick peer would be suspected before anyone notices that the link of a sluggish relay is dead.
+            let is_prompt = |relay| sluggish.contains(node) || !sluggish.contains(&relay);
+            let hop = hop.map(|hop| {
+                if is_prompt(hop) {
+                    return hop;
+                }
+                // Other nodes may judge otherwise. Only a relay that needs no further one rules out a loop.
+                let is_last = |relay| self.links.hears(*node, relay).is_some_and(|it| it.is_heard_steadily());
+                let is_better = |relay| is_sure(relay) && is_prompt(relay) && is_last(relay);
+                graph.first_relay(self.me, *node, &is_better).unwrap_or(hop)
+            });
             peer.detour = hop.filter(|hop| hop != node);
             let is_lost = peer.hears_me_poorly || peer.was_heard && !peer.hears_me;
             let relay = peer.detour.filter(|_| is_lost || peer.detour_at <= now);
@@ -108,31 +120,14 @@ impl Mesh {
             // A resting peer may take much longer than this node to notice that it no longer hears it.
             let relay = match is_direct && peer.is_heard_elsewhere && !peer.link.is_up() {
                 true => graph
-                    .first_relay(self.me, *node, &is_sure)
+                    .first_relay(self.me, *node, &|relay| is_sure(relay) && is_prompt(relay))
+                    .or_else(|| graph.first_relay(self.me, *node, &is_sure))
                     .or_else(|| graph.first_relay(self.me, *node, &may_relay)),
                 false => relay,
             };
-            if relay != peer.relay && peer.wanted && !peer.is_in_touch() {
-                peer.probe_soon(now);
-            }
             if relay != peer.relay {
-                peer.wake(now);
+                peer.change_relay(now, *node, relay, is_direct);
             }
-            match relay {
-                _ if relay == peer.relay => {}
-                Some(relay) if peer.hears_me_poorly => {
-                    logging::debug!("route to {node}: via {relay}, as the direct link is slow or lossy")
-                }
-                Some(relay) if is_lost => {
-                    logging::debug!("route to {node}: via {relay}, as it no longer hears this node")
-                }
-                Some(relay) => {
-                    logging::debug!("route to {node}: via {relay}, as the direct link is not steady")
-                }
-                None if is_direct => logging::debug!("route to {node}: direct again"),
-                None => logging::debug!("route to {node}: no peer can relay any more"),
-            }
-            peer.relay = relay;
 
             let has_good_links = (is_direct || graph.has_good_path(self.me, *node, &may_relay))
                 && (peer.link.is_good() || graph.has_good_path(*node, self.me, &may_relay));
@@ -148,6 +143,28 @@ impl Mesh {
 }
 
 impl Peer {
+    /// Takes another route, and tries it at once.
+    fn change_relay(&mut self, now: Instant, node: Incarnation, relay: Option<Incarnation>, is_direct: bool) {
+        if self.wanted && !self.is_in_touch() {
+            self.probe_soon(now);
+        }
+        self.wake(now);
+        self.relay = relay;
+        match relay {
+            Some(relay) if self.hears_me_poorly => {
+                logging::debug!("route to {node}: via {relay}, as the direct link is slow or lossy")
+            }
+            Some(relay) if self.was_heard && !self.hears_me => {
+                logging::debug!("route to {node}: via {relay}, as it no longer hears this node")
+            }
+            Some(relay) => {
+                logging::debug!("route to {node}: via {relay}, as the direct link is not steady")
+            }
+            None if is_direct => logging::debug!("route to {node}: direct again"),
+            None => logging::debug!("route to {node}: no peer can relay any more"),
+        }
+    }
+
     /// Notes what its set says about the link from this node. Returns whether that link is good.
     fn follow_links(&mut self, now: Instant, node: Incarnation, links: &LinkState) -> bool {
         let (link, was_direct) = (links.hears_me(node), self.is_direct());
