@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::base::time::Instant;
 
 const USUAL: Duration = Duration::from_secs(20);
-const SHORTEST: Duration = Duration::from_secs(4);
+pub(super) const SHORTEST: Duration = Duration::from_secs(4);
 /// The time within which a link that a router has closed is up again: the peer's keepalive, with time to spare.
 const REOPENS_WITHIN: Duration = Duration::from_secs(30);
 /// How long a shorter time holds. A brief outage looks the same as a router, and the computer may have moved.

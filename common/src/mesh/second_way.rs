@@ -10,6 +10,7 @@
 use std::net::SocketAddr;
 
 use super::Mesh;
+use super::keepalive;
 use super::peer::{Copied, Peer};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
@@ -44,6 +45,11 @@ impl Peer {
         self.may_rest()
             && now < self.rest.testing_until
             && self.is_mutual(now, self.timing.usual_pace() * NEAR)
+    }
+
+    /// Whether no router can have forgotten its link. A copy would hide that, and the keepalives would never adapt.
+    fn is_in_use(&self, now: Instant) -> bool {
+        self.heard_at.is_some_and(|at| now.since(at) <= keepalive::SHORTEST)
     }
 
     /// Whether it is reached directly and quickly. With long round trips, losses are the sign of a full queue.
@@ -97,7 +103,9 @@ impl Mesh {
         // At rest, too few heartbeats flow for a timely report.
         let may_lose = match original {
             Original::New | Original::Relayed(_) => first.may_lose(now),
-            Original::Repetition => first.may_lose(now) || is_waiting && peer.may_rest(),
+            Original::Repetition => {
+                first.may_lose(now) || is_waiting && peer.may_rest() && first.is_in_use(now)
+            }
             Original::LargeRepetition => false,
         };
         if !(first.reports_losses() || may_lose) || !first.is_near() {
