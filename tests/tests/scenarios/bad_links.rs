@@ -6,7 +6,7 @@ use decury::endpoint::Reached;
 use decury::order::Order;
 use decury_tests::sim::host::Habits;
 use decury_tests::sim::host_event::Noticed;
-use decury_tests::sim::network::{Fault, Hosts, NetworkRule};
+use decury_tests::sim::network::{Fault, Hosts, NetworkRule, Ratio};
 use decury_tests::sim::plan::Plan;
 use decury_tests::sim::plan::ailment::{Ailment, BadLink, Defect, Direction, Lasting};
 use decury_tests::sim::scripted_world::GroupStage;
@@ -45,6 +45,16 @@ fn a_lossy_link_is_avoided() {
     for percent in [60, 90] {
         let links = [(0, 2), (2, 0)].map(|(from, to)| link(from, to, Defect::Lossy(percent)));
         endures(3, WATCHFUL, 60, Ailment::Links(links.to_vec()));
+    }
+
+    // Copies keep the latency low on any route, but only for a few messages.
+    let mut stage = GroupStage::with(3, Order::Total);
+    let effect = Fault::Loss(Ratio(60, 100)).into();
+    stage.world.add_rule(NetworkRule { from: N[0].into(), to: N[2].into(), effect });
+    stage.pass(seconds(30));
+    for _ in 0..60 {
+        stage.pass(seconds(1));
+        assert_eq!(stage.reached(N[0], N[2]), "n1".parse().ok().map(Reached::Via), "{}", stage.world.now());
     }
 }
 
