@@ -282,6 +282,9 @@ impl Endpoint {
         }
         if self.mesh.must_pad(node, to) {
             packer.fill();
+            if let Some(relay) = self.mesh.untried_relay(now, node) {
+                self.mesh.begin_trial(now, relay);
+            }
         }
         if let Some(is_overdue) = self.mesh.is_overdue(now, node) {
             self.channel.set_overdue(node, is_overdue);

@@ -8,8 +8,8 @@
 //! relay, or suspects the peer. The padded probes also show when the path has been mended. The peer needs no capability for
 //! any of this.
 //!
-//! A relay that passes on a padded datagram tries its own route too. It may have nothing large to send, and would otherwise go
-//! on offering a route that has failed.
+//! Each link that a padded datagram takes is tried too: the sender tries that to its relay, and the relay its own route. They
+//! may have nothing else that is large to send there, and would otherwise keep a route that has failed.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -22,10 +22,21 @@ use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
 use crate::base::time::Instant;
 
-/// Repetitions of one fragment that must fail before a trial. With a loss of one tenth, one fragment in 100,000 needs as many.
-const REPETITIONS: u32 = 5;
-/// How many of them must follow a new proof of contact. On a quick link, the first ones all leave between two heartbeats.
-const PROOFS: u32 = 3;
+/// What must happen to one fragment before a trial.
+#[derive(Clone, Copy, Debug)]
+struct Evidence {
+    /// Repetitions that have failed.
+    failures: u32,
+    /// Repetitions that follow a new proof of contact. On a quick link, the first ones all leave between two heartbeats.
+    proofs: u32,
+}
+
+impl Evidence {
+    /// On a quick path, a needless trial costs only a few padded datagrams.
+    const WEAK: Evidence = Evidence { failures: 2, proofs: 1 };
+    /// A slow path may be thin, and padding would fill it. With a loss of one tenth, one fragment in 100,000 fails as often.
+    const STRONG: Evidence = Evidence { failures: 5, proofs: 3 };
+}
 
 /// What is known about the sizes that the ways to one peer carry.
 #[derive(Clone, Debug, Default)]
@@ -54,14 +65,14 @@ struct Watched {
 
 impl Watched {
     /// Counts a repetition. Returns whether there have been too many.
-    fn count(&mut self, now: Instant, mutual_at: Instant) -> bool {
+    fn count(&mut self, now: Instant, mutual_at: Instant, needed: Evidence) -> bool {
         self.repetitions += 1;
         // Without an echo in between, the link may just be down.
         if mutual_at > self.at {
             self.proofs += 1;
             self.at = now;
         }
-        self.repetitions > REPETITIONS && self.proofs >= PROOFS
+        self.repetitions > needed.failures && self.proofs >= needed.proofs
     }
 }
 
@@ -105,8 +116,9 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         // Repetitions back off to one a second, whatever the suspicion time is.
         let forget_after = peer.timing.suspect_after().max(Duration::from_secs(2));
+        let needed = if peer.is_near() { Evidence::WEAK } else { Evidence::STRONG };
         peer.size.route_trial.is_none()
-            && peer.size.watch(now, fragment, forget_after).count(now, peer.mutual_at)
+            && peer.size.watch(now, fragment, forget_after).count(now, peer.mutual_at, needed)
     }
 
     /// Whether passing on a datagram of this size should put the path to this peer on trial.
@@ -114,6 +126,12 @@ impl Mesh {
         let Some(peer) = self.peers.get(&node) else { return false };
         let is_recent = |at| now.since(at) < peer.timing.suspect_after();
         bytes == DATAGRAM_MAX && peer.size.route_trial.is_none() && !peer.size.tried_at.is_some_and(is_recent)
+    }
+
+    /// Returns the relay of a route that is on trial, if the link to it should be tried too.
+    pub(crate) fn untried_relay(&self, now: Instant, node: Incarnation) -> Option<Incarnation> {
+        let peer = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?;
+        peer.relay.filter(|&relay| self.needs_relay_trial(now, relay, DATAGRAM_MAX))
     }
 
     /// Pads the datagrams for this peer from now on, until a heartbeat among them is echoed.
@@ -165,7 +183,7 @@ mod tests {
         let begins_trial = |&(count, fragment): &(u32, u64)| {
             let now = Instant::ZERO + Duration::from_millis(100) * count;
             let mutual_at = if is_answered { now } else { Instant::ZERO };
-            size.watch(now, fragment, Duration::from_secs(2)).count(now, mutual_at)
+            size.watch(now, fragment, Duration::from_secs(2)).count(now, mutual_at, Evidence::STRONG)
         };
         (1..100).zip(fragments).find(begins_trial).map(|(count, _)| count)
     }

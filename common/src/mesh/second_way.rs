@@ -53,7 +53,7 @@ impl Peer {
     }
 
     /// Whether it is reached directly and quickly. With long round trips, losses are the sign of a full queue.
-    fn is_near(&self) -> bool {
+    pub(super) fn is_near(&self) -> bool {
         self.is_in_touch() && self.is_direct() && self.timing.trip() <= self.timing.usual_pace() * NEAR
     }
 }

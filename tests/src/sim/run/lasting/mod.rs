@@ -36,8 +36,6 @@ const RESTING_CALM: Duration = Duration::from_secs(150);
 const TRIPS: u32 = 5;
 /// Time that a message or a view change may take besides its trips.
 const SLACK: Duration = Duration::from_millis(300);
-/// Time within which a message gets around a narrow link. Only its own repetitions can show that the link is narrow.
-const NARROW_WITHIN: Duration = Duration::from_secs(10);
 /// Time within which all are in one view again, with all messages, once the fault has ended.
 const BACK_WITHIN: Duration = Duration::from_secs(60);
 
@@ -164,7 +162,7 @@ impl Phase<'_> {
         // The other defects show only in the course of time.
         let is_obvious = |link: &BadLink| matches!(link.defect, Defect::Slow(_) | Defect::Lossy(_));
         if links.iter().any(|link| link.defect == Defect::Narrow) {
-            self.delivers_within(NARROW_WITHIN + usual, self.began)
+            self.delivers_within(SUSPECT_AFTER + usual, self.began)
         } else if links.iter().all(is_obvious) {
             self.delivers_within(usual, self.began + SUSPECT_AFTER)
         } else {
@@ -216,7 +214,7 @@ impl Phase<'_> {
             Defect::Lossy(_) | Defect::Flapping(_) | Defect::Narrow => {}
         }
         if defect == Defect::Narrow {
-            return self.delivers_within(NARROW_WITHIN, self.began);
+            return self.delivers_within(SUSPECT_AFTER * 2 + self.latency(self.hop()), self.began);
         }
         if !is_ordered {
             // He may come and go.
