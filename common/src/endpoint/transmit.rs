@@ -273,23 +273,40 @@ impl Endpoint {
         now: Instant,
         node: Incarnation,
         to: SocketAddr,
-        mut packer: Packer,
+        packer: Packer,
     ) -> Option<Transmit> {
         if let Some(fragment) = packer.repeated
             && self.mesh.quietly().note_repetition(now, node, fragment)
         {
             self.mesh.begin_trial(now, node);
         }
-        if self.mesh.must_pad(node, to) {
-            packer.fill();
-            if let Some(relay) = self.mesh.untried_relay(now, node) {
-                self.mesh.begin_trial(now, relay);
-            }
-        }
         if let Some(is_overdue) = self.mesh.is_overdue(now, node) {
             self.channel.set_overdue(node, is_overdue);
         }
+        if self.mesh.must_pad(node, to) {
+            return self.transmit_padded(now, node, to, packer);
+        }
         self.channel.seal(now, node, to, packer)
+    }
+
+    /// Seals datagrams for a node whose path is on trial, and extends the trial to the relays.
+    #[cold]
+    fn transmit_padded(
+        &mut self,
+        now: Instant,
+        node: Incarnation,
+        to: SocketAddr,
+        mut packer: Packer,
+    ) -> Option<Transmit> {
+        packer.fill();
+        let transmit = self.channel.seal(now, node, to, packer)?;
+        while let Some((relay, address)) = self.mesh.untried_relay(now, node) {
+            self.mesh.begin_trial(now, relay);
+            if address != to {
+                self.relay.add_copy(Transmit { to: address, ..transmit.clone() });
+            }
+        }
+        Some(transmit)
     }
 }
 

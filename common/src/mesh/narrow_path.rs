@@ -8,8 +8,11 @@
 //! relay, or suspects the peer. The padded probes also show when the path has been mended. The peer needs no capability for
 //! any of this.
 //!
-//! Each link that a padded datagram takes is tried too: the sender tries that to its relay, and the relay its own route. They
-//! may have nothing else that is large to send there, and would otherwise keep a route that has failed.
+//! A relay that passes on a padded datagram tries its own route too. It may have nothing large to send, and would otherwise go
+//! on offering a route that has failed.
+//!
+//! Often all links of one end are narrow, and to find them one by one would take longer than the suspicion time. So once the
+//! direct link has failed, the sender tries its links to all relays, and gives each a padded datagram to pass on.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -128,10 +131,15 @@ impl Mesh {
         bytes == DATAGRAM_MAX && peer.size.route_trial.is_none() && !peer.size.tried_at.is_some_and(is_recent)
     }
 
-    /// Returns the relay of a route that is on trial, if the link to it should be tried too.
-    pub(crate) fn untried_relay(&self, now: Instant, node: Incarnation) -> Option<Incarnation> {
-        let peer = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?;
-        peer.relay.filter(|&relay| self.needs_relay_trial(now, relay, DATAGRAM_MAX))
+    /// If the route to this peer is on trial and has left the direct link, returns a relay to try, with its address.
+    pub(crate) fn untried_relay(&self, now: Instant, node: Incarnation) -> Option<(Incarnation, SocketAddr)> {
+        let chosen = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?.relay?;
+        self.peers.iter().find_map(|(&name, relay)| {
+            let may_serve = name == chosen || relay.is_near() && self.links.hears(node, name).is_some();
+            let address =
+                relay.path.filter(|_| may_serve && self.needs_relay_trial(now, name, DATAGRAM_MAX))?;
+            Some((name, address))
+        })
     }
 
     /// Pads the datagrams for this peer from now on, until a heartbeat among them is echoed.
