@@ -338,7 +338,9 @@ impl Conversation {
             Some(since) if self.has_unconfirmed() => {
                 // Another peer's slow link is no reason to wait longer for this one.
                 let suspect_after = mesh.suspect_after_of(self.peer().id.incarnation);
-                Some(Wakeup { at: since + suspect_after * PATIENCE, reason: "conversation: no answer" })
+                // A stretched suspicion time lasts ten round trips already, and five of them would be minutes.
+                let patience = suspect_after.max(mesh.configured() * PATIENCE);
+                Some(Wakeup { at: since + patience, reason: "conversation: no answer" })
             }
             _ if self.has_unconfirmed() => None,
             _ => Some(Wakeup { at: self.used_at + idle, reason: "conversation: idle" }),
