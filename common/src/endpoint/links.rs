@@ -98,6 +98,12 @@ impl Endpoint {
         reports.into_iter().filter_map(named).collect()
     }
 
+    /// Whether a member of a group answers who is in another view.
+    #[doc(hidden)]
+    pub fn awaits_merge(&self, now: Instant, group: GroupName) -> bool {
+        self.group(group).is_some_and(|group| group.awaits_merge(now, &self.mesh))
+    }
+
     /// Whether a node still answers, even if that takes too long for the suspicion time.
     #[doc(hidden)]
     pub fn answers(&self, now: Instant, node: Incarnation) -> bool {

@@ -219,6 +219,10 @@ impl Group {
         self.membership.kept_out(now, mesh)
     }
 
+    pub(crate) fn awaits_merge(&self, now: Instant, mesh: &Mesh) -> bool {
+        self.membership.awaits_merge(now, mesh)
+    }
+
     /// Returns the next report about a node that a bad link keeps out.
     pub(crate) fn poll_kept_out(&mut self) -> Option<KeptOut> {
         self.membership.poll_kept_out()

@@ -240,6 +240,12 @@ impl Membership {
         nodes.filter_map(|node| self.exclusion_of(now, mesh, node)).collect()
     }
 
+    /// Whether a node of the group answers that is outside of the view.
+    pub(crate) fn awaits_merge(&self, now: Instant, mesh: &Mesh) -> bool {
+        let Some(view) = &self.view else { return false };
+        self.peers.iter().any(|&node| view.rank_of_node(node).is_none() && mesh.answers(now, node))
+    }
+
     /// Returns the next report about a node that is kept out.
     pub fn poll_kept_out(&mut self) -> Option<KeptOut> {
         self.exclusions.unread.pop()

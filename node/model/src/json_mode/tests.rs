@@ -291,7 +291,7 @@ fn notices_and_the_last_word_have_exactly_their_fields() {
         ),
         (
             SessionEvent::Notice { re: None, notice: Notice::HistoryGap { group } },
-            r##""notice","at":7,"kind":"history_gap","group":"lobby","text":"some earlier messages of #lobby are missing""##,
+            r##""notice","at":7,"kind":"history_gap","group":"lobby","text":"some earlier messages of #lobby may be missing""##,
         ),
         (
             SessionEvent::Notice { re: None, notice: Notice::MergeRefused { group } },

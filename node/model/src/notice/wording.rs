@@ -180,7 +180,7 @@ impl Notice {
             ))
             .lasts(Kept),
             Notice::HistoryGap { group } => {
-                plain(sentence!("some earlier messages of {group} are missing")).lasts(Kept)
+                plain(sentence!("some earlier messages of {group} may be missing")).lasts(Kept)
             }
             &Notice::Syncing(SyncProgress { chat, source, count, expected }) => {
                 let (messages, source) = (earlier(chat, expected), source_of(source));

@@ -82,7 +82,7 @@ pub(super) fn content(
         SystemLine::Titled(user, _) if blocked.contains(user) => sentence!("{user} changed the title"),
         SystemLine::Titled(user, Some(title)) => sentence!("{user} named the group “{title}”"),
         SystemLine::Titled(user, None) => sentence!("{user} removed the title"),
-        SystemLine::Gap => return Content::Gap("some earlier messages are missing".to_owned()),
+        SystemLine::Gap => return Content::Gap("some earlier messages may be missing".to_owned()),
         SystemLine::Notice(_) | SystemLine::Change(_) => {
             let sentences = rows.iter().filter_map(|row| match row {
                 Row::Line { line: SystemLine::Notice(words), .. } => Some(words.clone().into()),

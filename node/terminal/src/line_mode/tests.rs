@@ -451,7 +451,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
          eve (unreachable)\n  gil (over the tracker, 20.0 ms)\n\
          in #lobby:\n  fay\n\
          #lobby has no members\n\
-         some earlier messages of #lobby are missing\n\
+         some earlier messages of #lobby may be missing\n\
          active faults, on incoming data (!fault clear removes them):\n  \
          from bob: delayed by 5s\n  from all senders: 10% lost\n\
          no active faults\n\

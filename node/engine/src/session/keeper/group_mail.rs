@@ -153,7 +153,7 @@ impl GroupMail {
             inbox.end_round(core, &std::mem::take(&mut self.done));
             return true;
         }
-        if !has_delivered && inbox.was_full() {
+        if !has_delivered {
             inbox.report_full(core);
         }
         has_delivered

@@ -43,6 +43,8 @@ pub(crate) struct Inbox {
     unannounced: u32,
     /// Whether there was no room for more messages.
     was_full: bool,
+    /// The groups whose messages may not have fitted, while members who could bring them are in reach.
+    doubtful: Vec<GroupName>,
     /// Size of the letters read since the last sign-in.
     bytes: usize,
     /// The number of the last item that `bytes` includes.
@@ -216,20 +218,26 @@ impl Inbox {
     }
 
     /// Whether there was no room for more messages, and all have been read.
-    pub(crate) fn was_full(&self) -> bool {
+    fn was_full(&self) -> bool {
         self.was_full && self.pass.is_none() && !self.is_pass_due && !self.is_in_round
     }
 
     /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
     pub(crate) fn report_full(&mut self, core: &mut Core) {
-        let subscribed: Vec<GroupName> = core.own_tickets().map(|(group, _)| group).collect();
-        if !subscribed.iter().all(|group| core.groups.is_member(*group)) {
-            return;
+        if self.was_full() && core.own_tickets().all(|(group, _)| core.groups.is_member(group)) {
+            (self.was_full, self.bytes) = (false, 0);
+            self.doubtful = core.own_tickets().map(|(group, _)| group).collect();
         }
-        (self.was_full, self.bytes) = (false, 0);
-        for group in subscribed {
+        for group in std::mem::take(&mut self.doubtful) {
             // Other members have sent what did not fit.
-            if core.endpoint.view(group).is_none_or(|view| view.members.len() == 1) {
+            let has_company = core.endpoint.view(group).is_some_and(|view| view.members.len() > 1);
+            if has_company || !core.groups.is_member(group) {
+                continue;
+            }
+            // After a bad link, the merge that brings it may take a while.
+            if core.endpoint.awaits_merge(core.now, group) {
+                self.doubtful.push(group);
+            } else {
                 core.notice(None, Notice::HistoryGap { group });
             }
         }
