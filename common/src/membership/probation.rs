@@ -217,7 +217,9 @@ impl Membership {
         }
         // Both ends count the same dropouts, so the one who is kept out knows how long the others make him wait.
         let wait = self.roster.probation(node).filter(|_| self.is_ordered())?;
-        let is_own = !self.roster.is_guarding;
+        // When the links of a lone node recover, it is still the one that waits to be let in.
+        let is_alone = self.view.as_ref().is_some_and(|view| view.members.len() == 1);
+        let is_own = !self.roster.is_guarding || is_alone && mesh.has_good_neighbour(node);
         if is_own && !mesh.has_good_neighbour(node) {
             return None;
         }

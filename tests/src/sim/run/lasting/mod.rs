@@ -251,6 +251,7 @@ impl Phase<'_> {
         self.world.heal();
         self.gather();
         let (healed_at, missed) = (self.world.now(), self.waits().messages());
+        let told_before = self.exclusions().count();
         // A view change that has just begun must not pass for a group that is whole.
         self.world.run_for(self.latency(self.hop()));
         if self.world.converge(self.group, CONVERGE_WITHIN) {
@@ -263,6 +264,10 @@ impl Phase<'_> {
             return Err(("back within a minute", format!("all were back only after {took:?}")));
         }
         let Ailment::Member(host, ..) = self.lasting.ailment else { return Ok(()) };
+        let blames_others = self.exclusions().skip(told_before).any(|(at, who)| at == host && who.is_some());
+        if blames_others && !is_excused(self.plan) {
+            return Err(("told why", format!("{host} is told that a healthy member is kept out")));
+        }
         match waits::count_arrivals(self.records(), host, &missed) {
             count if count == missed.len() || self.has_gap(host) => Ok(()),
             count => {
