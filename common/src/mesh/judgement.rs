@@ -75,15 +75,16 @@ impl Peer {
         echo: Option<Echo>,
     ) {
         let is_late = echo.and_then(|echo| self.is_late(now, echo));
+        let lapse_memory = self.lapse_memory();
         // A paused peer's first answer is late. That is still its outage, and not a second lapse.
-        let memory = if self.link.is_up() { self.lapse_memory() } else { Duration::ZERO };
+        let memory = if self.link.is_up() { lapse_memory } else { Duration::ZERO };
         if let (Some(is_late), Some(record)) = (is_late, &mut self.link.record) {
             record.handle_trip(now, is_late, memory);
         }
         self.link.count_round(now, self.timing.pace(), number, report.map(|report| report.round));
         // Long round trips and losses together are the signs of a full queue. A detour would only add to it.
         if let (true, Some(record)) = (self.timing.is_stretched(), &mut self.link.record) {
-            record.pardon();
+            record.pardon(now, lapse_memory);
         }
     }
 

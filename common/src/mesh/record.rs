@@ -24,6 +24,8 @@ const RECENT: u32 = 16;
 const LOSSY: u32 = 9;
 /// How many of them a poor link must lose to begin its probation again.
 const STILL_LOSSY: u32 = 6;
+/// Number of outages in a row that a full queue no longer explains.
+const FLAPPING: u8 = 3;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Record {
@@ -37,6 +39,8 @@ pub(super) struct Record {
     probation: u8,
     /// When the link last had a lapse, or came back from one.
     troubled_at: Option<Instant>,
+    /// Number of outages that have each come soon after the lapse before.
+    outages: u8,
     /// Whether the next gap in the rounds is an outage that is forgiven.
     forgives_gap: bool,
     /// Whether the last round trip was too long.
@@ -118,15 +122,21 @@ impl Record {
         }
     }
 
-    /// Ends the probation, unless the link is late.
-    pub(super) fn pardon(&mut self) {
-        if !self.is_late {
+    /// Ends the probation, unless the link is late, or keeps going down.
+    pub(super) fn pardon(&mut self, now: Instant, memory: Duration) {
+        let is_flapping = self.outages >= FLAPPING && self.is_troubled(now, memory);
+        if !self.is_late && !is_flapping {
             self.probation = 0;
         }
     }
 
+    fn is_troubled(&self, now: Instant, memory: Duration) -> bool {
+        self.troubled_at.is_some_and(|at| now.since(at) < memory)
+    }
+
     /// Handles that the link has gone down.
     pub(super) fn handle_outage(&mut self, now: Instant, memory: Duration) {
+        self.outages = if self.is_troubled(now, memory) { self.outages.saturating_add(1) } else { 1 };
         self.handle_lapse(now, memory);
         self.forgives_gap = !self.is_poor();
     }
