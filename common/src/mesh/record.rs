@@ -26,6 +26,8 @@ const LOSSY: u32 = 9;
 const STILL_LOSSY: u32 = 6;
 /// Number of outages in a row that a full queue no longer explains.
 const FLAPPING: u8 = 3;
+/// The percentage of loss which shows that such outages go on.
+const FLAPPING_LOSS: u8 = 25;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Record {
@@ -124,7 +126,9 @@ impl Record {
 
     /// Ends the probation, unless the link is late, or keeps going down.
     pub(super) fn pardon(&mut self, now: Instant, memory: Duration) {
-        let is_flapping = self.outages >= FLAPPING && self.is_troubled(now, memory);
+        // A poor link may be silent for longer before it is down, so further outages may only show as losses.
+        let is_failing = self.is_troubled(now, memory) || self.loss(0) >= FLAPPING_LOSS;
+        let is_flapping = self.outages >= FLAPPING && is_failing;
         if !self.is_late && !is_flapping {
             self.probation = 0;
         }

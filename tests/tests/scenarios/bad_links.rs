@@ -40,6 +40,31 @@ fn a_slow_link_is_no_worse_than_a_dead_one() {
 }
 
 #[test]
+fn a_flapping_link_with_a_long_round_trip_stays_avoided_at_rest() {
+    let mut stage = GroupStage::of_habits(&[Habits { rests: true, ..Habits::default() }; 3], Order::Total);
+    for host in &N[..3] {
+        stage.join(*host);
+        stage.until_view(&N[..=host.0]);
+    }
+    let links = vec![link(0, 1, Defect::Flapping(seconds(8))), link(1, 0, Defect::Slow(millis(430)))];
+    for rule in Ailment::Links(links).rules(Hosts::of(&N[..3])) {
+        stage.world.add_rule(rule);
+    }
+    for round in 0..480 {
+        stage.says(N[round % 3]);
+        stage.pass(millis(250));
+        if round >= 160 {
+            assert_eq!(
+                stage.reached(N[0], N[1]),
+                "n2".parse().ok().map(Reached::Via),
+                "{}",
+                stage.world.now()
+            );
+        }
+    }
+}
+
+#[test]
 #[ignore = "slow: .ci/run"]
 fn a_lossy_link_is_avoided() {
     for percent in [60, 90] {
