@@ -122,6 +122,7 @@ impl Membership {
         );
         let (prior, known) = self.report(cx);
         self.promised = Some(attempt);
+        self.refuse_coming_cut(attempt);
         self.is_urgent &= prepare.participants.iter().any(|member| self.silent.contains(&member.id));
         let ready = self.change.take().and_then(|change| change.ready);
         let deadline = self.next_deadline(cx.now);
@@ -133,6 +134,18 @@ impl Membership {
             self.take_promise(cx, self.me.id, promise);
         } else {
             self.bulk.send(attempt.coordinator.incarnation, &BulkMessage::Promise(promise));
+        }
+    }
+
+    /// Tells a coordinator who has this node's promise that another attempt has taken its place.
+    ///
+    /// He would otherwise learn it from the answer to his cut, up to a round trip later.
+    fn refuse_coming_cut(&mut self, winner: ViewId) {
+        let Some(change) = self.change.as_ref().filter(|change| change.cut.is_none()) else { return };
+        let attempt = change.prepare.attempt;
+        if attempt.coordinator != self.me.id && attempt.coordinator != winner.coordinator {
+            let promised = attempt.max(winner);
+            self.post(attempt.coordinator.incarnation, Frame::Nack(Nack { attempt, promised }));
         }
     }
 
@@ -311,6 +324,9 @@ impl Membership {
 
     /// Installs the view for which this node was last ready, and ends the freeze.
     fn install(&mut self, cx: &mut Context<'_>) {
+        if let Some(ready) = self.change.as_ref().and_then(|change| change.ready.as_ref()) {
+            self.refuse_coming_cut(ready.prepare.attempt);
+        }
         let Some(Readied { prepare, cut, .. }) = self.change.take().and_then(|change| change.ready) else {
             return;
         };
