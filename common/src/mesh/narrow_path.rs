@@ -134,12 +134,14 @@ impl Mesh {
     /// If the route to this peer is on trial and has left the direct link, returns a relay to try, with its address.
     pub(crate) fn untried_relay(&self, now: Instant, node: Incarnation) -> Option<(Incarnation, SocketAddr)> {
         let chosen = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?.relay?;
-        self.peers.iter().find_map(|(&name, relay)| {
+        for (&name, relay) in &self.peers {
             let may_serve = name == chosen || relay.is_near() && self.links.hears(node, name).is_some();
-            let address =
-                relay.path.filter(|_| may_serve && self.needs_relay_trial(now, name, DATAGRAM_MAX))?;
-            Some((name, address))
-        })
+            let Some(address) = relay.path else { continue };
+            if may_serve && self.needs_relay_trial(now, name, DATAGRAM_MAX) {
+                return Some((name, address));
+            }
+        }
+        None
     }
 
     /// Pads the datagrams for this peer from now on, until a heartbeat among them is echoed.

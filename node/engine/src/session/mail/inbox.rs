@@ -225,7 +225,8 @@ impl Inbox {
     /// Says in which groups messages may be missing because the mailbox was full, once this node is in all of them.
     pub(crate) fn report_full(&mut self, core: &mut Core) {
         if self.was_full() && core.own_tickets().all(|(group, _)| core.groups.is_member(group)) {
-            (self.was_full, self.bytes) = (false, 0);
+            self.was_full = false;
+            self.bytes = 0;
             self.doubtful = core.own_tickets().map(|(group, _)| group).collect();
         }
         for group in std::mem::take(&mut self.doubtful) {
