@@ -380,7 +380,8 @@ impl Peer {
             self.is_measured = false;
         }
         let expected = match self.rtt {
-            Some(rtt) if self.is_measured => rtt.timeout(),
+            // At rest, the estimate has so few samples that it outlives a slow phase. A pause must not pass as usual then.
+            Some(rtt) if self.is_measured => rtt.timeout().min(self.timing.trip() * OUTDATED_FROM),
             Some(_) | None => Duration::ZERO,
         };
         let usual = expected + self.timing.usual_pace();
