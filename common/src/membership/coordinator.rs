@@ -32,6 +32,9 @@ const NAME_TAKEN_AFTER: Duration = Duration::from_secs(1);
 /// arrives as history.
 const FAILED_FETCHES_MAX: u32 = 3;
 
+/// Number of refusals after which even a leader leaves time for a rival, who may take himself for the leader too.
+const LEADER_RETRIES: u32 = 3;
+
 /// The reason to change the view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reason {
@@ -454,7 +457,12 @@ impl Membership {
         self.learn(nack.promised);
         self.give_up();
         self.refusals = (self.refusals + 1).min(6);
-        let wait = Duration::from_millis(10) * 2u32.pow(self.refusals);
+        let mut wait = Duration::from_millis(10) * 2u32.pow(self.refusals);
+        let prompt_retries = if self.leads_all(cx) { LEADER_RETRIES } else { 1 };
+        if self.refusals > prompt_retries {
+            // The rival needs round trips. On slow links, the two would otherwise overtake each other for ever.
+            wait += cx.mesh.slowest_trip() * 2;
+        }
         if let Some(change) = &mut self.change {
             change.deadline = cx.now + self.rng.between(wait / 2, wait);
         }

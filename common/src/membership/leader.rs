@@ -20,6 +20,12 @@ impl Membership {
         leader.map(|member| member.id.incarnation)
     }
 
+    /// Whether this node leads its view and all others in reach.
+    pub(super) fn leads_all(&self, cx: &Context<'_>) -> bool {
+        let Some(view) = &self.view else { return false };
+        self.view_leader(cx) == Some(self.me.id.incarnation) && self.foreign_leader(cx, view).is_none()
+    }
+
     /// Returns the node that leads all views in reach, unless that is one of this view.
     ///
     /// It is the first member of the view with the lowest id, among the views that would merge.
