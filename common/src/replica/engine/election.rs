@@ -35,6 +35,9 @@ pub(super) struct Ballot {
     leader: Option<(u64, Run)>,
     /// Its candidacies since it last had a leader.
     failures: u32,
+    /// When its last candidacy runs out. It waits for that even if a higher term ends the candidacy. Otherwise two
+    /// candidates who hear of each other only through a voter would raise the term faster than he can store a vote.
+    runs_until: Instant,
     /// Since when it could run, but leaves that to a better member.
     defers_since: Option<Instant>,
     /// When it last had a leader.
@@ -52,6 +55,7 @@ impl Ballot {
             vote: None,
             leader: None,
             failures: 0,
+            runs_until: now,
             defers_since: None,
             led_at: now,
             tolerance: TOLERANCE.0,
@@ -93,7 +97,6 @@ pub(super) struct Candidacy {
     mandate: Mandate,
     /// The runs whose votes count. One that began later may have forgotten something that happened after another's vote.
     electors: Vec<Run>,
-    until: Instant,
 }
 
 impl Engine {
@@ -135,6 +138,9 @@ impl Engine {
         if let Some(leader) = self.leader() {
             self.ballot.led_at = self.now;
             self.ballot.has_complained = self.shuns(leader);
+            if !self.ballot.has_complained {
+                self.ballot.runs_until = self.now;
+            }
             return;
         }
         let leaders = self.fellows().filter(|(_, status)| leads(status));
@@ -184,7 +190,8 @@ impl Engine {
             let time = time + self.rng.between(self.quorum_delay() * 2, self.quorum_delay() * 4);
             self.ballot.failures = self.ballot.failures.saturating_add(1);
             let electors = self.peers.0.values().filter_map(|peer| peer.run()).collect();
-            self.role = Role::Candidate(Candidacy { mandate, electors, until: self.now + time });
+            self.ballot.runs_until = self.now + time;
+            self.role = Role::Candidate(Candidacy { mandate, electors });
         }
         let Role::Candidate(candidacy) = &self.role else { return };
         let has_voted = |name, status: &Status| {
@@ -201,7 +208,7 @@ impl Engine {
             let supporters = supporters.map(|(name, _)| name).chain([self.local.me]).collect();
             self.ballot.note_new_leader(self.now, self.local.term, Some(self.local.run));
             self.take_lead(mandate, supporters);
-        } else if candidacy.until <= self.now {
+        } else if self.ballot.runs_until <= self.now {
             self.role = Role::Seeker;
         }
     }
@@ -211,6 +218,7 @@ impl Engine {
         let me = self.local.me;
         let own = self.own_status();
         if own.stance != Stance::Seeking
+            || self.now < self.ballot.runs_until
             || !own.is_voter
             || own.is_fetching
             || self.waits_to_join(me)
