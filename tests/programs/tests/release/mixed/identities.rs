@@ -24,7 +24,7 @@ fn a_new_key_is_accepted_by_the_other_build_and_the_lost_computer_gets_nothing()
             friend.types(&format!("after the loss, from {}", friend.name));
             friend.types(&format!("!p bob after the loss, in private from {}", friend.name));
             friend.notice("trust_needed");
-            friend.types("!trust bob");
+            assert_eq!(ask(friend, "!trust bob")["kind"], "verified");
         }
         bob.types("back again");
         for friend in [&ann, &cid] {
