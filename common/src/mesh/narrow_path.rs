@@ -47,7 +47,7 @@ pub(super) struct PathSize {
     /// The oldest fragment, which outlasts others that take turns with it, and the latest, in case the oldest has arrived.
     watched: ArrayVec<Watched, 2>,
     /// While the route is on trial: the number of the first heartbeat that was padded.
-    route_trial: Option<u64>,
+    pub(super) route_trial: Option<u64>,
     /// The same for the direct link, whose trial goes on while a relay serves.
     link_trial: Option<u64>,
     /// Whether the present trial has failed.
@@ -116,10 +116,11 @@ impl Mesh {
     /// Notes that a datagram for this peer repeats a large fragment, whose number only has to tell it from the others.
     /// Returns whether the path should be put on trial.
     pub(crate) fn note_repetition(&mut self, now: Instant, node: Incarnation, fragment: u64) -> bool {
+        let has_stand_in = self.stand_in(node).is_some();
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         // Repetitions back off to one a second, whatever the suspicion time is.
         let forget_after = peer.timing.suspect_after().max(Duration::from_secs(2));
-        let needed = if peer.is_near() { Evidence::WEAK } else { Evidence::STRONG };
+        let needed = if peer.is_near() || has_stand_in { Evidence::WEAK } else { Evidence::STRONG };
         peer.size.route_trial.is_none()
             && peer.size.watch(now, fragment, forget_after).count(now, peer.mutual_at, needed)
     }

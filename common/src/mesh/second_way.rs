@@ -92,8 +92,33 @@ impl Mesh {
         if self.may_have_losses || self.rests() { self.find_second_way(now, node, original) } else { None }
     }
 
+    /// Returns a quick relay that can carry copies while a slow link is tried for large datagrams, which takes seconds.
+    ///
+    /// A link that loses heartbeats too may be thin, and gets no such load.
+    pub(super) fn stand_in(&self, node: Incarnation) -> Option<SocketAddr> {
+        let peer = self.peers.get(&node)?;
+        if !peer.is_in_touch() || !peer.is_direct() || peer.is_near() || peer.reports_losses() {
+            return None;
+        }
+        self.quick_relays(node).next()?.path
+    }
+
+    /// Iterates over the near peers that have a good link to this one.
+    fn quick_relays(&self, node: Incarnation) -> impl Iterator<Item = &Peer> {
+        let leads_there =
+            move |name| self.links.hears(node, name).is_some_and(|link| link.is_heard_steadily());
+        let relays = self.peers.iter().filter(move |&(&name, _)| leads_there(name));
+        relays.map(|(_, relay)| relay).filter(|relay| relay.is_near() && !relay.doubted)
+    }
+
     fn find_second_way(&self, now: Instant, node: Incarnation, original: Original) -> Option<SocketAddr> {
         let peer = self.peers.get(&node)?;
+        if peer.size.route_trial.is_some()
+            && !matches!(original, Original::Relayed(_))
+            && let Some(relay) = self.stand_in(node)
+        {
+            return Some(relay);
+        }
         let first = match peer.relay {
             Some(relay) => self.peers.get(&relay)?,
             None => peer,
@@ -111,13 +136,9 @@ impl Mesh {
         if !(first.reports_losses() || may_lose) || !first.is_near() {
             return None;
         }
-        let serves = |&(&name, relay): &(&Incarnation, &Peer)| {
-            let is_other = relay.path != first.path && relay.path.map(Original::Relayed) != Some(original);
-            let leads_there = self.links.hears(node, name).is_some_and(|link| link.is_heard_steadily());
-            is_other && leads_there && relay.is_near() && !relay.doubted
-        };
-        let (_, relay) =
-            self.peers.iter().filter(serves).min_by_key(|(_, relay)| relay.reports.theirs.loss)?;
+        let is_other =
+            |relay: &&Peer| relay.path != first.path && relay.path.map(Original::Relayed) != Some(original);
+        let relay = self.quick_relays(node).filter(is_other).min_by_key(|relay| relay.reports.theirs.loss)?;
         // If all links lose alike, copies would only add to the load. But at rest, the relay's figure may be minutes old.
         let is_better = relay.reports.theirs.loss <= first.reports.theirs.loss / 2;
         if is_better || is_waiting { relay.path } else { None }
