@@ -14,7 +14,11 @@ pub enum Obstacle {
     },
     /// The other node names only loopback addresses.
     Loopback,
+    /// Both nodes name only loopback addresses, so they probably run on one computer.
+    BothLoopback,
     /// Datagrams are lost on the way, or a node drops them because of its limits.
+    ///
+    /// The user is told after about two seconds. By then, a slow link looks the same.
     Blocked {
         /// This node's UDP port.
         port: u16,
@@ -45,10 +49,15 @@ impl fmt::Display for Obstacle {
                 "their node names only a loopback address, which other computers cannot reach; probably their \
                  computer is in no network, or they have started with --bind",
             ),
+            Obstacle::BothLoopback => f.write_str(
+                "no answer has come so far; probably a rule of !fault delays or drops packets. On different \
+                 computers, you both need a network, and no loopback address in --bind",
+            ),
             Obstacle::Blocked { port } => write!(
                 f,
-                "no UDP packets get through; probably a firewall or router blocks them, or a node has reached a limit \
-                 for peers; use a VPN, open UDP port {port} at your router, or see the limits in --help"
+                "no answer has come over UDP so far; probably a firewall or router blocks it, the link is very slow, or \
+                 a node has reached a limit for peers. If this lasts, use a VPN, open UDP port {port} at your router, or \
+                 see the limits in --help"
             ),
             Obstacle::BadLink(Exclusion::Slow(trip)) => {
                 write!(f, "an answer takes {:.1} s, which is too long for the group", trip.as_secs_f64())
@@ -71,7 +80,9 @@ mod tests {
     fn what_was_seen_comes_before_its_likely_causes() {
         for (obstacle, seen, cause) in [
             (Obstacle::Loopback, "loopback address", "--bind"),
-            (Obstacle::Blocked { port: 7 }, "no UDP", "firewall"),
+            (Obstacle::BothLoopback, "no answer", "!fault"),
+            (Obstacle::Blocked { port: 7 }, "no answer", "firewall"),
+            (Obstacle::Blocked { port: 7 }, "so far", "slow"),
         ] {
             let text = obstacle.to_string();
             let (fact, guess) = text.split_once("; probably ").unwrap();

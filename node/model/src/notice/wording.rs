@@ -60,7 +60,7 @@ impl Notice {
             ))
             .lasts(Standing),
             Notice::Unreachable { group, user, obstacle } => {
-                plain(sentence!("{user} is in {group}, but your computers cannot connect: {obstacle}"))
+                plain(sentence!("{user} is in {group}, but you are not connected: {obstacle}"))
                     .lasts(Standing)
             }
             Notice::WaitingFor { group, user } => {

@@ -319,10 +319,13 @@ fn moves(
 fn find_obstacle(mine: &Addresses, theirs: &Addresses) -> Obstacle {
     let is_ipv4 = |address: &SocketAddr| address.is_ipv4();
     let (all_mine, all_theirs) = (mine.iter().all(is_ipv4), theirs.iter().all(is_ipv4));
-    if theirs.iter().all(|address| address.ip().is_loopback()) {
+    let is_loopback = |addresses: &Addresses| addresses.iter().all(|address| address.ip().is_loopback());
+    if is_loopback(theirs) && !is_loopback(mine) {
         Obstacle::Loopback
     } else if all_mine && !theirs.iter().any(is_ipv4) || all_theirs && !mine.iter().any(is_ipv4) {
         Obstacle::Family { is_mine_ipv4: all_mine }
+    } else if is_loopback(theirs) {
+        Obstacle::BothLoopback
     } else {
         Obstacle::Blocked { port: mine.first().map_or(0, SocketAddr::port) }
     }
@@ -358,6 +361,7 @@ mod tests {
             (&ipv4, &both, Obstacle::Blocked { port: 7 }),
             (&both, &ipv6, Obstacle::Blocked { port: 9 }),
             (&both, &addresses(&["127.0.0.1:1", "[::1]:1"]), Obstacle::Loopback),
+            (&addresses(&["127.0.0.1:2"]), &addresses(&["127.0.0.1:1"]), Obstacle::BothLoopback),
         ] {
             assert_eq!(find_obstacle(mine, theirs), expected, "{mine:?} and {theirs:?}");
         }
