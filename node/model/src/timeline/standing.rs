@@ -5,7 +5,8 @@ use decury::base::id::GroupName;
 use super::overview::Standing;
 use super::present::Present;
 use crate::{
-    Chat, Claim, DeviceNotice, KeyNotice, Lifetime, MembershipNotice, Notice, PeopleNotice, SessionEvent,
+    Chat, Claim, DeviceNotice, KeyNotice, Lifetime, MemberSummary, MembershipNotice, Notice, Obstacle,
+    PeopleNotice, SessionEvent,
 };
 
 /// The number of notices that stand at once. The oldest one makes room.
@@ -103,9 +104,18 @@ impl StandingNotices {
 
 /// Whether the present still has the state of a notice. No event says that a user out of reach has quit.
 fn holds(notice: &Notice, present: &Present) -> bool {
-    let Notice::Unreachable { group, user, .. } = notice else { return true };
-    let mut members = present.members.get(group).into_iter().flatten();
-    members.any(|member| member.name == *user && member.obstacle.is_some())
+    let members = |group| present.members.get(group).into_iter().flatten();
+    let has_bad_link = |member: &MemberSummary| matches!(member.obstacle, Some(Obstacle::BadLink(_)));
+    match notice {
+        // Once the link is measured, the first guess is out of date.
+        Notice::Unreachable { group, user, .. } => {
+            members(group).any(|it| it.name == *user && it.obstacle.is_some() && !has_bad_link(it))
+        }
+        // One who is kept out gets one notice for all members.
+        Notice::KeptOut { group, is_own: true, .. } => members(group).any(has_bad_link),
+        Notice::KeptOut { group, user, .. } => members(group).any(|it| it.name == *user && has_bad_link(it)),
+        _ => true,
+    }
 }
 
 impl StandingNotice {
@@ -206,6 +216,7 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             ),
             Notice::Membership(MembershipNotice::Followed(..)) | Notice::People(PeopleNotice::Secured(..)),
         )
+        | (Notice::KeptOut { is_own: true, .. }, Notice::KeptOut { is_own: true, .. })
         | (Notice::Key(KeyNotice::RekeyAwaited(..)), Notice::Key(KeyNotice::Rekeyed(..))) => {
             standing.group() == news.group()
         }
@@ -235,6 +246,7 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::People(PeopleNotice::LetIn(..) | PeopleNotice::Removed(..)),
         )
         | (Notice::Key(KeyNotice::OldKeyStays { .. }), Notice::Key(KeyNotice::Rekeyed(..)))
+        | (Notice::KeptOut { .. }, Notice::KeptOut { .. })
         | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {
             (standing.group(), standing.user()) == (news.group(), news.user())
         }

@@ -69,12 +69,8 @@ fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
 
 #[test]
 fn a_slow_member_is_listed_with_his_round_trip_and_no_firewall_is_blamed() {
-    let mut world = SessionWorld::deserted();
-    (world.is_sealed, world.rests) = (true, false);
-    let mut world = world.settled_by(&["ann", "bob", "cid"]);
-    for node in 0..3 {
-        world.join(node, "!j lobby total");
-    }
+    let mut world = before_cid_joins();
+    world.join(2, "!j lobby total");
     world.pass(5 * SECOND);
     world.answer(2, "!fault delay=3s");
     world.pass(30 * SECOND);
@@ -86,6 +82,51 @@ fn a_slow_member_is_listed_with_his_round_trip_and_no_firewall_is_blamed() {
             |it: &&MemberSummary| matches!(it.obstacle, Some(Obstacle::BadLink(Exclusion::Slow(_))));
         assert_eq!(members.iter().filter(is_slow).count(), expected, "{members:?}");
     }
+}
+
+/// Returns the kinds of the notices about bad links that a node's screen shows.
+fn link_notices(world: &mut SessionWorld, node: usize) -> Vec<&'static str> {
+    let notices = super::timeline::open(world, node, "#lobby").notices;
+    notices.iter().map(|it| it.kind).filter(|kind| ["kept_out", "unreachable"].contains(kind)).collect()
+}
+
+/// Creates a world of three who send constant heartbeats. Ann and Bob are in a group with total order.
+fn before_cid_joins() -> SessionWorld {
+    let mut world = SessionWorld::deserted();
+    (world.is_sealed, world.rests) = (true, false);
+    let mut world = world.settled_by(&["ann", "bob", "cid"]);
+    for node in 0..2 {
+        world.join(node, "!j lobby total");
+    }
+    world
+}
+
+#[test]
+fn screens_give_one_reason_for_a_slow_newcomer_until_he_quits() {
+    let mut world = before_cid_joins();
+    world.answer(2, "!fault delay=3s");
+    world.type_line(2, "!j lobby total");
+    world.pass(60 * SECOND);
+    for node in 0..3 {
+        assert_eq!(link_notices(&mut world, node), ["kept_out"], "at node {node}");
+    }
+    super::quit(&mut world, 2);
+    world.pass(30 * SECOND);
+    assert_eq!(link_notices(&mut world, 0), [""; 0]);
+}
+
+#[test]
+fn the_notice_about_a_flapping_member_stays_on_the_screen() {
+    let mut world = before_cid_joins();
+    world.join(2, "!j lobby total");
+    let mut shown = Vec::new();
+    for line in ["!fault cut", "!fault clear"].repeat(30) {
+        world.answer(2, line);
+        // A look at the screen takes two seconds.
+        world.pass(SECOND);
+        shown.push(link_notices(&mut world, 0));
+    }
+    assert!(shown[30..].iter().all(|kinds| kinds == &["kept_out"]), "{shown:?}");
 }
 
 #[test]
