@@ -270,6 +270,36 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await cid.getByText('To reply, open your conversation with bob').waitFor();
   });
 
+  test('only the computer that has let a visitor in offers to remove her', async (t) => {
+    const { knock, showCode } = await import('./phone.js');
+    const [, ann] = await begin(t, 'ann');
+    await startGroup(ann, 'Camp');
+    const pia = await knock(await showCode(ann), 'Pia');
+    await button(ann, 'Admit').waitFor();
+    await ann.reload();
+    await button(ann, 'Admit').click();
+    const showPia = async (page) => {
+      await sees(page, 'ann', 'Pia');
+      await button(page, 'Details').click();
+      await button(dialog(page), /Pia/).click();
+    };
+    await showPia(ann);
+    await button(ann, 'Remove visitor').waitFor();
+    await ann.reload();
+
+    const laptop = await steps.world.page(await computer(t).open());
+    await button(laptop, 'I already use Decury').click();
+    await button(laptop, 'Connect to my other computer').click();
+    await pair(ann, laptop);
+    await showPia(laptop);
+    await dialog(laptop).getByText('on the computer that has let the visitor in').waitFor();
+    assert.equal(await button(laptop, 'Remove visitor').count(), 0);
+
+    await showPia(await closed(ann));
+    for (const name of ['Remove visitor', 'Remove']) await button(ann, name).click();
+    await pia.getByRole('heading', { name: 'Your visit has ended' }).waitFor();
+  });
+
   test('a phone connects over HTTPS, also after a restart, and gets none of the host’s controls', async (t) => {
     const [own, ann] = await begin(t, 'ann');
     await startGroup(ann, 'Camp');

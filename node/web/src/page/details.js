@@ -11,7 +11,7 @@ import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js'
 import { takeOver } from './notices.js';
 import { toggleOrder } from './order.js';
 import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
-import { awayFrom, earlierParts, groupOf, isFormer, isGroup, me, personOf, scene } from './scene.js';
+import { awayFrom, earlierParts, groupOf, isFormer, isGroup, knockedHere, me, personOf, scene } from './scene.js';
 import { beginSearch } from './search.js';
 import { notifications } from './settings.js';
 import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, run, showSheet, table } from './sheet.js';
@@ -185,7 +185,8 @@ function removing(chat, user) {
   /** @type {(text: string, line: string) => () => void} */
   const asking = (text, line) => () => confirmFirst({ title: `Remove ${named(user)}?`, text, yes: 'Remove' }, () => run(line));
   if (isOwnVisitor(user)) {
-    return action('Remove visitor', asking('Do this on the computer that has let the visitor in. The visit ends in all your groups, and the visitor’s data is deleted.', `!deny ${user}`), 'danger');
+    if (!knockedHere.has(user)) return paragraph('You can end this visit on the computer that has let the visitor in.', 'soft');
+    return action('Remove visitor', asking('The visit ends in all your groups, and the visitor’s data is deleted.', `!deny ${user}`), 'danger');
   }
   if (group?.roles) {
     const text = 'This person gets no more messages of the group, and earlier invitations stop working.';

@@ -18,7 +18,7 @@ import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
 import { openOutbox } from './outbox.js';
 import './pasting.js';
-import { apply, confirmAfter, groupOf, hasScene, isGroup, me, scene, subscribe } from './scene.js';
+import { apply, confirmAfter, groupOf, hasScene, isGroup, knockedHere, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
 import { keepCodeForInstalledPage, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
@@ -42,11 +42,12 @@ let advised = '';
 const INSIDE = {
   welcome: showWelcome,
   digits: showDigits,
-  ready({ user, local, visitor, visits, page }) {
+  ready({ user, local, visitor, visitors = [], visits, page }) {
     if (followVersion(page)) return;
     // A visitor who comes again is another user, and a restored backup has other messages.
     if (me.user && (me.user !== user || isAwaitingNode)) return location.reload();
     Object.assign(me, { user, host: visitor?.host ?? '', isLocal: local ?? me.isLocal });
+    for (const admitted of visitors) knockedHere.add(admitted.user);
     visited = visitor ? `#${scannedGroup() ?? visitor.group}` : '';
     rememberFor(user, { changed: changedElsewhere, refused: () => explain(NO_STORAGE) });
     applyTheme();
@@ -65,6 +66,8 @@ const INSIDE = {
     const title = titled(view.chat);
     apply(update);
     if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${title}`, text: CHOOSE });
+    // Someone may have knocked before this page was opened.
+    scene.notices.forEach(noteKnock);
     showStanding();
     const first = !view.chat && !view.reason && firstChat();
     if (first) open(first);
@@ -79,7 +82,10 @@ const INSIDE = {
   },
   notification: announce,
   private: askAboutInvitation,
-  notice: showPassing,
+  notice(event) {
+    noteKnock(event);
+    showPassing(event);
+  },
   error(event) {
     if (!event.id && !event.re) report(event);
   },
@@ -87,6 +93,14 @@ const INSIDE = {
 
 /** @type {Record<string, (event: any) => void>} */
 const OUTSIDE = { door: showDoor, knocked: showKnocked, error: complain };
+
+/**
+ * Every page learns of a knock, but only the one that admits the visitor gets the answer.
+ * @param {{ kind: string, user?: string | null }} notice
+ */
+function noteKnock({ kind, user }) {
+  if (kind === 'knock' && user) knockedHere.add(user);
+}
 
 /** Returns the conversation that opens by itself, if any. */
 function firstChat() {

@@ -12,6 +12,8 @@ const EMPTY = { conversations: [], former: [], listed: [], alerts: 'mentions', p
 
 /** Who uses the page. `host` is set for a visitor. `isLocal`: the connection begins on the node's computer. */
 export const me = { user: '', host: '', isLocal: true };
+/** @type {Set<string>} Those who have asked this computer for a visit. The user's other computers have their own visitors. */
+export const knockedHere = new Set();
 /** The latest scene. It outlasts its connection. */
 export let scene = EMPTY;
 /** What the next update applies to. */
