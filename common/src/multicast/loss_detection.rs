@@ -74,7 +74,7 @@ pub(super) struct Flight {
     /// The last fragment that the peer's newest acknowledgement covers. An acknowledgement has a limited
     /// number of ranges.
     covered: u64,
-    /// When something was last sent or acknowledged.
+    /// When the retransmission timer was last started, by something that was sent or acknowledged.
     moved_at: Instant,
     timeouts: u32,
     suspected: bool,
@@ -220,7 +220,11 @@ impl Flight {
 
     /// Notes that a new fragment has left with that cast.
     pub(super) fn sent_by_cast(&mut self, now: Instant, seq: u64, bytes: u64) {
+        // A cast does not restart a running timer. If multicast has stopped, no later one can show the gap, and a steady
+        // sender would put the probe off until its window is full.
+        let running_since = if self.under_way > 0 { self.moved_at } else { now };
         self.sent(now, seq, bytes);
+        self.moved_at = running_since;
         if let Some(cast) = &mut self.cast {
             cast.has_sent = true;
         }

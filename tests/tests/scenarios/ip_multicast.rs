@@ -59,6 +59,21 @@ fn members_are_served_one_by_one_while_multicast_misses_them() {
 }
 
 #[test]
+fn a_steady_sender_notices_that_multicast_has_stopped() {
+    let mut stage = group(4, Order::Total, true);
+    // This opens the congestion window. A full one would end the stream, and so lead to a timeout.
+    burst(&mut stage);
+    stage.world.add_rule(NetworkRule { from: Hosts::ALL, to: N[3].into(), effect: Effect::NoMulticast });
+    let first = stage.says(N[0]).unwrap();
+    for _ in 0..100 {
+        stage.pass(millis(2));
+        stage.says(N[0]);
+    }
+    assert!(stage.has_delivered(N[3], first), "the message waits for the end of the stream");
+    stage.ends_well();
+}
+
+#[test]
 fn new_keys_replace_old_ones_and_a_member_forges_nothing() {
     let habits = Habits { multicast: true, rests: true, ..Habits::default() };
     let mut stage = GroupStage::of_habits(&[habits; 4], Order::Causal);
