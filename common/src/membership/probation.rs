@@ -26,6 +26,8 @@ use crate::wire::membership::Prepare;
 const REPORTED_AFTER: u32 = 2;
 /// The same for a node that has not answered meanwhile. Until the slowest answers can be back, a delay looks like loss.
 const UNANSWERED_REPORTED_AFTER: u32 = 6;
+/// The silence after which a node counts as gone, and no longer as kept out. Few of its probes get over a lossy link.
+const LISTED_FOR: Duration = Duration::from_secs(30);
 /// The least percentage of loss that is reported as a reason.
 const REPORTED_LOSS: u8 = 20;
 /// Number of suspicion times within which two waits for a member with bad links add up.
@@ -180,8 +182,9 @@ impl Membership {
         let outside = self.peers.iter().copied().filter(|&node| is_outside(node));
         for node in Vec::from_iter(outside) {
             let Some(report) = self.exclusion_of(cx.now, cx.mesh, node) else {
-                // A link that flaps has little recent loss at the end of each good spell.
-                if cx.mesh.well_since(node).is_some() {
+                // A bad link has good spells. If each began the count again, the report might never come.
+                let recovered_after = cx.mesh.suspect_after_of(node) * REPORTED_AFTER;
+                if cx.mesh.well_since(node).is_some_and(|since| cx.now.since(since) >= recovered_after) {
                     self.exclusions.since.remove(&node);
                 }
                 continue;
@@ -235,11 +238,19 @@ impl Membership {
 
     /// Returns the present reason for each node that is still heard, once there has been a report.
     pub fn kept_out(&self, now: Instant, mesh: &Mesh) -> Vec<KeptOut> {
-        let Exclusions { since, made, .. } = &self.exclusions;
-        let is_reported =
-            |&node: &Incarnation| made.iter().any(|report| report.node == node || report.is_own);
-        let nodes = since.keys().copied().filter(is_reported).filter(|&node| mesh.is_heard(now, node));
-        nodes.filter_map(|node| self.exclusion_of(now, mesh, node)).collect()
+        let Some(view) = &self.view else { return Vec::new() };
+        let is_heard = |node| mesh.heard_at(node).is_some_and(|at| now.since(at) < LISTED_FOR);
+        let outside = self.peers.iter().filter(|&&node| view.rank_of_node(node).is_none() && is_heard(node));
+        outside.filter_map(|&node| self.reported_exclusion(now, mesh, node)).collect()
+    }
+
+    fn reported_exclusion(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> Option<KeptOut> {
+        let report = self.exclusions.made.iter().find(|report| report.node == node || report.is_own)?;
+        // A bad link has good moments, in which the node is still out.
+        self.exclusion_of(now, mesh, node).or_else(|| {
+            let exclusion = Exclusion::Unsteady(self.roster.probation(node).filter(|_| self.is_ordered())?);
+            Some(KeptOut { node, name: self.roster.contact_name(node), is_own: report.is_own, exclusion })
+        })
     }
 
     /// Whether a node of the group answers that is outside of the view.

@@ -69,7 +69,7 @@ fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
 
 #[test]
 fn a_slow_member_is_listed_with_his_round_trip_and_no_firewall_is_blamed() {
-    let mut world = before_cid_joins();
+    let mut world = before_cid_joins(false);
     world.join(2, "!j lobby total");
     world.pass(5 * SECOND);
     world.answer(2, "!fault delay=3s");
@@ -90,10 +90,10 @@ fn link_notices(world: &mut SessionWorld, node: usize) -> Vec<&'static str> {
     notices.iter().map(|it| it.kind).filter(|kind| ["kept_out", "unreachable"].contains(kind)).collect()
 }
 
-/// Creates a world of three who send constant heartbeats. Ann and Bob are in a group with total order.
-fn before_cid_joins() -> SessionWorld {
+/// Creates a world of three. Ann and Bob are in a group with total order.
+fn before_cid_joins(rests: bool) -> SessionWorld {
     let mut world = SessionWorld::deserted();
-    (world.is_sealed, world.rests) = (true, false);
+    (world.is_sealed, world.rests) = (true, rests);
     let mut world = world.settled_by(&["ann", "bob", "cid"]);
     for node in 0..2 {
         world.join(node, "!j lobby total");
@@ -103,7 +103,7 @@ fn before_cid_joins() -> SessionWorld {
 
 #[test]
 fn screens_give_one_reason_for_a_slow_newcomer_until_he_quits() {
-    let mut world = before_cid_joins();
+    let mut world = before_cid_joins(false);
     world.answer(2, "!fault delay=3s");
     world.type_line(2, "!j lobby total");
     world.pass(60 * SECOND);
@@ -115,18 +115,40 @@ fn screens_give_one_reason_for_a_slow_newcomer_until_he_quits() {
     assert_eq!(link_notices(&mut world, 0), [""; 0]);
 }
 
-#[test]
-fn the_notice_about_a_flapping_member_stays_on_the_screen() {
-    let mut world = before_cid_joins();
-    world.join(2, "!j lobby total");
-    let mut shown = Vec::new();
-    for line in ["!fault cut", "!fault clear"].repeat(30) {
+/// Lets Cid type these lines in turn, one every three seconds. Screens show `kept_out` while `!lm` has a bad link.
+fn assert_all_keep_a_reason(mut world: SessionWorld, lines: [&str; 2]) {
+    let mut has_reason = [false; 3];
+    for (turn, line) in lines.repeat(20).into_iter().enumerate() {
+        world.answer(2, "!fault clear");
         world.answer(2, line);
-        // A look at the screen takes two seconds.
-        world.pass(SECOND);
-        shown.push(link_notices(&mut world, 0));
+        if turn % 2 == 0 {
+            world.type_line(turn % 3, "hello");
+        }
+        for node in [0, 1, 2].repeat(4) {
+            world.pass(SECOND / 4);
+            let SessionEvent::Members { members, .. } = world.answer(node, "!lm") else { panic!() };
+            let is_listed = members.iter().any(|it| matches!(it.obstacle, Some(Obstacle::BadLink(_))));
+            let is_back = members.iter().filter(|it| it.obstacle.is_none()).count() == 3;
+            assert!(is_listed || is_back || !has_reason[node], "{lines:?}, turn {turn}: {members:?}");
+            has_reason[node] = is_listed;
+        }
+        // He is let in again a few times at first.
+        assert!(turn < 12 || has_reason == [true; 3], "{lines:?}, turn {turn}: {has_reason:?}");
     }
-    assert!(shown[30..].iter().all(|kinds| kinds == &["kept_out"]), "{shown:?}");
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn everyone_has_a_reason_for_as_long_as_a_bad_link_keeps_a_member_out() {
+    for lines in [["!fault cut", "!fault clear"], ["!fault loss=0.9"; 2]] {
+        for (rests, delay, start) in [(false, 1, 0), (true, 27, 1_530), (true, 25, 5_100)] {
+            let mut world = before_cid_joins(rests);
+            world.join(2, "!j lobby total");
+            world.delay = Duration::from_millis(delay);
+            world.pass(Duration::from_millis(start));
+            assert_all_keep_a_reason(world, lines);
+        }
+    }
 }
 
 #[test]
