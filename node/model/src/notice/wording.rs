@@ -119,8 +119,9 @@ impl Notice {
             Notice::Firewall { address, ports: [theirs, mine] } => {
                 let ports = if theirs == mine { mine.to_string() } else { format!("{theirs}, {mine}") };
                 plain(format!(
-                    "Decury runs at {address}, but does not answer; a firewall there or here is likely. On \
-                     both computers, allow incoming UDP at the ports {ports} and {ANNOUNCEMENT_PORT}"
+                    "Decury runs at {address}, but has not answered so far; unless the connection is bad, a firewall \
+                     there or here is likely. On both computers, allow incoming UDP at the ports {ports} and \
+                     {ANNOUNCEMENT_PORT}"
                 ))
             }
             Notice::InvitationPending { group } => plain(sentence!(
@@ -135,7 +136,8 @@ impl Notice {
             }
             Notice::NarrowPath { user } => plain(sentence!(
                 "the network drops large packets on the way to {user}, so you are connected only if someone \
-                 else can relay. A VPN or tunnel is the usual cause: set its MTU to 1280 or more"
+                 else can relay. If the connection is good otherwise, a VPN or tunnel is the usual cause: set its \
+                 MTU to 1280 or more"
             )),
             Notice::KeptOut { group, user, is_own, exclusion } => {
                 plain(kept_out(*group, *user, *is_own, *exclusion)).lasts(Standing)
@@ -334,7 +336,7 @@ fn kept_out(group: GroupName, user: UserName, is_own: bool, exclusion: Exclusion
             seconds = Exclusion::suspect_after_for(trip).as_secs()
         ),
         Exclusion::Lossy(percent) => sentence!(
-            "{connection} loses {percent}% of its packets, which would hold everyone up. That ends by \
+            "{connection} has lost {percent}% of its packets, which would hold everyone up. That ends by \
              itself when the connection is good again; a cable or a place nearer to the Wi-Fi may help"
         ),
         Exclusion::Unsteady(wait) => sentence!(
