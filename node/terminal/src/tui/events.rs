@@ -3,8 +3,8 @@
 use decury::base::id::UserName;
 use decury_model::session::mentions::rings;
 use decury_model::{
-    Change, Chat, DeviceNotice, ErrorCode, FileState, Lifetime, Notice, PeopleNotice, Sentence, SessionEvent,
-    UpkeepNotice, sentence,
+    Arrival, Change, Chat, DeviceNotice, ErrorCode, FileState, Lifetime, Notice, PeopleNotice, Sentence,
+    SessionEvent, UpkeepNotice, sentence,
 };
 
 use super::overlay::{Action, Kind, Menu, Overlay, Question};
@@ -49,6 +49,7 @@ impl App {
             }
             SessionEvent::Left { re, group } => {
                 self.state.join_links.remove(&group);
+                self.notices.end_waits(group);
                 if self.state.open == Some(Chat::Group(group)) {
                     self.state.is_joining = false;
                     if re.is_some() {
@@ -60,6 +61,10 @@ impl App {
                 Some(_) => _ = self.state.join_links.insert(group),
                 None => _ = self.state.join_links.remove(&group),
             },
+            SessionEvent::View { group, .. }
+            | SessionEvent::Message(Arrival { chat: Chat::Group(group), .. }) => {
+                self.notices.end_waits(group)
+            }
             SessionEvent::Receipt { by, .. } => self.notices.remove(&absence(Some(by))),
             SessionEvent::Notice { re: Some(_), notice: Notice::Verified { user, former: Some(former) } }
                 if self.state.open == Some(Chat::User(former)) =>
@@ -202,6 +207,9 @@ impl App {
                 self.last_words.push(words.worded(self.state.model.names()));
             }
             (SessionEvent::Error { id: None, .. }, Some(words)) => self.complain(words),
+            (SessionEvent::Notice { notice: Notice::WaitingFor { group, .. }, .. }, Some(words)) => {
+                self.notices.add_wait(self.state.now, *group, words)
+            }
             (SessionEvent::Notice { notice, .. }, _)
                 if !is_answer && notice.lifetime() == Lifetime::Standing => {}
             (SessionEvent::Notice { notice, .. }, Some(words)) if notice.lifetime() == Lifetime::Kept => {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use decury::base::id::GroupName;
 use decury_model::timeline::Standing;
 use decury_model::{Sentence, Severity};
 use ratatui::style::Stylize as _;
@@ -23,6 +24,8 @@ pub(super) struct Notices {
     news: VecDeque<(u64, Sentence)>,
     /// How much of it the user may not have seen.
     unseen: usize,
+    /// The news that a group waits for a member, until the group goes on.
+    waits: Vec<(GroupName, Sentence)>,
     /// The numbers of the standing notices that the user has hidden.
     hidden: BTreeSet<u64>,
 }
@@ -39,6 +42,18 @@ impl Notices {
         if let Some(index) = self.news.iter().position(|(_, news)| news == text) {
             self.news.remove(index);
             self.unseen -= usize::from(index < self.unseen);
+        }
+    }
+
+    pub(super) fn add_wait(&mut self, now: u64, group: GroupName, text: Sentence) {
+        self.waits.push((group, text.clone()));
+        self.add(now, text);
+    }
+
+    pub(super) fn end_waits(&mut self, group: GroupName) {
+        let over = Vec::from_iter(self.waits.extract_if(.., |(waiting, _)| *waiting == group));
+        for (_, text) in over {
+            self.remove(&text);
         }
     }
 

@@ -14,6 +14,17 @@ fn has_warning(stage: &Stage) -> bool {
 }
 
 #[test]
+fn a_group_that_has_gone_on_is_not_said_to_wait() {
+    let mut stage = Stage::after(1);
+    let group = "camp".parse().unwrap();
+    stage.is_told(Notice::WaitingFor { group, user: user("cid") });
+    stage.shows("is waiting for cid");
+    let (view, cause) = (view(&["ann", "bob"]), decury::endpoint::Cause::Suspected);
+    stage.hears(SessionEvent::View { group, view, joined: vec![], left: vec![user("cid")], cause });
+    stage.lacks("is waiting for cid");
+}
+
+#[test]
 fn no_everyday_screen_has_a_derived_name() {
     let (family, wang) = (group("g3c659f"), user("u8ac954"));
     let mut stage = Stage::new(Some(family));
