@@ -298,6 +298,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await showPia(await closed(ann));
     for (const name of ['Remove visitor', 'Remove']) await button(ann, name).click();
     await pia.getByRole('heading', { name: 'Your visit has ended' }).waitFor();
+    await dialog(laptop).getByText('You can end this visit').waitFor({ state: 'detached' });
   });
 
   test('a phone connects over HTTPS, also after a restart, and gets none of the host’s controls', async (t) => {

@@ -185,6 +185,7 @@ function removing(chat, user) {
   /** @type {(text: string, line: string) => () => void} */
   const asking = (text, line) => () => confirmFirst({ title: `Remove ${named(user)}?`, text, yes: 'Remove' }, () => run(line));
   if (isOwnVisitor(user)) {
+    if (!group || ![...group.members, ...awayFrom(group)].includes(user)) return false;
     if (!knockedHere.has(user)) return paragraph('You can end this visit on the computer that has let the visitor in.', 'soft');
     return action('Remove visitor', asking('The visit ends in all your groups, and the visitor’s data is deleted.', `!deny ${user}`), 'danger');
   }
