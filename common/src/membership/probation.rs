@@ -246,11 +246,16 @@ impl Membership {
 
     fn reported_exclusion(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> Option<KeptOut> {
         let report = self.exclusions.made.iter().find(|report| report.node == node || report.is_own)?;
+        if let Some(present) = self.exclusion_of(now, mesh, node) {
+            return Some(present);
+        }
+        if !self.is_ordered() {
+            return None;
+        }
         // A bad link has good moments, in which the node is still out.
-        self.exclusion_of(now, mesh, node).or_else(|| {
-            let exclusion = Exclusion::Unsteady(self.roster.probation(node).filter(|_| self.is_ordered())?);
-            Some(KeptOut { node, name: self.roster.contact_name(node), is_own: report.is_own, exclusion })
-        })
+        let wait = self.roster.probation(node)?;
+        let name = self.roster.contact_name(node);
+        Some(KeptOut { node, name, is_own: report.is_own, exclusion: Exclusion::Unsteady(wait) })
     }
 
     /// Whether a node of the group answers that is outside of the view.
