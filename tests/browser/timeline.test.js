@@ -92,3 +92,22 @@ test('a new connection keeps the rows and the place, and the page does not poll'
   // Each of the two connections turns this on for programs in JSON mode.
   assert.deepEqual(lines.map((text) => JSON.parse(text).line), ['!progress on', '!progress on']);
 });
+
+test('a small scroll at the end is undone by a new message, and not by any drawing', async () => {
+  const [[node], [page]] = await lobby('ann');
+  node.types(numbered(60));
+  await says(page, 'line 60');
+  const box = page.locator('#log');
+  const toEnd = () => box.evaluate((it) => Math.round(it.scrollHeight - it.scrollTop - it.clientHeight));
+  await box.evaluate(async (it) => {
+    const { changed } = await import(new URL('view.js', document.querySelector('[type=module]').src));
+    it.scrollTop -= 20;
+    changed();
+    // The drawing has an earlier timer.
+    await new Promise((resolve) => setTimeout(resolve));
+  });
+  assert.equal(await toEnd(), 20);
+  node.types('news');
+  await says(page, 'news');
+  assert.equal(await toEnd(), 0);
+});

@@ -43,6 +43,8 @@ const storedRows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll(
 let followedTop = 0;
 /** @type {string | undefined} The last row of the drawing before. */
 let lastKey;
+/** @type {{ row?: Element | null, height?: number }} The end of the drawing before. */
+let drawnEnd = {};
 
 export function drawLog() {
   // The browser reports a scroll only with its next frame, and this drawing would undo it.
@@ -55,12 +57,22 @@ export function drawLog() {
   markArrivals();
   // Rows that came or went above must not move what the user reads.
   const anchor = anchors.find(({ row }) => row.isConnected);
-  const wanted = anchor ? top + anchor.row.offsetTop - anchor.y : box.scrollHeight;
+  const wanted = anchor ? top + anchor.row.offsetTop - anchor.y : topAtEnd(top);
+  drawnEnd = { row: box.lastElementChild, height: box.scrollHeight };
   // Any assignment ends a swipe on iOS.
   if (wanted !== box.scrollTop) box.scrollTop = wanted;
   reveal();
   placeMenu();
   followScroll();
+}
+
+/**
+ * The user may have scrolled a little. Only news at the end may undo that, or a button would move away under a click.
+ * @param {number} top
+ */
+function topAtEnd(top) {
+  const isSame = box.lastElementChild === drawnEnd.row && box.scrollHeight === drawnEnd.height;
+  return followedTop > 0 && isSame ? top : box.scrollHeight;
 }
 
 /** Lets new messages fade in. A row that is only drawn anew must not, and the user's own were there while they waited. */
