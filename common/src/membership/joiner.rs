@@ -7,7 +7,7 @@ use super::{Context, Installed, Membership, MembershipOutcome, REQUEST_REPEAT, V
 use crate::base::id::{Incarnation, ViewId};
 use crate::base::time::Instant;
 use crate::wire::Frame;
-use crate::wire::membership::{Digest, JoinRequest, Refusal};
+use crate::wire::membership::{BulkKind, Digest, JoinRequest, Refusal};
 
 impl Membership {
     /// Makes this joining node wait for members until `at` before it founds the group.
@@ -91,6 +91,8 @@ impl Membership {
         let id = ViewId { number: self.seen, coordinator: self.me.id };
         self.promised = Some(id);
         self.change = None;
+        // A coordinator that has crashed would get the promise for ever.
+        self.bulk.cancel(BulkKind::Promise);
         let view = View { id, members: vec![self.me.clone()] };
         self.view = Some(Arc::new(view.clone()));
         self.beacon_all();
