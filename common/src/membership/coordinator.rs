@@ -459,7 +459,9 @@ impl Membership {
         self.refusals = (self.refusals + 1).min(6);
         let mut wait = Duration::from_millis(10) * 2u32.pow(self.refusals);
         let prompt_retries = if self.leads_all(cx) { LEADER_RETRIES } else { 1 };
-        if self.refusals > prompt_retries {
+        // A participant also refuses if it has moved on to another view. No rival is at work then.
+        let has_rival = nack.promised > nack.attempt;
+        if has_rival && self.refusals > prompt_retries {
             // The rival needs round trips. On slow links, the two would otherwise overtake each other for ever.
             wait += cx.mesh.slowest_trip() * 2;
         }
