@@ -51,7 +51,10 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
     }
     for (const name of ['first.mp4', 'second.mp4']) {
       const { height } = await rowOf(screen, name).boundingBox();
-      await button(rowOf(screen, name), 'Play 0:06').click();
+      const play = button(rowOf(screen, name), 'Play 0:06');
+      // After a scroll to the end, "Latest messages" gives up its room with the next frame. A click must not straddle that.
+      await play.scrollIntoViewIfNeeded();
+      await play.click();
       await playsAndSeeks(rowOf(screen, name).locator('video[src]'));
       assert.equal((await rowOf(screen, name).boundingBox()).height, height);
     }
