@@ -254,7 +254,13 @@ impl Membership {
         let admitting = all.filter(|m| self.admits_namesakes(cx, m)).map(|m| m.id.incarnation).collect();
         let mut composition =
             Composition { participants, members, foreign: BTreeSet::new(), refused: Vec::new(), admitting };
-        self.compose_views(cx, view, &applicants, &mut composition);
+        // All who have promised a failed attempt end it at the same moment. If each took in the views that it happens to
+        // know, they would be rivals, and on slow links merge in several long steps. So merging is left to the next change.
+        let is_taking_over =
+            self.change.as_ref().is_some_and(|it| it.prepare.attempt.coordinator != self.me.id);
+        if !is_taking_over {
+            self.compose_views(cx, view, &applicants, &mut composition);
+        }
         self.compose_joiners(cx, &applicants, &mut composition);
         composition
     }
