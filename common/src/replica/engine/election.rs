@@ -128,6 +128,11 @@ impl Engine {
             Role::Leader(leader) => self.can_lead(leader),
             Role::Seeker | Role::Candidate(_) => true,
         };
+        // A deposed leader often has the longest log, and can't vote for his rival. If he ran before the rival's victory
+        // could reach him, the two would depose each other for ever.
+        if term > self.local.term && matches!(self.role, Role::Leader(_)) {
+            self.ballot.runs_until = self.now + self.quorum_delay() * 2;
+        }
         self.local.term = term;
         if !goes_on {
             if let Some(leader) = self.leader() {
