@@ -246,7 +246,8 @@ impl Membership {
             applicants.iter().any(|a| a.view.is_none() && same(a))
         };
         let stays = |member: &&Member| {
-            member.id == self.me.id || (self.is_present(cx, view, member.id) && !replaced(member))
+            let is_going = replaced(member) || self.roster.is_about_to_move(view, member.id);
+            member.id == self.me.id || (self.is_present(cx, view, member.id) && !is_going)
         };
         let participants: Vec<&Member> = view.members.iter().filter(stays).collect();
         let members = participants.iter().copied().filter(|member| !self.is_leaving(member.id)).collect();

@@ -255,6 +255,15 @@ impl Roster {
         known.is_some_and(|node| node.beacon.member != member || node.view > Some(view.id))
     }
 
+    /// Whether a member of this view has promised an attempt that another node has installed.
+    ///
+    /// He is then ready for it, and will have installed it before a new attempt reaches him.
+    pub(super) fn is_about_to_move(&self, view: &View, member: MemberId) -> bool {
+        let Some(known) = self.nodes.get(&member.incarnation) else { return false };
+        let promised = known.beacon.promised;
+        promised > Some(view.id) && self.nodes.values().any(|other| other.view == promised)
+    }
+
     /// Returns the other views in reach. Views with a peer whose last merge failed are left out for a while.
     pub(super) fn foreign(&self, now: Instant, mesh: &Mesh, mine: &View) -> BTreeMap<ViewId, Foreign> {
         let mut views: BTreeMap<ViewId, Foreign> = BTreeMap::new();
