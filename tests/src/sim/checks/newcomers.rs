@@ -262,13 +262,17 @@ impl Newcomers {
             // Promised: "get what they missed, if the others still have it."
             let outgrows_stores = *gap && told.len() >= STORE_MESSAGES;
             // Then each source adds what only it still has, and without an agreed order no single log is like the result.
-            if outgrows_stores && matches!(view.order, Order::Fifo | Order::Causal) {
+            let is_unordered = matches!(view.order, Order::Fifo | Order::Causal);
+            if outgrows_stores && is_unordered {
                 return Ok(());
             }
+            // The stores may also have everything between them. Then nothing may be missing.
+            let has_several_sources = is_unordered && told.len() > STORE_MESSAGES;
             let may_have_gap = outgrows_stores || !self.calm.was_well_at(*at);
             let may_lack = !alive || matches!(then, Some((Then::Leaving, _))) || *gap && may_have_gap;
             let fits = |(source, log): &(MemberId, &Vec<MessageId>)| {
-                (may_lack || lacks(&log[..least(source, log)]).is_empty()) && is_in_order(told, log)
+                let is_whole = may_lack || lacks(&log[..least(source, log)]).is_empty();
+                is_whole && (has_several_sources || is_in_order(told, log))
             };
             if logs.is_empty() || logs.iter().any(fits) {
                 return Ok(());
