@@ -505,9 +505,9 @@ impl Peer {
     pub(super) fn ping(&mut self, now: Instant) -> Vec<(SocketAddr, Ping)> {
         let pace = self.timing.pace();
         self.reports.begin_round();
-        // A peer that does not rest has not stretched its times, and would take each longer gap for an outage.
-        let is_impatient = self.timing.rests && !self.rests;
-        self.ping_at = now + if is_impatient { self.timing.usual_pace() } else { pace };
+        // The peer may not have stretched its times, and would take each longer gap for an outage. One that rests gets a
+        // ping only after a heartbeat, so its own questions set the pace.
+        self.ping_at = now + if self.timing.rests { self.timing.usual_pace() } else { pace };
         self.has_beaten = false;
         self.pinged = (self.pinged + 1) % self.ways().count().max(1);
         let heard_at = self.path.filter(|_| self.link.is_heard(now, pace * PINGED_FOR));
@@ -627,6 +627,24 @@ mod tests {
         for node in [known, new] {
             mesh.allow_outside_relay(now, node);
             assert_eq!(mesh.next_hop(node), None);
+        }
+    }
+
+    #[test]
+    fn a_resting_node_with_stretched_times_pings_as_often_as_its_peer_asks() {
+        let mut peer = Peer::new(Instant::ZERO, 0, Timing::new(SUSPECT_AFTER), false);
+        (peer.wanted, peer.met, peer.relay) = (true, true, Some(Incarnation(3)));
+        (peer.timing.rests, peer.rests, peer.is_restful) = (true, true, true);
+        peer.path = Some(SocketAddr::from(([192, 0, 2, 2], 7401)));
+        peer.timing.note_trip(Instant::ZERO, SUSPECT_AFTER);
+        assert!(peer.timing.is_stretched());
+
+        for question in 0..3 {
+            let now = Instant::ZERO + peer.timing.usual_pace() * question;
+            assert_eq!(peer.ping_due(), None, "no ping is due without a heartbeat");
+            peer.hello(now, false);
+            assert_eq!(peer.ping_due(), Some(now));
+            peer.ping(now);
         }
     }
 
