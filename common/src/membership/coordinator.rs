@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::attempt::{Attempt, participant};
-use super::roster::Applicant;
+use super::roster::{Applicant, RosterNode};
 use super::{Context, Membership, MembershipOutcome, REQUEST_REPEAT, SETTLE, View, cut, listed, standoff};
 use crate::base::address::Addresses;
 use crate::base::id::{Incarnation, MemberId, ViewId};
@@ -128,11 +128,16 @@ impl Membership {
         }
     }
 
-    /// Whether the coordinator of an attempt is suspected, or has installed a later view.
+    /// Whether the coordinator of an attempt is suspected, or has installed another view since.
     fn is_abandoned(&self, cx: &Context<'_>, attempt: ViewId) -> bool {
         let coordinator = attempt.coordinator.incarnation;
-        let has_moved_on = self.roster.node(coordinator).is_some_and(|node| node.view > Some(attempt));
-        cx.mesh.suspects(coordinator) || has_moved_on
+        let has_moved_on = |node: &RosterNode| {
+            // An earlier attempt for which he was ready may have succeeded after all.
+            let has_fallen_back =
+                node.view < Some(attempt) && node.beacon.promised >= Some(attempt) && !node.beacon.frozen;
+            node.view > Some(attempt) || has_fallen_back
+        };
+        cx.mesh.suspects(coordinator) || self.roster.node(coordinator).is_some_and(has_moved_on)
     }
 
     /// Returns how long to wait for the other nodes of the group that are on their way.
