@@ -107,8 +107,10 @@ impl Membership {
         if self.is_urgent {
             return self.start(cx);
         }
-        // Most requests have gone to the former leader. The new one needs its full time to gather them.
-        if is_leader_new && reason == Reason::TakeIn {
+        // A leader needs its full time to gather requests. A new one has got hardly any yet, and one that is in a view change
+        // has not failed to merge. To step in would only make this node its rival.
+        let is_leader_busy = over_all.and_then(|it| self.roster.node(it)).is_some_and(|it| it.beacon.frozen);
+        if (is_leader_new || is_leader_busy) && reason == Reason::TakeIn {
             self.reason_since = None;
         }
         let since = *self.reason_since.get_or_insert(cx.now);
