@@ -137,6 +137,8 @@ pub(in crate::group) struct CatchUp {
     digest: KnownSenders,
     /// The comparison with the current source, if there is one.
     comparing: Option<Comparing>,
+    /// Whether an answer has named as many senders as a digest holds.
+    has_seen_full_digest: bool,
     /// Messages that the current source knew.
     source_knew: KnownSenders,
     part: u32,
@@ -194,6 +196,7 @@ impl CatchUp {
             digest: KnownSenders::default(),
             source_knew: KnownSenders::default(),
             comparing: None,
+            has_seen_full_digest: false,
             part: 0,
             ask_at: now,
             is_asked: false,
@@ -217,6 +220,11 @@ impl CatchUp {
             return;
         };
         let Some(known) = chunk.known else { return self.give_up_source(now) };
+        // The install does not show senders whose first messages came with its cut. Only a comparison names them all.
+        if !self.is_old() && known.len() >= self.settings.bounds.digest {
+            self.has_seen_full_digest = true;
+            return self.ask(now);
+        }
         self.source_knew.note(known.iter().copied());
         self.source_knew.forget(self.settings.bounds.senders, |member| self.members.contains_key(&member));
         // A digest may not name all senders that are partly known, so a page without news can be progress too.
@@ -317,7 +325,7 @@ impl CatchUp {
 
     /// Whether the group may have had more senders than a digest holds.
     fn is_old(&self) -> bool {
-        self.known.len() + self.wanted.len() >= self.settings.bounds.digest
+        self.has_seen_full_digest || self.known.len() + self.wanted.len() >= self.settings.bounds.digest
     }
 
     /// Whether this side is asked although no message is known to be missing.
