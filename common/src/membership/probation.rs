@@ -78,6 +78,11 @@ impl KeptOut {
     }
 }
 
+/// Whether a node has been heard recently enough to count as kept out.
+fn is_listed(now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
+    mesh.heard_at(node).is_some_and(|at| now.since(at) < LISTED_FOR)
+}
+
 /// The reports about nodes that are kept out.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Exclusions {
@@ -203,7 +208,7 @@ impl Membership {
             if has_lasted && unread.len() < MEMBERS_MAX {
                 made.push(report);
                 unread.push(report);
-            } else if cx.mesh.is_heard(cx.now, node) {
+            } else if is_listed(cx.now, cx.mesh, node) {
                 // Its beacons bring no news, so nothing else may wake a resting node.
                 self.check_by(cx.now + recently, "membership: report a node that is kept out");
             }
@@ -239,8 +244,10 @@ impl Membership {
     /// Returns the present reason for each node that is still heard, once there has been a report.
     pub fn kept_out(&self, now: Instant, mesh: &Mesh) -> Vec<KeptOut> {
         let Some(view) = &self.view else { return Vec::new() };
-        let is_heard = |node| mesh.heard_at(node).is_some_and(|at| now.since(at) < LISTED_FOR);
-        let outside = self.peers.iter().filter(|&&node| view.rank_of_node(node).is_none() && is_heard(node));
+        let outside = self
+            .peers
+            .iter()
+            .filter(|&&node| view.rank_of_node(node).is_none() && is_listed(now, mesh, node));
         outside.filter_map(|&node| self.reported_exclusion(now, mesh, node)).collect()
     }
 
