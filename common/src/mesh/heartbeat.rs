@@ -92,6 +92,7 @@ impl Mesh {
 
     /// Returns the next heartbeat for this peer.
     pub fn heartbeat(&mut self, now: Instant, node: Incarnation, reads_brief: bool) -> Option<Heartbeat> {
+        self.check_relay(now, node);
         let peer = self.peers.get_mut(&node)?;
         let (hello, pace) = (peer.beat(now), peer.timing.pace());
         let is_whole = !peer.is_brief || peer.refresh_at <= now;
