@@ -218,7 +218,9 @@ def test_a_change_of_leader_can_be_awaited(start):
     replicas = {name: replica(node, voters=list(nodes)) for name, node in nodes.items()}
     first = replicas["ann"].leader_changed()
     survivor = replicas["bob" if first == "ann" else "ann"]
-    survivor.submit("x")
+    # A voter that has started empty counts only once it holds the state.
+    while any(len(member.info().holders) < len(nodes) for member in replicas.values()):
+        survivor.submit("x")
     nodes[first].close()
     leader = first
     while leader in (first, None):
