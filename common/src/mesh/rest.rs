@@ -132,11 +132,10 @@ impl Mesh {
     /// Asks the relay to a resting peer whose answer is late. Nothing else would show in time that the relay is gone.
     pub(super) fn check_relay(&mut self, now: Instant, node: Incarnation) {
         let Some(peer) = self.peers.get(&node).filter(|peer| peer.may_rest()) else { return };
+        let Some(relay) = peer.relay else { return };
         let usual = peer.timing.trip() + peer.timing.pace() * 2;
         let is_late = peer.late_at(usual).is_some_and(|at| at <= now);
-        if let Some(relay) = peer.relay.filter(|_| is_late)
-            && let Some(relay) = self.peers.get_mut(&relay)
-        {
+        if is_late && let Some(relay) = self.peers.get_mut(&relay) {
             relay.wake(now);
         }
     }
