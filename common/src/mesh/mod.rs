@@ -125,8 +125,8 @@ pub struct Mesh {
     peers: BTreeMap<Incarnation, Peer>,
     links: LinkState,
     is_outside_down: bool,
-    /// False if no peer reports losses, which saves a search for each datagram.
-    may_have_losses: bool,
+    /// False if [`Peer::may_need_copies`] is for all peers, which saves a search for each datagram.
+    may_need_copies: bool,
     /// Datagrams that go directly to a peer's address.
     probes: VecDeque<Probe>,
     events: Vec<MeshEvent>,
@@ -149,7 +149,7 @@ impl Mesh {
             peers: BTreeMap::new(),
             links: LinkState::new(me),
             is_outside_down: false,
-            may_have_losses: false,
+            may_need_copies: false,
             probes: VecDeque::new(),
             events: Vec::new(),
             narrow_paths: ArrayVec::new(),
@@ -277,7 +277,7 @@ impl Mesh {
         // If a relay has brought later ones, this is only the backlog of a slow link, and must not bring that link up.
         let is_backlog = !peer.link.is_up() && peer.is_in_touch() && !peer.is_newest(now, hello.number);
         peer.handle_report(now, hello.number, report);
-        self.may_have_losses |= peer.reports_losses();
+        self.may_need_copies |= peer.may_need_copies();
         // The timers come first, because they say how long the link may take.
         let trip = peer.handle_hello(now, hello);
         // A peer that is too slow for this node is none of its other timers' concern.
@@ -347,7 +347,7 @@ impl Mesh {
     /// Lets links go down and suspects peers, if it is time.
     pub fn handle_timeout(&mut self, now: Instant) {
         self.timing.note_trip(now, Duration::ZERO);
-        self.may_have_losses = self.may_have_losses && self.peers.values().any(Peer::reports_losses);
+        self.may_need_copies = self.may_need_copies && self.peers.values().any(Peer::may_need_copies);
         let mut has_lost_link = false;
         for (&node, peer) in &mut self.peers {
             match peer.rtt {

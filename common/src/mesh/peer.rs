@@ -94,6 +94,8 @@ pub(super) struct Peer {
     pub(super) link: Link,
     pub(super) reports: Reports,
     pub(super) copied: Copied,
+    /// Number of direct heartbeats that it must still echo before a link that has come back needs no copies.
+    pub(super) echoes_owed: u8,
     /// Since when it has been in reach over good links in both directions.
     pub(super) well_since: Option<Instant>,
     /// Sets of links that it must still get.
@@ -194,6 +196,7 @@ impl Peer {
             link: Link::default(),
             reports: Reports::default(),
             copied: Copied::default(),
+            echoes_owed: 0,
             well_since: None,
             flood: LinkFlood::default(),
             heard_at: None,
@@ -421,6 +424,7 @@ impl Peer {
         self.proof = Some((echo.number, sent.least_trip(now, held)));
         self.met = true;
         self.answers = 0;
+        self.echoes_owed = self.echoes_owed.saturating_sub(u8::from(sent.is_direct));
         self.probe_wait = PROBE_FIRST;
         let may_be_drift = held > self.timing.usual_pace() * 2 && sent.least_trip(now, held).is_zero();
         if may_be_drift && self.rtt.is_some() {

@@ -6,6 +6,7 @@ use super::Mesh;
 use super::link_state::LinkState;
 use super::peer::Peer;
 use super::route::Graph;
+use super::second_way::ECHOES_AFTER_RETURN;
 use crate::base::id::Incarnation;
 use crate::base::logging;
 use crate::base::time::Instant;
@@ -127,6 +128,7 @@ impl Mesh {
             };
             if relay != peer.relay {
                 peer.change_relay(now, *node, relay, is_direct);
+                self.may_need_copies |= peer.may_need_copies();
             }
 
             let has_good_links = (is_direct || graph.has_good_path(self.me, *node, &may_relay))
@@ -150,6 +152,7 @@ impl Peer {
         }
         self.wake(now);
         self.relay = relay;
+        self.echoes_owed = if relay.is_none() && is_direct { ECHOES_AFTER_RETURN } else { 0 };
         match relay {
             Some(relay) if self.hears_me_poorly => {
                 logging::debug!("route to {node}: via {relay}, as the direct link is slow or lossy")

@@ -4,6 +4,9 @@
 //! each message that is lost twice or more would wait for timeouts that double. A route must not follow such weak evidence,
 //! since two nodes could then each choose the other as their relay. A copy can, because it does no harm if it is lost.
 //!
+//! A link that has just come back gets copies too. A few lucky pings may have brought it up, and a longer proof would slow
+//! every healing.
+//!
 //! A node doesn't copy its heartbeats, so they still measure the direct link.
 //! The receiver drops the later of two datagrams, as it does any duplicate.
 
@@ -17,6 +20,8 @@ use crate::base::time::Instant;
 
 /// The percentage of loss that a peer must report: two of the last 64 rounds.
 const LOSS_MIN: u8 = 3;
+/// Number of echoes that end the copies for a link that has come back. A link that loses much is found out before.
+pub(super) const ECHOES_AFTER_RETURN: u8 = 8;
 /// The longest round trip of a link that gets copies or carries them, in heartbeats.
 const NEAR: u32 = 2;
 /// Bytes that are copied for one peer in the time of a heartbeat. A stream needs no copies, as later datagrams show its gaps.
@@ -40,11 +45,16 @@ impl Peer {
         self.reports.theirs.loss >= LOSS_MIN
     }
 
-    /// Whether its link is being tested at rest, where no report may have come yet. A recent proof rules out a mere delay.
+    /// Whether its link may get copies even if this node doesn't rest.
+    pub(super) fn may_need_copies(&self) -> bool {
+        self.reports_losses() || self.echoes_owed > 0
+    }
+
+    /// Whether its link has just come back or is being tested at rest, so that no report may have come yet.
     fn may_lose(&self, now: Instant) -> bool {
-        self.may_rest()
-            && now < self.rest.testing_until
-            && self.is_mutual(now, self.timing.usual_pace() * NEAR)
+        let is_tested = self.may_rest() && now < self.rest.testing_until;
+        // A recent proof rules out a mere delay.
+        self.echoes_owed > 0 || is_tested && self.is_mutual(now, self.timing.usual_pace() * NEAR)
     }
 
     /// Whether no router can have forgotten its link. A copy would hide that, and the keepalives would never adapt.
@@ -89,7 +99,7 @@ impl Mesh {
         node: Incarnation,
         original: Original,
     ) -> Option<SocketAddr> {
-        if self.may_have_losses || self.rests() { self.find_second_way(now, node, original) } else { None }
+        if self.may_need_copies || self.rests() { self.find_second_way(now, node, original) } else { None }
     }
 
     /// Returns a quick relay that can carry copies while a slow link is tried for large datagrams, which takes seconds.

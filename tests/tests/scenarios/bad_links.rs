@@ -96,6 +96,25 @@ fn a_link_that_loses_too_little_to_be_avoided_delays_no_message() {
 }
 
 #[test]
+fn a_link_that_only_seemed_to_heal_delays_no_message() {
+    for rests in [WATCHFUL, RESTING] {
+        let mut stage = GroupStage::of_habits(&[Habits { rests, ..Habits::default() }; 3], Order::Fifo);
+        stage.gather();
+        let is_direct = |stage: &GroupStage| stage.reached(N[0], N[2]) == Some(Reached::Direct);
+        let cut = stage.cut(N[0], N[2]);
+        stage.says(N[0]);
+        stage.until("the link is avoided", |stage| !is_direct(stage));
+        stage.discard(cut);
+        stage.until("the link is used again", is_direct);
+
+        stage.cut(N[0], N[2]);
+        let (message, sent_at) = (stage.says(N[0]).unwrap(), stage.world.now());
+        stage.until_delivered(N[2], message);
+        assert!(stage.world.now().since(sent_at) < millis(10), "{}", stage.world.now());
+    }
+}
+
+#[test]
 #[ignore = "slow: .ci/run"]
 fn members_whose_links_are_all_slow_form_one_view() {
     for (delay, is_from_the_start) in [(1, false), (5, true)] {
