@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Endpoint;
 use crate::base::audit::{Audited, Trend};
-use crate::base::id::{GroupId, ViewId};
+use crate::base::id::{GroupId, GroupName, ViewId};
 
 /// The state that the last audit of a node has seen.
 #[doc(hidden)]
@@ -27,6 +27,12 @@ impl Endpoint {
             group.audit(trend.rewind())?;
         }
         Ok(())
+    }
+
+    /// Whether this node is in the middle of a change of this group's view.
+    #[doc(hidden)]
+    pub fn is_frozen(&self, group: GroupName) -> bool {
+        self.group(group).is_some_and(|group| group.is_frozen())
     }
 
     /// Returns a datagram that this node has just sealed as it would be without protection.

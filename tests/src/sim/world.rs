@@ -612,6 +612,12 @@ impl World {
         self.hosts.iter().filter_map(|host| host.program.as_ref()).all(|program| program.is_flushed())
     }
 
+    /// Whether any node is in the middle of a change of the group's view.
+    pub fn is_frozen(&self, group: GroupName) -> bool {
+        let programs = self.hosts.iter().filter_map(|host| host.program.as_ref());
+        programs.filter_map(|program| program.endpoint()).any(|endpoint| endpoint.is_frozen(group))
+    }
+
     /// Whether the user of a running host wants to be in the group.
     pub fn wants(&self, host: HostId, group: GroupName) -> bool {
         self.hosts[host.0].program.as_ref().is_some_and(|program| program.wants(group))

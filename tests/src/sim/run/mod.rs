@@ -437,8 +437,8 @@ impl SimRun<'_> {
 }
 
 impl World {
-    /// Waits until all users who want to be in the group share one view. If this takes too long, termination is
-    /// violated.
+    /// Waits until all users who want to be in the group share one view, and no change of it is under way. If this
+    /// takes too long, termination is violated.
     pub fn converge(&mut self, group: GroupName, within: Duration) -> bool {
         let one_view = |world: &World| {
             let roster = world.history.roster();
@@ -447,6 +447,7 @@ impl World {
             // A typed command that still waits may be a leave.
             !leaving
                 && world.is_flushed()
+                && !world.is_frozen(group)
                 && roster.common_view(group).map_or(0, |view| view.members.len()) == wanted
         };
         let converged = self.run_until_checked(within, one_view);
