@@ -125,7 +125,7 @@ pub struct Mesh {
     peers: BTreeMap<Incarnation, Peer>,
     links: LinkState,
     is_outside_down: bool,
-    /// False if [`Peer::may_need_copies`] is for all peers, which saves a search for each datagram.
+    /// False only if no peer may need copies, which saves a search for each datagram.
     may_need_copies: bool,
     /// Datagrams that go directly to a peer's address.
     probes: VecDeque<Probe>,
