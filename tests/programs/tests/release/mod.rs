@@ -9,6 +9,7 @@ mod library_0_2;
 mod library_0_3;
 mod library_0_4;
 mod library_0_5;
+mod library_0_6;
 mod map;
 mod mixed;
 mod stored;
