@@ -7,6 +7,7 @@ mod v0_3_replicas;
 mod v0_4;
 mod v0_4_replicas;
 mod v0_5;
+mod v0_6;
 mod whole;
 
 use std::fs;
@@ -26,6 +27,7 @@ const V0_2: Release = Release("0.2.0");
 const V0_3: Release = Release("0.3.0");
 const V0_4: Release = Release("0.4.0");
 const V0_5: Release = Release("0.5.0");
+const V0_6: Release = Release("0.6.0");
 
 impl Release {
     fn path(self, name: &str) -> PathBuf {
@@ -39,6 +41,11 @@ impl Release {
 
     fn fact(self, name: &str) -> String {
         self.facts()[name].as_str().unwrap().to_owned()
+    }
+
+    /// Returns the name that the user of a directory has for those who know another key by this name.
+    fn marked(self, directory: &str, user: &str) -> String {
+        format!("{user}~{}", &self.facts()[directory]["fingerprint"].as_str().unwrap()[..8])
     }
 
     /// Copies a data directory into the test's world.

@@ -6,14 +6,9 @@ use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 use crate::release::hearing::{gets, never_got};
 
-/// Returns the name that the user of a directory has for those who know another key by this name.
-fn marked(directory: &str, user: &str) -> String {
-    format!("{user}~{}", &V0_5.facts()[directory]["fingerprint"].as_str().unwrap()[..8])
-}
-
 /// Checks that a node of Ann's keeps the two Bobs apart, and has no question about the second.
 fn assert_two_bobs(world: &TestWorld, ann: &mut RunningNode) {
-    let second = marked("namesake", "bob");
+    let second = V0_5.marked("namesake", "bob");
     let mut bob = V0_5.start(world, "bob", "bob", &[&*ann]);
     let mut namesake = V0_5.start(world, "namesake", "bob", &[&*ann]);
     ann.sees("camp", &["ann", "bob", &second]);
@@ -76,7 +71,7 @@ fn a_member_who_has_not_answered_is_asked_about_the_namesake_again() {
     let world = TestWorld::new();
     let namesake = V0_5.start(&world, "namesake", "bob", &[]);
     let cid = V0_5.start(&world, "cid", "cid", &[&namesake]);
-    assert_eq!(cid.notice("key_changed")["user"], marked("namesake", "bob"));
+    assert_eq!(cid.notice("key_changed")["user"], V0_5.marked("namesake", "bob"));
 }
 
 #[test]
@@ -97,7 +92,7 @@ fn a_new_key_counts_where_it_was_accepted_and_still_waits_where_it_was_not() {
     assert_eq!(gets(&bob, "thank you")["from"], "cid");
 
     cid.types("!p ann it is me");
-    assert_eq!(gets(&ann, "it is me")["from"], marked("cid", "cid"));
+    assert_eq!(gets(&ann, "it is me")["from"], V0_5.marked("cid", "cid"));
     ann.sees("camp", &["ann", "bob"]);
     assert_eq!(texts(&mut cid, "@ann"), ["psst", "it is me"]);
 
