@@ -16,6 +16,7 @@ pub(super) enum Build {
     V0_3,
     V0_4,
     V0_5,
+    V0_6,
     Current,
 }
 
@@ -32,6 +33,7 @@ impl Build {
             Build::V0_3 => "d200e83",
             Build::V0_4 => "404beef0",
             Build::V0_5 => "6f7e753a",
+            Build::V0_6 => "2a4c9e95",
             Build::Current => return current,
         };
         let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");
