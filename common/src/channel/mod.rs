@@ -72,9 +72,12 @@ pub enum OpenError {
     /// The header names this very node as the sender.
     #[error("comes from this node itself")]
     FromMe,
-    /// The datagram proves nothing: it was forged, changed, repeated, or belongs to a session that is over.
+    /// The datagram proves nothing: it was forged, changed, or belongs to a session that is over.
     #[error("not valid in any session")]
     Unproven,
+    /// The datagram is genuine, but a copy of it has been opened before, or may have been.
+    #[error("opened before")]
+    Repeated,
 }
 
 /// A datagram that has arrived, sorted by its receiver.
@@ -142,7 +145,7 @@ impl Channel {
             (None, DatagramKind::Plain) => Ok(Opened::Mine(header, &datagram[Header::LEN..])),
             (Some(_), DatagramKind::Sealed) if header.to.is_none() => Err(OpenError::Unproven),
             (Some(sessions), DatagramKind::Sealed) => {
-                let frames = sessions.open(now, &header, from, datagram).ok_or(OpenError::Unproven)?;
+                let frames = sessions.open(now, &header, from, datagram)?;
                 Ok(Opened::Mine(header, frames))
             }
             (Some(sessions), _) => match sessions.handle_handshake(now, (kind, &header), from, datagram) {

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use arrayvec::ArrayVec;
 
+use super::OpenError;
 use super::handshake::Initiation;
 use super::origin::PeerOrigin;
 use super::session::PeerSession;
@@ -112,17 +113,18 @@ impl PeerSessions {
         now: Instant,
         (session, counter): (u32, u64),
         datagram: &'a mut [u8],
-    ) -> Option<&'a mut [u8]> {
+    ) -> Result<&'a mut [u8], OpenError> {
         if self.former.as_ref().is_some_and(|former| now.since(former.heard_at) >= FORMER_KEPT) {
             self.former = None;
         }
         let known = [&mut self.current, &mut self.next, &mut self.former].into_iter().flatten();
-        let frames = known.into_iter().find(|one| one.is_named(session))?.open(now, counter, datagram)?;
+        let named = known.into_iter().find(|one| one.is_named(session)).ok_or(OpenError::Unproven)?;
+        let frames = named.open(now, counter, datagram)?;
         if self.next.as_ref().is_some_and(|next| next.is_named(session)) {
             self.confirm_next(now);
         }
         (self.unanswered_since, self.used_at) = (None, now);
-        Some(frames)
+        Ok(frames)
     }
 
     /// Uses the session that the peer began, unless a later one is in use already.

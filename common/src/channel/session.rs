@@ -3,6 +3,7 @@
 //! As in WireGuard, the header does not pass through the cipher, and still no field but the hops can change. Sender and
 //! session select the key, and the counter is the nonce. Version, kind and receiver have one valid value each.
 
+use super::OpenError;
 use super::handshake::SessionKeys;
 use super::replay_window::ReplayWindow;
 use crate::base::time::Instant;
@@ -64,20 +65,20 @@ impl PeerSession {
     }
 
     /// Decrypts a datagram in place and returns its frames.
-    ///
-    /// Returns `None` if it was forged, changed or opened before.
     pub(super) fn open<'a>(
         &mut self,
         now: Instant,
         counter: u64,
         datagram: &'a mut [u8],
-    ) -> Option<&'a mut [u8]> {
+    ) -> Result<&'a mut [u8], OpenError> {
+        let body = datagram.get_mut(Header::LEN..).ok_or(OpenError::Unproven)?;
+        // Decrypting comes first, because only that tells a relay's copy from a forgery.
+        let frames = self.receive.open(counter, body).ok_or(OpenError::Unproven)?;
         if !self.window.is_new(counter) {
-            return None;
+            return Err(OpenError::Repeated);
         }
-        let frames = self.receive.open(counter, datagram.get_mut(Header::LEN..)?)?;
         self.window.note(counter);
         self.heard_at = now;
-        Some(frames)
+        Ok(frames)
     }
 }

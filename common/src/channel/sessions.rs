@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::OpenError;
 use super::cookie::{COOKIE, Cookie, CookieJar};
 use super::handshake::{Answer, Initiation, Offer, Response};
 use super::handshake_budget::HandshakeBudget;
@@ -123,14 +124,14 @@ impl Sessions {
         header: &Header,
         address: SocketAddr,
         datagram: &'a mut [u8],
-    ) -> Option<&'a mut [u8]> {
-        let numbers = Header::sealed(datagram)?;
-        let peer = self.peers.get_mut(&header.from)?;
+    ) -> Result<&'a mut [u8], OpenError> {
+        let numbers = Header::sealed(datagram).ok_or(OpenError::Unproven)?;
+        let peer = self.peers.get_mut(&header.from).ok_or(OpenError::Unproven)?;
         let frames = peer.open(now, numbers, datagram)?;
         if header.hops == 0 {
             peer.address = Some(address);
         }
-        Some(frames)
+        Ok(frames)
     }
 
     /// Handles a datagram of a handshake. Returns false if it is of no use.

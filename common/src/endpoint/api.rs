@@ -149,7 +149,7 @@ pub struct Stats {
     pub datagrams_sent: u64,
     /// Datagrams received.
     pub datagrams_received: u64,
-    /// Datagrams refused because they did not decode, were duplicates, or were not for this node.
+    /// Datagrams refused because they did not decode or were not for this node. A second copy of a genuine one is not counted.
     pub datagrams_refused: u64,
     /// Datagrams passed on for other nodes. They count as received and sent as well.
     pub datagrams_relayed: u64,

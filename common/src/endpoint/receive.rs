@@ -42,6 +42,8 @@ impl Endpoint {
                     RelayedDatagram { from: sender, to, hops, came_from: from, bytes },
                 );
             }
+            // A lossy link gets copies over a relay, so this is no sign of trouble.
+            Err(OpenError::Repeated) => {}
             Err(error) => {
                 self.stats.datagrams_refused += 1;
                 // Others are late, forged, or were sent by this node to a former one at its address.

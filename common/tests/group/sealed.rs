@@ -95,6 +95,25 @@ fn repeated_and_changed_datagrams_change_nothing() {
     net.run_until(ms(1_000), |net| all_have(net, 3, &["once", "again"]));
 }
 
+/// A lossy link gets copies over a relay, and operators alert on this figure.
+#[test]
+fn a_second_copy_does_not_count_as_refused_but_a_forgery_does() {
+    let mut net = sealed(2);
+    net.run_for(ms(1_000));
+    say(&mut net, 2, "once");
+    net.run_until(ms(1_000), |net| all_have(net, 2, &["once"]));
+    let (_, from, _, datagram) = net.log.iter().rfind(|(_, _, to, _)| *to == address(1)).unwrap().clone();
+    net.run_for(ms(10));
+    let (now, node) = (net.now, net.node(1));
+    let before = node.stats().datagrams_refused;
+    node.handle_datagram(now, from, &mut datagram.clone());
+    assert_eq!(node.stats().datagrams_refused, before);
+    let mut forged = datagram.clone();
+    *forged.last_mut().unwrap() ^= 1;
+    node.handle_datagram(now, from, &mut forged);
+    assert_eq!(node.stats().datagrams_refused, before + 1);
+}
+
 #[test]
 fn keys_are_replaced_while_members_talk() {
     let mut net = sealed(3);

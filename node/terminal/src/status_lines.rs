@@ -10,8 +10,8 @@ use decury_model::messages::rows::GroupChange;
 use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    AlertRules, Arrival, Chat, HostName, Invitation, MemberSummary, MembershipNotice, Notice, Origin,
-    Program, Sentence, SessionEvent, UserSummary, sentence,
+    AlertRules, Arrival, Chat, HostName, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice,
+    Origin, Program, Sentence, SessionEvent, UserSummary, sentence,
 };
 use decury_tracker::protocol::figures::Figures;
 
@@ -375,6 +375,7 @@ fn notice_line(notice: &Notice, model: &Model) -> Option<Sentence> {
     match notice {
         // The summary of the pause has already covered this.
         Notice::Settled => None,
+        _ if notice.lifetime() == Lifetime::Unseen => None,
         // The next view, or the last one, shows that the member is back.
         Notice::PeerBack { group, user } if !was_silent(*group, user) => None,
         _ => Some(notice.sentence()),

@@ -139,7 +139,9 @@ fn about_notice(snapshot: &Snapshot, notice: &Notice) -> PageFields {
     fields.insert("page_text".to_owned(), json!(text));
     fields.insert("severity".to_owned(), json!(notice.severity()));
     match notice.lifetime() {
-        Lifetime::Kept | Lifetime::InDetails => fields.insert("logged".to_owned(), json!(true)),
+        Lifetime::Kept | Lifetime::InDetails | Lifetime::Unseen => {
+            fields.insert("logged".to_owned(), json!(true))
+        }
         Lifetime::UntilDismissed => fields.insert("stays".to_owned(), json!(true)),
         Lifetime::Passing | Lifetime::Standing => None,
     };

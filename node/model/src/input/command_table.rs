@@ -8,7 +8,7 @@ use super::arguments::{Arguments, amend, manage};
 use super::naming::{Naming, UserPlace};
 use super::suggest::suggestion;
 use super::words::{CommandError, shortened, user_name};
-use crate::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, PeopleCommand};
+use crate::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, Pattern, PeopleCommand};
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
 
@@ -164,8 +164,8 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "find users, as in !u a*",
         aliases: &["users", "people", "whois"],
         usage: "!u [PATTERN] [after NAME]",
-        about: "list all users, or those who match a pattern, as in a*, a regular expression for the start of a name, or \
-                /one for any part/; a list of more than 200 continues after a NAME",
+        about: "list all users, or those who match a pattern, as in a*, or a /regular expression/; a list of more than \
+                200 continues after a NAME. Typed as /list, it also takes a regular expression for the start of a name",
         example: "!u a*",
         everyday: Some(10),
         user: Some(UserPlace::WholeWithSpaces),
@@ -727,6 +727,12 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
         && let Some(group) = resolved.and_then(|resolved| resolved.group)
     {
         chats.insert(0, Chat::Group(group));
+    }
+    if let Command::Users { pattern, .. } = &mut command
+        && sign == '/'
+        && name.eq_ignore_ascii_case("list")
+    {
+        *pattern = pattern.take().map(Pattern::loosened);
     }
     Ok(command)
 }

@@ -6,6 +6,8 @@ mod object;
 
 use std::io::{self, Write};
 
+use decury::base::id::UserName;
+use decury::base::recent::Recent;
 use decury::endpoint::{Cause, Reached, VectorClock};
 use decury_tracker::protocol::figures::Readable;
 use serde_json::Value::Null;
@@ -14,7 +16,7 @@ use self::object::Object;
 use crate::FrontEnd;
 use crate::base::qr_code;
 use crate::messages::rows::Receipt;
-use crate::records::journal_record::HistoryEntry;
+use crate::records::journal_record::{HistoryEntry, KNOWN_USERS_MAX};
 use crate::{
     Arrival, Change, Chat, DeviceNotice, Emoji, FaultRule, FileReport, GroupSummary, MemberSummary, Names,
     Notice, Origin, SessionEvent, Text,
@@ -22,17 +24,21 @@ use crate::{
 
 /// The front end for programs.
 #[derive(Debug)]
-pub struct JsonMode<W>(W);
+pub struct JsonMode<W> {
+    out: W,
+    /// The users whose keys have been reported, and about whom no screen has asked yet.
+    sighted: Recent<UserName, ()>,
+}
 
 impl<W: Write> JsonMode<W> {
     /// Creates a front end that writes to `out`.
     pub fn new(out: W) -> JsonMode<W> {
-        JsonMode(out)
+        JsonMode { out, sighted: Recent::new(KNOWN_USERS_MAX) }
     }
 
     /// Shows a message as `decury tail` does: with the fields that it has in `history`, and its conversation.
     pub fn show_stored(&mut self, chat: Chat, message: &HistoryEntry) -> io::Result<()> {
-        Object::line(&mut self.0, |object| {
+        Object::line(&mut self.out, |object| {
             object.field("event", if chat.group().is_some() { "message" } else { "private" });
             object.optional("group", chat.group()).optional("with", chat.user());
             past(object, message);
@@ -41,7 +47,7 @@ impl<W: Write> JsonMode<W> {
 
     /// Shows an event. The sentence of a notice has these names.
     pub fn show_named(&mut self, at: u64, event: &SessionEvent, names: &Names) -> io::Result<()> {
-        Object::line(&mut self.0, |object| {
+        Object::line(&mut self.out, |object| {
             object.field("event", kind(event)).field("at", at).optional("re", event.re());
             fields(object, event, names);
         })
@@ -50,11 +56,23 @@ impl<W: Write> JsonMode<W> {
 
 impl<W: Write> FrontEnd for JsonMode<W> {
     fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
+        match *event {
+            SessionEvent::Notice { re: None, notice: Notice::KeySighted { user, .. } } => {
+                self.sighted.insert(user, ());
+            }
+            // Both have the same form, and a program gets only the first.
+            SessionEvent::Notice { re: None, notice: Notice::KeyChanged { user, .. } }
+                if self.sighted.remove(&user).is_some() =>
+            {
+                return Ok(());
+            }
+            _ => {}
+        }
         self.show_named(at, event, &Names::default())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.0.flush()
+        self.out.flush()
     }
 }
 
@@ -136,7 +154,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Titled { group, from, title } => {
             object.field("from", from).field("group", group).field("text", title);
         }
-        // The page's server takes it.
+        // The program around the session takes these.
         SessionEvent::Door { .. } | SessionEvent::Upkeep { .. } => {}
         SessionEvent::Entrance { group, url, .. } => {
             object.optional("group", *group);

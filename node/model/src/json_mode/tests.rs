@@ -301,3 +301,20 @@ fn notices_and_the_last_word_have_exactly_their_fields() {
         assert_eq!(line(&event), format!("{{\"event\":{fields}}}\n"));
     }
 }
+
+#[test]
+fn a_program_hears_of_a_second_key_once() {
+    let [known, user] = ["bob", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
+    let sighted = Notice::KeySighted { user, candidates: vec![known] };
+    let asked = Notice::KeyChanged { user, candidates: vec![known] };
+    let shown = |notices: &[&Notice]| {
+        let mut out = Vec::new();
+        let mut json = JsonMode::new(&mut out);
+        for &notice in notices {
+            json.show(0, &SessionEvent::Notice { re: None, notice: notice.clone() }).unwrap();
+        }
+        String::from_utf8(out).unwrap()
+    };
+    assert!(shown(&[&sighted]).contains(r#""kind":"key_changed""#));
+    assert_eq!(shown(&[&sighted, &asked]), shown(&[&asked]));
+}

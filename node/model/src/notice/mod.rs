@@ -221,6 +221,14 @@ pub enum Notice {
         /// The known persons whose new key it could be.
         candidates: Vec<UserName>,
     },
+    /// The same for programs, as soon as the key shows up. A person is asked only once there is a reason.
+    #[strum(serialize = "key_changed")]
+    KeySighted {
+        /// The name by which this node calls the other user, with its mark.
+        user: UserName,
+        /// The known persons whose new key it could be.
+        candidates: Vec<UserName>,
+    },
     /// The code that two users compare to be sure of each other.
     VerifyCode {
         /// The other user.
@@ -437,6 +445,7 @@ impl Notice {
             | Notice::NarrowPath { user }
             | Notice::NameTaken { user }
             | Notice::KeyChanged { user, .. }
+            | Notice::KeySighted { user, .. }
             | Notice::VerifyCode { user, .. }
             | Notice::Verified { user, .. }
             | Notice::MemberLeft { user, .. }

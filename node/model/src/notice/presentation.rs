@@ -30,6 +30,8 @@ pub enum Lifetime {
     Kept,
     /// Not at all, because a group's details say the same.
     InDetails,
+    /// Not at all, because it is meant for programs.
+    Unseen,
 }
 
 pub(super) struct Presentation {

@@ -66,7 +66,7 @@ impl Notice {
                     candidates.map(|user| choice(names.person(*user), format!("!admin {user} #{group}")));
                 candidates.chain([choice("Leave now", format!("!e {group}"))]).collect()
             }
-            Notice::KeyChanged { user, candidates } => {
+            Notice::KeyChanged { user, candidates } | Notice::KeySighted { user, candidates } => {
                 let yes = |&person| match candidates.len() {
                     1 => it_is(names, person, format!("!verify {user}")),
                     _ => NoticeChoice::recognising(names, *user, person),

@@ -9,7 +9,7 @@ use decury::membership::Exclusion;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
-use super::presentation::Lifetime::{Kept, Standing};
+use super::presentation::Lifetime::{Kept, Standing, Unseen};
 use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warning};
 use super::question::confirmation;
 use crate::notice::account_notice::name_taken;
@@ -168,7 +168,8 @@ impl Notice {
                 .clicking("an invitation may still work")
                 .lasts(Standing)
             }
-            Notice::KeyChanged { user, candidates } => who_is(*user, candidates),
+            Notice::KeyChanged { user, candidates } => who_is(*user, candidates).lasts(Standing),
+            Notice::KeySighted { user, candidates } => who_is(*user, candidates).lasts(Unseen),
             Notice::VerifyCode { user, code, replaces } => comparison(*user, code, *replaces),
             Notice::Verified { user, former: None } => {
                 plain(sentence!("{user} is verified")).typing("!lm shows it")
@@ -261,7 +262,6 @@ fn who_is(user: UserName, candidates: &[UserName]) -> Presentation {
     let answers = Sentence::list(candidates.iter().map(yes), ". ");
     warning(sentence!("is {user} your {known} with a new key, or someone else?"))
         .typing(sentence!("{answers}. If not, type !verify {user:#} --other"))
-        .lasts(Standing)
 }
 
 fn comparison(user: UserName, code: &str, replaces: Option<Replaced>) -> Presentation {

@@ -18,6 +18,8 @@ const COMPILED_MAX: usize = 256 * 1024;
 pub struct Pattern {
     text: String,
     regex: Regex,
+    /// Whether a text that fits no whole name is tried as a regular expression for the start of one.
+    is_loose: bool,
 }
 
 /// The error for a text that is no pattern.
@@ -32,10 +34,15 @@ pub enum BadPattern {
 }
 
 impl Pattern {
+    /// Returns the pattern as `/list` reads it. Programs rely on `!u`, for which a name means only that name.
+    pub(crate) fn loosened(self) -> Pattern {
+        Pattern { is_loose: true, ..self }
+    }
+
     /// Returns those of these users whose login name or display name the pattern matches.
     ///
-    /// A name or a wildcard that fits someone means just those. Otherwise the text is a regular expression for the start
-    /// of a name, and that is an error if it is an invalid one.
+    /// A name or a wildcard that fits someone means just those. Otherwise the text of a loose pattern is a regular
+    /// expression for the start of a name, and that is an error if it is an invalid one.
     pub fn select(&self, users: &[UserName], names: &Names) -> Result<Vec<UserName>, BadPattern> {
         let matching = |is_match: &dyn Fn(&[u8]) -> bool| {
             let is_meant = |user: &UserName| {
@@ -48,7 +55,7 @@ impl Pattern {
             Vec::from_iter(users.iter().copied().filter(is_meant))
         };
         let found = matching(&|name| self.regex.is_match(name));
-        if !found.is_empty() || !may_be_expression(&self.text) {
+        if !found.is_empty() || !self.is_loose || !may_be_expression(&self.text) {
             return Ok(found);
         }
         let expression = compile(&self.text)?;
@@ -93,13 +100,13 @@ impl FromStr for Pattern {
                 format!("^(?:{})$", fold(text).chars().map(part).collect::<String>())
             }
         };
-        Ok(Pattern { text: text.to_owned(), regex: compile(&expression)? })
+        Ok(Pattern { text: text.to_owned(), regex: compile(&expression)?, is_loose: false })
     }
 }
 
 impl PartialEq for Pattern {
     fn eq(&self, other: &Pattern) -> bool {
-        self.text == other.text
+        (&self.text, self.is_loose) == (&other.text, other.is_loose)
     }
 }
 
@@ -146,12 +153,12 @@ mod tests {
 
     fn select(pattern: &str) -> Result<String, BadPattern> {
         let users = ["a.n", "ann", "anna", "dan", "eve"].map(|name| name.parse().unwrap());
-        let found = pattern.parse::<Pattern>()?.select(&users, &Names::default())?;
+        let found = pattern.parse::<Pattern>()?.loosened().select(&users, &Names::default())?;
         Ok(Vec::from_iter(found.iter().map(UserName::as_str)).join(" "))
     }
 
     #[test]
-    fn a_text_that_fits_no_whole_name_is_an_expression_for_the_start_of_one() {
+    fn a_loose_text_that_fits_no_whole_name_is_an_expression_for_the_start_of_one() {
         for (pattern, found) in [
             ("e", "eve"),
             (".a", "dan"),

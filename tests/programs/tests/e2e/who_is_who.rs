@@ -26,8 +26,10 @@ fn a_second_bob_shares_the_group_and_gets_a_conversation_of_his_own() {
     let [mut ann, mut bob, _cid] = household.camp();
     let mut other = household.world.decury("other", &["--name", "bob"]);
     assert_eq!(ask(&mut other, &format!("!j {}", invitation(&mut ann)))["event"], "joined");
-    let view = ann.event("his entry", |event| event["joined"][0].as_str().is_some_and(|it| it.contains('~')));
-    let marked = view["joined"][0].as_str().unwrap();
+    let question = ann.notice("key_changed");
+    let marked = question["user"].as_str().unwrap();
+    ann.sees("camp", &["ann", "bob", marked, "cid"]);
+    assert_eq!(press(&mut ann, &question, "Someone else")["kind"], "other_person");
     let code = ask(&mut ann, &format!("!verify {marked}"));
     assert_eq!(press(&mut ann, &code, "The codes match")["user"], marked);
 

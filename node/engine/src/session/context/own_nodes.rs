@@ -120,7 +120,7 @@ impl Core {
         present.find(|other| {
             *other != user
                 && Login::from(user).is_of(*other)
-                && self.people.is_doubtful(*other)
+                && self.people.is_unexplained(*other)
                 && !self.is_attended
         })
     }

@@ -63,6 +63,22 @@ impl People {
         self.give(user, Some(key));
         self.profiles.is_stale = true;
         self.questions.sighted.insert(user, (key, false));
+        if self.is_unexplained(user) {
+            self.report(Notice::KeySighted { user, candidates: self.candidates(user) });
+        }
+    }
+
+    /// Whether a key under a known name has had neither a statement nor an answer.
+    ///
+    /// Programs hear of each such key, even if its user has come beside the known one: they cannot see who is who.
+    pub(crate) fn is_unexplained(&self, user: UserName) -> bool {
+        let Some(key) = self.key(user) else { return false };
+        let is_explained =
+            self.is_answered(user, key) || self.is_verified(user) || self.is_unaccepted(user, key);
+        user.is_marked()
+            && !Login::from(user).is_of(self.name)
+            && !is_explained
+            && !self.candidates(user).is_empty()
     }
 
     /// Returns the persons whose new key this user's could be.

@@ -64,7 +64,7 @@ impl PrivateMessages {
         }
         core.update_people(|people| people.meet(to, key));
         if core.people.key(to).is_some_and(|known| known != key) {
-            if core.is_attended || !core.people.is_doubtful(core.people.name_of(to, key)) {
+            if core.is_attended || !core.people.is_unexplained(core.people.name_of(to, key)) {
                 return self.hold(core, to);
             }
             let text = sentence!(

@@ -278,7 +278,7 @@ impl PrivateMessages {
             Whereabouts::Unknown(QuestionFailure::Unavailable) if core.keeps_unsent() => {
                 return self.hold(core, to);
             }
-            Whereabouts::Namesake(other) if core.is_attended || !core.people.is_doubtful(other) => {
+            Whereabouts::Namesake(other) if core.is_attended || !core.people.is_unexplained(other) => {
                 return self.hold(core, to);
             }
             Whereabouts::Namesake(other) => other_key(core, to, other),

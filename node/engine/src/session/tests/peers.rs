@@ -212,6 +212,15 @@ fn the_list_of_users_takes_an_expression_for_the_start_of_a_name() {
 }
 
 #[test]
+fn every_other_spelling_takes_a_name_as_that_name() {
+    let mut world = SessionWorld::with(&["cidney", "a-b"]);
+    for line in ["!u cid", "!u a.b", "!u (x", "!list cid", "/u cid", "/users cid", "!whois cid"] {
+        let SessionEvent::Users { users, .. } = world.answer(0, line) else { panic!("{line}") };
+        assert_eq!(users, [], "{line}");
+    }
+}
+
+#[test]
 fn a_silent_local_network_is_reported_once_unless_a_peer_is_known() {
     let mut world = SessionWorld::deserted();
     world.trackers.clear();

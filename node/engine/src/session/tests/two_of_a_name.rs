@@ -34,6 +34,13 @@ fn authors(scene: &Scene) -> Vec<&str> {
 }
 
 #[test]
+fn a_program_hears_of_a_second_bob_although_no_screen_asks() {
+    let (mut world, _, handle) = two_bobs();
+    assert_eq!(noticed(&world, ANN, "key_changed"), [handle]);
+    assert_eq!(open(&mut world, ANN, "#camp").notices, []);
+}
+
+#[test]
 fn the_user_is_asked_which_bob_has_started_afresh() {
     let (mut world, schmidt, handle) = two_bobs();
     run(&mut world, ANN, "!p bob for Miller");

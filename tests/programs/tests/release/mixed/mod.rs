@@ -1,5 +1,6 @@
 //! Runs the programs of the releases together with today's.
 
+mod answers;
 mod background;
 mod devices;
 mod erasing;

@@ -19,7 +19,7 @@ fn enter_as(
     household: &Household,
     build: Build,
     name: &str,
-    host: &mut RunningNode,
+    (host, hosts_build): (&mut RunningNode, Build),
 ) -> (RunningNode, String) {
     // At the tracker, the name belongs to the member.
     let mut node =
@@ -28,6 +28,10 @@ fn enter_as(
     let ready = node.event("ready", |event| event["event"] == "ready");
     let marked = format!("{name}~{}", &ready["fingerprint"].as_str().unwrap()[..8]);
     host.event("his entry", |event| event["event"] == "view" && event["joined"][0] == marked);
+    // Release 0.6.0 has broken this promise.
+    if !matches!(hosts_build, Build::V0_6) {
+        assert_eq!(host.notice("key_changed")["user"], marked);
+    }
     (node, marked)
 }
 
@@ -42,7 +46,7 @@ fn namesakes_of_both_builds_share_a_group_and_each_has_his_own_messages() {
     for (one, other) in BOTH_WAYS_SINCE_0_5 {
         let household = Household::new(one);
         let [mut ann, mut bob, cid] = household.camp([one, one, other]);
-        let (mut namesake, marked) = enter_as(&household, other, "bob", &mut ann);
+        let (mut namesake, marked) = enter_as(&household, other, "bob", (&mut ann, one));
         assert_eq!(ask(&mut ann, &format!("!verify {marked} --other"))["kind"], "other_person");
         for node in [&ann, &cid] {
             node.sees("camp", &["ann", "bob", &marked, "cid"]);
@@ -77,7 +81,7 @@ fn a_computer_of_the_other_build_learns_the_users_answers_about_keys() {
         let [mut desk, bob, mut cid] = household.camp([at_desk, at_desk, on_laptop]);
         let mut laptop = household.add_computer(&mut desk, on_laptop, "laptop");
         gets(&laptop, "hello");
-        let (mut namesake, marked) = enter_as(&household, at_desk, "bob", &mut desk);
+        let (mut namesake, marked) = enter_as(&household, at_desk, "bob", (&mut desk, at_desk));
         namesake.types("I am the second");
         assert_eq!(gets(&laptop, "I am the second")["from"], marked);
         ask(&mut desk, &format!("!verify {marked} --other"));
@@ -114,7 +118,7 @@ fn an_accepted_fresh_start_is_passed_on_to_an_unattended_member_and_to_the_lost_
         quit(cid);
         quit(lost);
 
-        let (mut bob, marked) = enter_as(&household, other, "bob", &mut ann);
+        let (mut bob, marked) = enter_as(&household, other, "bob", (&mut ann, one));
         assert_eq!(ask(&mut ann, &format!("!trust {marked}"))["kind"], "verified");
         assert_eq!(pi.notice("verified")["user"], "bob");
         let lost = household.start_with(other, "bob", &["--name", "bob", "--peer", &address(&ann)]);
