@@ -116,7 +116,11 @@ class Replica(BaseReplica[S]):
         return self._replica.changed(unsigned("since", since)).wait(timeout)
 
     def leader_changed(self, known: str | None = None, timeout: float | None = None) -> str | None:
-        """Waits until the leader is another than `known`, and returns it. None means that there is none."""
+        """Waits until the leader is another than `known`, and returns it. None means that there is none.
+
+        A leader that is cut off takes itself for the leader for some seconds beside its successor, and for up to a
+        minute if it rests. Use the `term` in `info` as a fence.
+        """
         return self._replica.leader_changed(known).wait(timeout)
 
     def add_voter(self, member: str, timeout: float | None = None) -> None:

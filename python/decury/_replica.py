@@ -58,6 +58,8 @@ class ReplicaInfo:
     """The highest version that has changed the state."""
     oldest_version: int = 0
     """The oldest version to which this member can still be rolled back."""
+    term: int = 0
+    """The leader's term. Each election has a higher one, so it serves as a fence against a former leader."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -197,7 +197,11 @@ class Replica(BaseReplica[S]):
         return await _finish(self._replica.changed(unsigned("since", since)))
 
     async def leader_changed(self, known: str | None = None) -> str | None:
-        """Waits until the leader is another than `known`, and returns it. None means that there is none."""
+        """Waits until the leader is another than `known`, and returns it. None means that there is none.
+
+        A leader that is cut off takes itself for the leader for some seconds beside its successor, and for up to a
+        minute if it rests. Use the `term` in `info` as a fence.
+        """
         return await _finish(self._replica.leader_changed(known))
 
     async def add_voter(self, member: str) -> None:

@@ -229,6 +229,7 @@ impl Replica {
             info.committed,
             info.version,
             info.oldest_version,
+            info.term,
         );
         py.import("decury._replica")?.call_method1("ReplicaInfo", fields)
     }

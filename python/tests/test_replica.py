@@ -221,8 +221,10 @@ def test_a_change_of_leader_can_be_awaited(start):
     # A voter that has started empty counts only once it holds the state.
     while any(len(member.info().holders) < len(nodes) for member in replicas.values()):
         survivor.submit("x")
+    term = survivor.info().term
     nodes[first].close()
     leader = first
     while leader in (first, None):
         leader = survivor.leader_changed(leader)
     assert leader in nodes
+    assert survivor.info().term > term > 0

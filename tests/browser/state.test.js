@@ -72,6 +72,30 @@ test('a wrong “Someone else” is corrected by mouse, and the conversation goe
   await says(page, 'old times');
 });
 
+test('a wrong yes is taken back by mouse, and a mention from the list reaches one Bob', async () => {
+  const ann = await world.node('ann', '--join', 'lobby');
+  const page = await world.page(ann);
+  const [, address] = await ann.says(/"udp":"([^"]+)"/);
+  const startBob = () => world.bareNode('bob', '--no-tracker', '--web', '--data', ':memory:', '--peer', address, '--join', 'lobby');
+  const first = await world.page(await startBob());
+  await sees(page, 'ann', 'bob');
+  const second = await world.page(await startBob());
+  const [, other] = await ann.says(/"joined":\["(bob~\w+)"\]/);
+  ann.types(`!trust ${other} --as bob`);
+  await first.getByRole('status').getByText('has accepted another key as yours').waitFor();
+  await write(page, '!verify bob');
+  await button(page.getByRole('dialog'), 'Someone else').click();
+  await first.getByRole('status').getByText('has accepted another key as yours').waitFor({ state: 'hidden' });
+  await page.locator('header').getByText(/^ann, bob, bob \(2\) ·/).waitFor();
+
+  await page.locator('#line').fill('@bob');
+  await page.getByRole('option', { name: 'bob (2)' }).click();
+  await page.keyboard.press('Enter');
+  await says(page, '@bob (2)');
+  await Promise.all([says(first, '@bob (2)'), says(second, '@bob')]);
+  assert.deepEqual(await Promise.all([first, second].map((bob) => bob.locator('#log .mention').count())), [0, 1]);
+});
+
 test('each offer has its own state, which follows the disk', async () => {
   const [[, bob], [page]] = await lobby('ann', 'bob');
   for (const name of ['one.txt', 'two.txt']) {

@@ -148,6 +148,10 @@ absent: string[],
  */
 away: [string, number][],
 /**
+ * What to write after an `@` for each member whose name alone would also mention another one.
+ */
+mentions: Record<string, string>,
+/**
  * Whether ten members are connected without the user. Some of those who are `away` are among them.
  */
 waits_for_room: boolean,
@@ -362,7 +366,11 @@ name: string,
 /**
  * The argument for `!j`.
  */
-code: string, };
+code: string,
+/**
+ * Whether there is nothing to join: the user is in that group, or in the one that has taken its place.
+ */
+is_spent: boolean, };
 export type File = {
 /**
  * Its name.

@@ -521,6 +521,9 @@ impl Membership {
         }
         self.follow_suspicion_time(cx.mesh.suspect_after());
         self.roster.tidy(cx.now, cx.mesh);
+        if self.roster.forget_ended(cx.mesh) {
+            self.refresh_peers();
+        }
         self.update_guard(cx.mesh);
         // A node that comes back asks again.
         for kind in [BulkKind::HistoryRequest, BulkKind::HistoryChunk] {

@@ -398,6 +398,15 @@ impl Roster {
         self.places.iter().filter(|&&(other, until)| other != name && until > now && !back(other)).count()
     }
 
+    /// Stops looking for nodes that have announced their end and gone silent. Returns whether there were any.
+    ///
+    /// A node's last list of groups can arrive after it has left, and it is gone before it can say that it is not here.
+    pub(super) fn forget_ended(&mut self, mesh: &Mesh) -> bool {
+        let before = self.contacts.len();
+        self.contacts.retain(|&node, _| !(mesh.has_ended(node) && mesh.suspects(node)));
+        self.contacts.len() < before
+    }
+
     /// Drops expired entries.
     pub(super) fn tidy(&mut self, now: Instant, mesh: &Mesh) {
         self.applicants.retain(|_, a| a.is_fresh(now, mesh, &self.nodes));

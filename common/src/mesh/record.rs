@@ -163,6 +163,35 @@ impl Record {
     }
 }
 
+/// The record of the heartbeats that relays bring. It only explains a bad route, and decides nothing.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RouteRecord {
+    record: Record,
+    /// The number of the newest heartbeat, and the peer's round on the direct link at that time.
+    newest: Option<(u64, u16)>,
+}
+
+impl RouteRecord {
+    /// Handles a heartbeat. Pings on the direct link take numbers too, so a gap in the numbers is not the count of lost ones.
+    ///
+    /// A peer that is in touch sends a heartbeat for each number beyond its rounds. Otherwise it sends one with each round.
+    pub(super) fn handle_heartbeat(&mut self, number: u64, report: Option<LinkReport>) {
+        let Some(LinkReport { round, .. }) = report else { return };
+        let (last_number, last_round) = self.newest.unwrap_or((number.saturating_sub(1), round));
+        if number <= last_number {
+            return;
+        }
+        let rounds = u64::from(round.wrapping_sub(last_round));
+        let sent = (number - last_number).saturating_sub(rounds).max(rounds).min(u64::BITS.into());
+        self.newest = Some((number, round));
+        self.record.handle_round(self.record.newest().unwrap_or(0).wrapping_add(sent as u16));
+    }
+
+    pub(super) fn loss(&self, missed: u32) -> u8 {
+        self.record.loss(missed)
+    }
+}
+
 /// The reports of this node and of a peer.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Reports {

@@ -58,7 +58,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(REPLICA_REST)
     .with(CAST_GMAC)
     .with(WITHDRAWN_LISTS)
-    .with(LINK_REPORTS);
+    .with(LINK_REPORTS)
+    .with(KEYED_RECEIPTS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -93,6 +94,9 @@ pub(crate) const CAST_GMAC: Capabilities = Capabilities::numbered(13);
 pub const WITHDRAWN_LISTS: Capabilities = Capabilities::numbered(14);
 /// The capability to read [`Frame::LinkReport`], and to send it.
 pub(crate) const LINK_REPORTS: Capabilities = Capabilities::numbered(15);
+/// The capability of a program to read a receipt that names its user by a key, from another computer of its own user.
+#[doc(hidden)]
+pub const KEYED_RECEIPTS: Capabilities = Capabilities::numbered(16);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

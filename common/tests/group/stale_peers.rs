@@ -142,3 +142,41 @@ fn every_suspicion_time_works() {
         net.run_until(ms(5_000), |net| sees(net, address(2), "ann"));
     }
 }
+
+#[test]
+fn jobs_that_have_closed_are_gone_from_the_links_and_cost_nothing() {
+    for leaves_first in [true, false] {
+        let mut net = EndpointNet::new();
+        let (ann, bob) = (address(1), address(2));
+        start(&mut net, ann, "ann", None);
+        start(&mut net, bob, "bob", Some(ann));
+        let sent_in_ten_seconds = |net: &mut EndpointNet| {
+            net.run_for(ms(30_000));
+            let before = net.nodes[&ann].stats().datagrams_sent;
+            net.run_for(ms(10_000));
+            net.nodes[&ann].stats().datagrams_sent - before
+        };
+        let usual = sent_in_ten_seconds(&mut net);
+        for n in 0..30 {
+            let (job, name) = (address(10 + n), format!("job{n}"));
+            start(&mut net, job, &name, Some(ann));
+            net.run_until(ms(20_000), |net| sees(net, job, "bob"));
+            net.run_for(ms(n * 7));
+            if leaves_first {
+                end(&mut net, job, NodeEnd::Close);
+            } else {
+                net.nodes.get_mut(&job).unwrap().close_conversations();
+                net.step();
+                end(&mut net, job, NodeEnd::Crash);
+                net.run_until(ms(20_000), |net| !sees(net, ann, &name));
+                // Each has its place reserved for a while.
+                net.run_for(ms(2_000));
+            }
+        }
+        let afterwards = sent_in_ten_seconds(&mut net);
+        for at in [ann, bob] {
+            assert_eq!(net.nodes[&at].links(net.now).len(), 1, "{:?}", net.nodes[&at].links(net.now));
+        }
+        assert!(afterwards <= usual + usual / 10, "{afterwards} after {usual}");
+    }
+}

@@ -3,6 +3,7 @@
 //! Its store is its own too, so its history and search cannot show the host's messages. It stays in its groups while the
 //! host runs, so a sleeping phone changes no view.
 
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -15,6 +16,7 @@ use decury_engine::session::Session;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
 use decury_engine::user_files::{UserFiles, open_uploads};
 use decury_files::private_file;
+use decury_model::groups::conversation::GroupIdentity;
 use decury_model::{Alerts, UPLOADS};
 use decury_model::{
     Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
@@ -139,21 +141,27 @@ fn options(host: &NodeArgs, invitations: &[Invitation]) -> NodeArgs {
     args
 }
 
-/// Returns the commands that a session must begin with. A stored group that is not the host's is forgotten.
+/// Returns the commands that a session must begin with. A stored group is forgotten, unless it is the host's or the host
+/// has moved on from it.
 fn first_commands(guest: Guest, restored: &mut Restored) -> Vec<Command> {
-    let Guest { display_name, invitations, .. } = guest;
+    let Guest { display_name, invitations, predecessors, .. } = guest;
+    let mut current = BTreeSet::new();
     restored.groups.retain(|place| {
         let Some(invitation) = invitations.iter().find(|it| it.group == place.group) else { return false };
         let charter = restored.facts.get(&place.group).and_then(|stored| stored.facts.charter.as_ref());
         let has_followed = charter.zip(invitation.key).is_some_and(|(charter, key)| charter.fits(key));
-        has_followed || place.key == invitation.key
+        if has_followed || place.key == invitation.key {
+            current.insert(place.group);
+            return true;
+        }
+        predecessors.get(&place.group).is_some_and(|it| it.is_same(&GroupIdentity::new(it.name, place.key)))
     });
     let mut commands = Vec::new();
     if restored.people.iter().all(|person| person.key != restored.user.key()) {
         commands.push(Command::People(PeopleCommand::Nick(Some(display_name))));
     }
     for invitation in invitations {
-        if restored.groups.iter().all(|place| place.group != invitation.group) {
+        if !current.contains(&invitation.group) {
             commands.push(Command::Accept { invitation: Box::new(invitation) });
         }
     }

@@ -445,10 +445,11 @@ impl Host {
             }
             SessionEvent::Joined { .. } | SessionEvent::Notice { notice: Notice::AddressLost { .. }, .. } => {
                 for group in node.session.endpoint().groups() {
-                    if let Some((invitation, identity)) =
-                        node.session.invitation(group).zip(node.session.identity_of(group))
+                    if let Some((invitation, conversation)) =
+                        node.session.invitation(group).zip(node.session.conversation(group))
                     {
-                        self.pages.invite(guest::local_invitation(invitation, node.network.bound), identity);
+                        self.pages
+                            .invite(guest::local_invitation(invitation, node.network.bound), conversation);
                     }
                 }
             }

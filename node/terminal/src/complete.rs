@@ -5,6 +5,7 @@
 use decury::base::id::UserName;
 use decury_model::fold;
 use decury_model::input::command_table;
+use decury_model::session::mentions;
 
 use super::model::Model;
 
@@ -24,8 +25,21 @@ pub(crate) enum Completion {
     Choice(Vec<String>),
 }
 
-/// Returns the completion for `typed`, the line up to the cursor.
+/// The other members of the group that a line goes to, each with the text that mentions no one else, if it needs one.
+pub(crate) type Readers = Vec<(UserName, Option<String>)>;
+
+/// Returns the completion for `typed`, the line up to the cursor, in the current conversation.
 pub(crate) fn complete(typed: &str, model: &Model) -> Completion {
+    let readers = model.current().map(|group| {
+        let members = model.others_in(group);
+        let exact = |user| mentions::exact(user, &model.short_name(user), &members, model.names());
+        members.iter().map(|&user| (user, exact(user))).collect()
+    });
+    complete_for(typed, model, readers)
+}
+
+/// Does the same for a line to these readers, or to one person.
+pub(crate) fn complete_for(typed: &str, model: &Model, readers: Option<Readers>) -> Completion {
     let start = typed.trim_end_matches(|c: char| !c.is_whitespace()).len();
     let (before, word) = typed.split_at(start);
     let command = before.strip_prefix(['!', '/']).filter(|rest| !rest.starts_with(['!', '/']));
@@ -42,19 +56,28 @@ pub(crate) fn complete(typed: &str, model: &Model) -> Completion {
         }
         // Any word may be part of a message, so names are offered only once one has been started.
         (None, None) if word.is_empty() => Completion::Nothing,
-        (None, None) => mention(typed, model),
+        (None, None) => {
+            let everyone = || model.known_users().map(|user| (user, None)).collect();
+            mention(typed, model, &readers.filter(|_| !typed.starts_with(">>")).unwrap_or_else(everyone))
+        }
     }
 }
 
 /// Completes a name in a message. Its first words may be there already.
-fn mention(typed: &str, model: &Model) -> Completion {
+fn mention(typed: &str, model: &Model, readers: &Readers) -> Completion {
     let gaps = typed.rmatch_indices(|c: char| c.is_whitespace() || c == '@');
     let starts: Vec<usize> = gaps.map(|(at, gap)| at + gap.len()).chain([0]).take(NAME_WORDS).collect();
     for start in starts.into_iter().rev() {
         let (before, name) = typed.split_at(start);
-        let fitting: Vec<String> = users(name, model).map(|user| model.short_name(user)).collect();
-        if !fitting.is_empty() {
-            return chosen(name, fitting, if matches!(before, "" | "@") { ": " } else { " " });
+        let fitting = Vec::from_iter(readers.iter().filter(|(user, _)| fits(name, *user, model)));
+        let end = if matches!(before, "" | "@") { ": " } else { " " };
+        match fitting[..] {
+            [] => {}
+            [(_, Some(exact))] => {
+                let sign = if before.ends_with('@') { "" } else { "@" };
+                return Completion::Replace(name.len(), format!("{sign}{exact}{end}"));
+            }
+            _ => return chosen(name, fitting.iter().map(|(user, _)| model.short_name(*user)).collect(), end),
         }
     }
     Completion::Nothing
@@ -110,13 +133,14 @@ fn beginning_with(typed: &str, all: impl IntoIterator<Item: ToString>) -> impl I
     all.into_iter().map(|one| one.to_string()).filter(move |one| one.starts_with(&typed))
 }
 
-/// Returns the users whose login name begins with `typed`, or a word of whose display name does.
 fn users(typed: &str, model: &Model) -> impl Iterator<Item = UserName> {
+    model.known_users().filter(move |user| fits(typed, *user, model))
+}
+
+/// Whether a user's login name begins with `typed`, or a word of the display name does.
+fn fits(typed: &str, user: UserName, model: &Model) -> bool {
     let word = format!(" {}", fold(typed));
-    model.known_users().filter(move |user| {
-        user.as_str().starts_with(&word[1..])
-            || format!(" {}", fold(&model.short_name(*user))).contains(&word)
-    })
+    user.as_str().starts_with(&word[1..]) || format!(" {}", fold(&model.short_name(user))).contains(&word)
 }
 
 /// Returns the name that people see, if a command can only take it for this user, and else the login name.
@@ -171,10 +195,25 @@ mod tests {
     use super::*;
 
     fn model() -> Model {
+        with_members(&["ann", "bob", "bert"])
+    }
+
+    fn completed(typed: &str, model: &Model) -> String {
+        match complete(typed, model) {
+            Completion::Insert(text) => format!("{typed}{text}"),
+            Completion::Replace(bytes, text) => format!("{}{text}", &typed[..typed.len() - bytes]),
+            other => format!("{other:?}"),
+        }
+    }
+
+    fn with_members(names: &[&str]) -> Model {
         let id = MemberId { incarnation: Incarnation(1), join: 0 };
-        let members = ["ann", "bob", "bert"]
-            .map(|name| ViewMember { id, name: name.parse().unwrap(), key: None })
-            .to_vec();
+        let member = |(name, n): (&&str, u8)| ViewMember {
+            id,
+            name: name.parse().unwrap(),
+            key: Some(UserKey([n; 32])),
+        };
+        let members = names.iter().zip(1..).map(member).collect();
         let view = ViewInfo { id: ViewId { number: 1, coordinator: id }, order: Order::Fifo, members };
         let mut model = Model::default();
         let attic = GroupSummary::open("attic".parse().unwrap(), Order::Fifo, 1);
@@ -270,11 +309,27 @@ mod tests {
     }
 
     #[test]
-    fn tab_writes_the_name_that_people_see() {
+    fn a_line_to_a_group_offers_only_its_members() {
         let mut model = model();
+        model.apply(&SessionEvent::Nearby { users: vec!["cid".parse().unwrap()], groups: Vec::new() });
+        assert_eq!(complete("ask ci", &model), Completion::Nothing);
+        assert_eq!(completed("!p ci", &model), "!p cid ");
+        assert_eq!(completed(">> bob: ask ci", &model), ">> bob: ask cid ");
+    }
+
+    #[test]
+    fn a_name_that_fits_two_members_gets_the_mark_of_the_chosen_one() {
+        let mut model = with_members(&["ann", "tom", "tom~03030303"]);
+        model.apply(&SessionEvent::Named { user: "tom".parse().unwrap(), name: "Tom Miller".parse().ok() });
+        assert_eq!(completed("ask mil", &model), "ask @Tom Miller#02020202 ");
+        assert_eq!(completed("tom~", &model), "tom~03030303: ");
+    }
+
+    #[test]
+    fn tab_writes_the_name_that_people_see() {
+        let mut model = with_members(&["cid", "uaa2271", "jose", "mary-ann"]);
         for (login, name) in [("uaa2271", "李明"), ("jose", "José"), ("mary-ann", "Mary Ann")] {
             let user = login.parse().unwrap();
-            model.apply(&SessionEvent::Nearby { users: vec![user], groups: Vec::new() });
             model.apply(&SessionEvent::Named { user, name: name.parse().ok() });
         }
         for (typed, expected) in [
@@ -287,12 +342,7 @@ mod tests {
             ("!re 李", "!re 李明 "),
             (">> ma", ">> Mary Ann: "),
         ] {
-            let line = match complete(typed, &model) {
-                Completion::Insert(text) => format!("{typed}{text}"),
-                Completion::Replace(bytes, text) => format!("{}{text}", &typed[..typed.len() - bytes]),
-                other => format!("{other:?}"),
-            };
-            assert_eq!(line, expected);
+            assert_eq!(completed(typed, &model), expected);
         }
         let path = complete_path("!send \"Mary Ann\" m", |_| vec!["map".to_owned()]);
         assert_eq!(path, Some(Completion::Insert("ap".to_owned())));

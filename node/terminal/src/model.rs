@@ -177,6 +177,14 @@ impl Model {
         self.group(group).is_some_and(|group| group.has_one_order)
     }
 
+    /// Returns the other users who are in a group's view, or have been, sorted by name.
+    pub(crate) fn others_in(&self, group: GroupName) -> Vec<UserName> {
+        let is_member = |user: &UserName| {
+            self.group(group).is_some_and(|it| it.members.contains(user) || it.former.0.contains(user))
+        };
+        self.known_users().filter(is_member).collect()
+    }
+
     /// Whether a user was in a former view of a group.
     pub fn was_member(&self, group: GroupName, user: UserName) -> bool {
         self.group(group).is_some_and(|group| group.former.0.contains(&user))

@@ -255,6 +255,7 @@ impl StatusLines {
             | SessionEvent::Read { .. }
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
+            | SessionEvent::Over(_)
             | SessionEvent::Upkeep { .. }
             | SessionEvent::Door { .. } => return None,
             SessionEvent::File { file, .. } => self.files.line(at, model.me(), file)?,

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
 use decury_model::base::wake::LoopWaker;
-use decury_model::groups::conversation::GroupIdentity;
+use decury_model::groups::conversation::Conversation;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{DoorRequest, InputLine, Invitation, Notification, Restored, ScreenNames, SessionEvent};
 
@@ -38,7 +38,7 @@ pub(super) enum News {
     Names(Box<ScreenNames>),
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
-    Invitation(Box<Invitation>, Box<GroupIdentity>),
+    Invitation(Box<Invitation>, Box<Conversation>),
     /// The host wants a page at this address from now on.
     OwnPage(IpAddr),
     /// The host has a new key, by the line with this number. The page has this secret from now on, and all others end.

@@ -14,7 +14,7 @@ use decury::io::Driver;
 use decury_cli::status::print_status;
 use decury_files::{private_file, small_text};
 use decury_model::base::wake::LoopWaker;
-use decury_model::groups::conversation::GroupIdentity;
+use decury_model::groups::conversation::{Conversation, GroupIdentity};
 use decury_model::{Command, DisplayName, InputLine, Invitation};
 
 use super::connector::{self, Connector, Port};
@@ -37,6 +37,8 @@ pub struct Guest {
     pub display_name: DisplayName,
     /// The host's invitation to each of the visitor's groups.
     pub invitations: Vec<Invitation>,
+    /// The group that each of the host's groups continues, if any.
+    pub predecessors: BTreeMap<GroupName, GroupIdentity>,
     /// The visitor's own directory.
     pub home: PathBuf,
 }
@@ -52,7 +54,7 @@ pub struct Guests {
     saved: Register,
     /// The host's invitation to each of its groups.
     invitations: BTreeMap<GroupName, Invitation>,
-    identities: BTreeMap<GroupName, GroupIdentity>,
+    conversations: BTreeMap<GroupName, Conversation>,
     running: BTreeMap<UserName, Running>,
     /// When each session that has failed may start again.
     retries: BTreeMap<UserName, Instant>,
@@ -70,14 +72,16 @@ struct Running {
 
 impl Running {
     /// Makes the session join and leave groups. Returns false if only a new session can follow these invitations.
-    fn follow(&mut self, wanted: Vec<Invitation>, identities: &BTreeMap<GroupName, GroupIdentity>) -> bool {
+    fn follow(&mut self, wanted: Vec<Invitation>, conversations: &BTreeMap<GroupName, Conversation>) -> bool {
         let mut commands = Vec::new();
         for old in &self.invitations {
-            let is_same = |hosts: &GroupIdentity| hosts.is_same(&GroupIdentity::new(hosts.name, old.key));
+            let is_same = |Conversation { identity, .. }: &Conversation| {
+                identity.is_same(&GroupIdentity::new(identity.name, old.key))
+            };
             match wanted.iter().find(|new| new.group == old.group) {
                 None => commands.push(Command::Leave { group: Some(old.group) }),
                 // A session follows a removal by itself, but neither a new founder nor the host's socket.
-                Some(new) if new.key != old.key && !identities.get(&old.group).is_some_and(is_same) => {
+                Some(new) if new.key != old.key && !conversations.get(&old.group).is_some_and(is_same) => {
                     return false;
                 }
                 Some(new) if new.addresses != old.addresses => return false,
@@ -109,7 +113,7 @@ impl Guests {
             run,
             saved: Register::default(),
             invitations: BTreeMap::new(),
-            identities: BTreeMap::new(),
+            conversations: BTreeMap::new(),
             running: BTreeMap::new(),
             retries: BTreeMap::new(),
             is_closing: false,
@@ -150,8 +154,8 @@ impl Guests {
         self.directory.join(format!("@{name}"))
     }
 
-    pub(super) fn invite(&mut self, invitation: Invitation, identity: GroupIdentity) {
-        self.identities.insert(invitation.group, identity);
+    pub(super) fn invite(&mut self, invitation: Invitation, conversation: Conversation) {
+        self.conversations.insert(invitation.group, conversation);
         self.invitations.insert(invitation.group, invitation);
     }
 
@@ -197,7 +201,7 @@ impl Guests {
                 let has_followed = !self.is_closing
                     && self
                         .invitations_of(name)
-                        .is_none_or(|wanted| running.follow(wanted, &self.identities));
+                        .is_none_or(|wanted| running.follow(wanted, &self.conversations));
                 if !has_followed || !is_admitted {
                     running.is_ending = true;
                     running.port.end();
@@ -234,7 +238,9 @@ impl Guests {
     ) -> io::Result<Running> {
         let driver = Driver::new()?;
         let ((connector, port), run) = (connector::pair(driver.waker(), waker), self.run.clone());
+        let predecessor = |(group, it): (&GroupName, &Conversation)| Some((*group, it.predecessor.clone()?));
         let guest = Guest {
+            predecessors: self.conversations.iter().filter_map(predecessor).collect(),
             name: visitor.name,
             display_name: visitor.display_name.clone(),
             invitations: invitations.clone(),
@@ -306,7 +312,7 @@ mod tests {
         let camp = "camp".parse().unwrap();
         guests.invite(
             Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None),
-            GroupIdentity::new(camp, None),
+            Conversation { identity: GroupIdentity::new(camp, None), predecessor: None },
         );
         let mut driver = Driver::new().unwrap();
         let of_driver = driver.waker();

@@ -48,7 +48,7 @@ use std::thread::JoinHandle;
 use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_model::base::wake::LoopWaker;
-use decury_model::groups::conversation::GroupIdentity;
+use decury_model::groups::conversation::Conversation;
 use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
 use decury_tracker::tcp::Streams;
 
@@ -198,11 +198,11 @@ impl Pages {
     }
 
     /// Notes the invitation with which visitors join one of the user's groups.
-    pub fn invite(&mut self, invitation: Invitation, identity: GroupIdentity) {
+    pub fn invite(&mut self, invitation: Invitation, conversation: Conversation) {
         if let Some(connector) = self.connector() {
-            connector.tell(News::Invitation(Box::new(invitation), Box::new(identity)));
+            connector.tell(News::Invitation(Box::new(invitation), Box::new(conversation)));
         } else if let Some((_, guests)) = &mut self.dormant {
-            guests.invite(invitation, identity);
+            guests.invite(invitation, conversation);
         }
     }
 

@@ -215,6 +215,9 @@ impl PageServer {
             if !is_lean {
                 page.unsent.extend(over.iter().flat_map(|&number| page_json::over(at, number)));
             }
+            if matches!(event, SessionEvent::Over(_)) {
+                continue;
+            }
             let mut has_asked = false;
             for asker in askers.iter().filter(|asker| asker.front_end == page.number) {
                 page.unsent.extend(page_json::answering(line.as_deref().unwrap_or_default(), asker.line));

@@ -97,7 +97,7 @@ impl Snapshot {
 
     /// Whether the state would be wrong without this event.
     pub(super) fn depends_on(event: &SessionEvent) -> bool {
-        use SessionEvent::{Error, File, Joined, Left, Named, Nearby, Notice, Ready, Titled, View};
+        use SessionEvent::{Error, File, Joined, Left, Named, Nearby, Notice, Over, Ready, Titled, View};
         matches!(
             event,
             Ready { .. }
@@ -107,6 +107,7 @@ impl Snapshot {
                 | File { .. }
                 | Error { .. }
                 | Notice { .. }
+                | Over(_)
                 | Nearby { .. }
                 | Named { .. }
                 | Titled { .. }

@@ -295,8 +295,10 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     /// Begin with `None`, and pass each result to the next call. It has no time limit. A replica that
     /// [rests](crate::NodeBuilder::rest_when_idle) stays at rest, and so notices a dead leader within a minute.
     ///
-    /// The result is this member's knowledge. For a moment, two members may each take themselves for the leader, so let
-    /// commands decide what must happen only once.
+    /// The result is this member's knowledge. A leader that is cut off takes itself for the leader for some seconds beside
+    /// its successor, for up to a minute if it rests, and for as long as its process is paused. So give the
+    /// [term](ReplicaInfo::term) to whatever a leader writes to, and let that refuse a lower one than it has seen. The term also
+    /// shows if the lead has gone to another member and back between two calls.
     ///
     /// # Errors
     ///

@@ -18,6 +18,9 @@ pub struct ReplicaInfo {
     pub lagging: Vec<UserName>,
     /// The member that orders the commands. There is none without a quorum, or beside a member of Decury 0.2.0.
     pub leader: Option<UserName>,
+    /// The leader's term, or the latest one that this member knows while there is none. Each election has a higher term, and no
+    /// term has two leaders. So it shows a change back to the same leader, and serves as a fence against a former one.
+    pub term: u64,
     /// The index of the last entry that this member has applied. An entry has any number of commands and reads.
     pub applied: u64,
     /// The index of the last entry that it knows a majority to have.
@@ -56,6 +59,7 @@ impl Engine {
             holders: members.iter().copied().filter(holds).collect(),
             lagging: members.iter().copied().filter(lags).collect(),
             leader: self.leader(),
+            term: self.local.term,
             applied: self.local.applied,
             committed: self.local.commit(),
             version: self.local.log.as_ref().map_or(0, |log| log.committed().version),

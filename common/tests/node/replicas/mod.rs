@@ -133,6 +133,8 @@ fn a_caller_waits_for_another_leader() {
     let ann = at_bob.leader_changed(None).within(PATIENCE).unwrap();
     assert_eq!(ann, "ann".parse().ok());
     text(&at_bob);
+    let term = at_bob.info().unwrap().term;
+    assert!(term > 0 && term == at_ann.info().unwrap().term);
     assert!(matches!(at_bob.leader_changed(ann).within(Duration::ZERO), Err(ReplicaError::TimedOut(_))));
     thread::scope(|scope| {
         scope.spawn(|| at_ann.shutdown().wait());

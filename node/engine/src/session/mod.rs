@@ -65,7 +65,7 @@ use decury::base::time::Instant;
 use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
-use decury_model::groups::conversation::GroupIdentity;
+use decury_model::groups::conversation::Conversation;
 use decury_model::records::journal_record;
 use decury_model::{Invitation, KeyNotice, Restored, SessionEvent};
 
@@ -358,8 +358,8 @@ impl Session {
     }
 
     /// Returns what tells a group from another one with the same handle, such as its continuation.
-    pub fn identity_of(&self, group: GroupName) -> Option<GroupIdentity> {
-        self.core.conversation(group).map(|conversation| conversation.identity)
+    pub fn conversation(&self, group: GroupName) -> Option<Conversation> {
+        self.core.conversation(group)
     }
 
     /// Returns the invitation for this node's visitors to a group that it is in. It names the group by its handle.

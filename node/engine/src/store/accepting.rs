@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::StoredMessage;
+use decury::identity::UserKey;
 use decury_model::messages::times::{self, Times};
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, group_codec};
+use decury_model::records::journal_record::Misplaced;
 use decury_model::{Accepted, Chat, Origin, StoreReply};
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::batch::Batch;
-use super::row::{BACKFILLED, BY_ID, bytes, id_columns, message_id, proof_column, time_column};
+use super::row::{BACKFILLED, BY_ID, SIGNED_BY, bytes, id_columns, message_id, proof_column, time_column};
 use super::trimming::MESSAGE_COST;
 
 impl Batch<'_> {
@@ -185,6 +187,28 @@ impl Batch<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Names the author of all that a key has written.
+    pub(super) fn attribute(&mut self, chat: Chat, key: UserKey, to: UserName) -> Result<(), Error> {
+        let Some(talk) = self.talk(chat)? else { return Ok(()) };
+        let sql = format!(
+            "UPDATE messages SET sender = ?1 WHERE number >> 40 = ?2 AND sender != ?1 AND {SIGNED_BY}"
+        );
+        talk.execute(&sql, params![to.as_str(), talk.number, key.0])
+    }
+
+    /// Names the author of private messages, which have no proofs. Sync has also brought those of the author's own conversation.
+    pub(super) fn reattribute(
+        &mut self,
+        Misplaced { holder, author, during }: &Misplaced,
+    ) -> Result<(), Error> {
+        let Some(talk) = self.talk(Chat::User(*holder))? else { return Ok(()) };
+        let own = self.talk(Chat::User(*author))?.map(|own| own.number);
+        let sql = "UPDATE messages SET sender = ?1 WHERE number >> 40 = ?2 AND sender = ?3 AND (sort_time >= ?4 AND sort_time < ?5
+            OR (incarnation, joined, count) IN (SELECT incarnation, joined, count FROM messages WHERE number >> 40 = ?6))";
+        let [since, until] = [during.start, during.end].map(u64::cast_signed);
+        talk.execute(sql, params![author.as_str(), talk.number, holder.as_str(), since, until, own])
     }
 
     /// Replaces an unproven copy of a message. What is erased stays so.

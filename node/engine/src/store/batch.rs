@@ -10,7 +10,7 @@ use decury_model::groups::roster::RosterEntry;
 use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{Quote, SystemLine};
 use decury_model::people::person::KnownUser;
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::{KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
@@ -168,6 +168,12 @@ impl<'a> Batch<'a> {
             JournalRecord::Named { group, name } => self.set_of_group("public_name", *group, name.as_str()),
             JournalRecord::Renamed { from, to } => self.renamed(*from, *to),
             JournalRecord::Trusted(group, from, to) => self.rename_author(Chat::Group(*group), *from, *to),
+            JournalRecord::Attributed(group, key, user) => self.attribute(Chat::Group(*group), *key, *user),
+            &JournalRecord::Voided(group, key, cutoff) => {
+                self.talk(Chat::Group(group))?.map_or(Ok(()), |talk| talk.give_up(self.me, key, cutoff))
+            }
+            JournalRecord::Misplaced(misplaced) => self.reattribute(misplaced),
+            JournalRecord::Recanted(recantation) => self.recanted(recantation),
             JournalRecord::Retired(retirement) => self.retired(retirement),
             JournalRecord::NewKey(new) => {
                 let (secret, retirement) = &**new;
@@ -352,6 +358,16 @@ impl<'a> Batch<'a> {
         let sql = "INSERT INTO retirements (keys, retirement) VALUES (?, ?) \
             ON CONFLICT (keys) DO UPDATE SET retirement = excluded.retirement";
         self.execute(sql, params![[retirement.old.0, retirement.new.0].concat(), encoded_column(retirement)?])
+    }
+
+    fn recanted(&self, &Recantation { name, old, new, since, at }: &Recantation) -> Result<(), Error> {
+        let (since, at) = (since.cast_signed(), at.cast_signed());
+        self.execute(
+            "DELETE FROM decisions WHERE old = ? AND new = ? AND at <= ?",
+            params![old.0, new.0, at],
+        )?;
+        let row = params![name.as_str(), old.0, new.0, since, at];
+        self.execute("INSERT OR REPLACE INTO recantations VALUES (?, ?, ?, ?, ?)", row)
     }
 
     fn person(&self, person: &Person) -> Result<(), Error> {

@@ -25,6 +25,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-18.sql"),
         include_str!("formats/to-19.sql"),
         include_str!("formats/to-20.sql"),
+        include_str!("formats/to-21.sql"),
     ],
 };
 
@@ -112,7 +113,7 @@ mod tests {
             ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
             DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
-            DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
+            DROP TABLE recantations; DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
             ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;
             ALTER TABLE talks DROP COLUMN erased_heard; ALTER TABLE people DROP COLUMN page_seen_at;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{MessageId, UserName};
 use decury::base::limits::STORE_MESSAGES;
+use decury::identity::UserKey;
 use decury_model::Chat;
 use decury_model::messages::rows::{ByAuthor, MessageRange, Receipt};
 use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;
-use super::row::{id_columns, message_id, parsed};
+use super::row::{SIGNED_BY, id_columns, message_id, parsed};
 
 const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ?1 AND incarnation = ?2 AND joined = ?3";
 
@@ -65,6 +66,18 @@ impl Talk<'_> {
         }
         let row = params![self.number, incarnation, joined, user.as_str(), receipt as u8, first, last];
         self.execute("INSERT INTO receipts VALUES (?, ?, ?, ?, ?, ?, ?)", row)
+    }
+
+    /// Marks the messages that `me` has signed with a key after this time as failed, in the user's own entry.
+    pub(super) fn give_up(self, me: UserName, key: UserKey, after: u64) -> Result<(), Error> {
+        let sql = format!(
+            "INSERT OR REPLACE INTO receipts SELECT ?2, incarnation, joined, ?1, ?4, min(count), max(count) FROM messages
+             WHERE number >> 40 = ?2 AND sender = ?1 AND sort_time > ?5 AND {SIGNED_BY} GROUP BY incarnation, joined"
+        );
+        self.execute(
+            &sql,
+            params![me.as_str(), self.number, key.0, Receipt::Failed as u8, after.cast_signed()],
+        )
     }
 
     /// Returns how far a message has come at each receiver. A private one is `Sent` while it is in the outbox.

@@ -13,7 +13,7 @@ use decury_model::messages::erasure::Erasure;
 use decury_model::messages::times::Times;
 use decury_model::people::choice::DatedChoice;
 use decury_model::people::person::KnownUser;
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::people::visit::HostTag;
 use decury_model::records::journal_record::{
     KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine,
@@ -122,6 +122,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         rosters: rosters(db)?,
         conversations: conversations(db)?,
         retirements: retirements(db)?,
+        recantations: recantations(db)?,
         choices: list(db, "SELECT at, choice FROM choices", |row| {
             Ok(DatedChoice { at: number(row, 0)?, choice: decoded(row, 1)? })
         })?,
@@ -214,6 +215,13 @@ fn retirements(db: &Connection) -> Result<Vec<Retirement>, Error> {
             })
         })?;
     Ok([stated, decided].concat())
+}
+
+fn recantations(db: &Connection) -> Result<Vec<Recantation>, Error> {
+    list(db, "SELECT name, old, new, since, at FROM recantations ORDER BY at", |row| {
+        let (name, old, new) = (parsed(row, 0)?, UserKey(row.get(1)?), UserKey(row.get(2)?));
+        Ok(Recantation { name, old, new, since: number(row, 3)?, at: number(row, 4)? })
+    })
 }
 
 fn facts(db: &Connection) -> Result<BTreeMap<GroupName, StoredFacts>, Error> {

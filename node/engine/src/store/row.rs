@@ -19,6 +19,10 @@ pub(super) const COUNT_BITS: u32 = 40;
 
 /// The condition for one message. Its parameters are the conversation's number and the [`id_columns`].
 pub(super) const BY_ID: &str = "number >> 40 = ? AND incarnation = ? AND joined = ? AND count = ?";
+/// Selects the messages of the key `?3` in the conversation `?2`. A proof begins with the key, and only the last message of a
+/// run has one.
+pub(super) const SIGNED_BY: &str = "(incarnation, joined) IN
+    (SELECT incarnation, joined FROM messages WHERE number >> 40 = ?2 AND proven AND substr(proof, 1, 32) = ?3)";
 /// The bit of the column `placement` for a message that sync has brought.
 pub(super) const BACKFILLED: u8 = 4;
 

@@ -156,7 +156,7 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         ALTER TABLE talks DROP COLUMN horizon; ALTER TABLE messages DROP COLUMN sort_time;
         ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;
         CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
-        DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
+        DROP TABLE recantations; DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
             ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;
             ALTER TABLE talks DROP COLUMN erased_heard; ALTER TABLE people DROP COLUMN page_seen_at;
         DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;

@@ -42,6 +42,7 @@ fn nothing_restored(user: UserSecret) -> Restored {
         with_gaps: Default::default(),
         conversations: Default::default(),
         retirements: Vec::new(),
+        recantations: Vec::new(),
         trackers: Vec::new(),
         known_users: Vec::new(),
         namesakes: Vec::new(),

@@ -6,6 +6,7 @@ pub(crate) mod error_code;
 pub(crate) mod fault_rule;
 pub(crate) mod fold;
 pub(crate) mod host_name;
+pub(crate) mod key_tags;
 pub mod line_number;
 pub mod obstacle;
 pub(crate) mod program;

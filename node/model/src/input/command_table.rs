@@ -366,7 +366,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!verify USER [CODE] [--as WHO|--other]",
         about: "show a code that you and USER compare, for example by phone; with USER's CODE, remember that it is the same. If \
                 you were asked about a name with a mark, as in bob~7f3a91c2, CODE says that it is the bob you know with a new key. \
-                --as says which bob it is, and --other that it is someone else",
+                --as says which bob it is, and --other that it is someone else, which also takes back an earlier yes",
         example: "!verify bob",
         user: Some(UserPlace::FirstAndAs),
         parse: Some(|arguments| arguments.verify()),

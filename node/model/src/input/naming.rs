@@ -24,7 +24,12 @@ pub fn restore(restored: &Restored) -> Names {
 pub fn learn(names: &mut Names, event: &SessionEvent) {
     match event {
         SessionEvent::Named { user, name } => names.set(*user, name.clone()),
-        SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => names.meet(view.names()),
+        SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
+            names.meet(view.names());
+            for member in &view.members {
+                member.key.into_iter().for_each(|key| names.set_key(member.name, key));
+            }
+        }
         SessionEvent::Nearby { users, .. } => names.meet(users.iter().copied()),
         SessionEvent::Users { users, .. } => names.meet(users.iter().map(|user| user.name)),
         SessionEvent::Ready { user, .. }

@@ -66,6 +66,7 @@ impl<W: Write> FrontEnd for JsonMode<W> {
             {
                 return Ok(());
             }
+            SessionEvent::Over(_) => return Ok(()),
             _ => {}
         }
         self.show_named(at, event, &Names::default())
@@ -154,8 +155,8 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Titled { group, from, title } => {
             object.field("from", from).field("group", group).field("text", title);
         }
-        // The program around the session takes these.
-        SessionEvent::Door { .. } | SessionEvent::Upkeep { .. } => {}
+        // No program gets these as they are.
+        SessionEvent::Door { .. } | SessionEvent::Upkeep { .. } | SessionEvent::Over(_) => {}
         SessionEvent::Entrance { group, url, .. } => {
             object.optional("group", *group);
             object.field("qr", url.as_deref().and_then(qr_code::rows)).field("url", url);

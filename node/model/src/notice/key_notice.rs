@@ -16,6 +16,8 @@ pub struct Claim {
     pub user: UserName,
     /// The code that its owner sees for this node's user.
     pub code: String,
+    /// Whether it has that place by a yes that the user can take back.
+    pub is_revocable: bool,
 }
 
 /// The known person whose place a key gets with the user's yes.
@@ -39,6 +41,8 @@ pub enum KeyNotice {
     OwnKeyRetired,
     /// This user has accepted another key in the place of the one that this node uses.
     OwnKeyRefused(UserName),
+    /// That user has taken it back.
+    OwnKeyRestored(UserName),
     /// A member has accepted this node's key in the place of the one that has founded a group.
     TakenForFounder {
         /// The group.
@@ -94,6 +98,7 @@ impl KeyNotice {
             Self::KeyRetired(user, _)
             | Self::KeyConflict(user, _)
             | Self::OwnKeyRefused(user)
+            | Self::OwnKeyRestored(user)
             | Self::OtherPerson(user)
             | Self::TrustNeeded(user)
             | Self::Recalled { user, .. } => (None, Some(user)),
@@ -128,12 +133,17 @@ impl KeyNotice {
             .lasts(Standing),
             Self::OwnKeyRefused(user) => warning(sentence!(
                 "{user} has accepted another key as yours, and no longer exchanges messages with this \
-                 computer. If you have started afresh, use the other computer. If not, someone may be posing \
-                 as you"
+                 computer. If you have started afresh, use the other computer. If not, call {user}, who may \
+                 have taken someone else for you, and can answer “Someone else” under “Compare codes” at \
+                 your name"
             ))
-            .typing(sentence!("type !newkey and call {user}"))
-            .clicking(sentence!("choose “Replace my key” in Settings, under Security, and call {user}"))
+            .typing("In commands, that is !verify with your name and --other. If someone may have your key, type !newkey")
+            .clicking("If someone may have your key, choose “Replace my key” in Settings, under Security")
             .lasts(Standing),
+            Self::OwnKeyRestored(user) => {
+                plain(sentence!("{user} knows your key again, and exchanges messages with this computer"))
+                    .lasts(UntilDismissed)
+            }
             Self::TakenForFounder { group, by, founder, me } => warning(sentence!(
                 "{by} takes you for {founder}, the founder of {group}. If that was you on a lost computer, \
                  you can continue the group without that computer. Was it you?"
@@ -143,7 +153,7 @@ impl KeyNotice {
                  tell {by}"
             ))
             .lasts(Standing),
-            Self::KeyRetired(user, Claim { user: marked, code }) => warning(sentence!(
+            Self::KeyRetired(user, Claim { user: marked, code, .. }) => warning(sentence!(
                 "is this your {user} with a new key, or someone else? The old key gets nothing more, but a \
                  thief could have replaced it too"
             ))
@@ -153,9 +163,14 @@ impl KeyNotice {
             ))
             .lasts(Standing),
             Self::KeyConflict(user, claims) => {
-                let lines = claims.iter().map(|Claim { user, code }| format!("!trust {user} {code}"));
-                let lines = Sentence::list(lines, ", or ");
-                warning(sentence!("several keys claim to be {user}, so one may be a thief's"))
+                let lines = claims.iter().map(|Claim { user, code, .. }| format!("!trust {user} {code}"));
+                let mut lines = Sentence::list(lines, ", or ");
+                let mut fact = sentence!("several keys claim to be {user}, so one may be a thief's");
+                if claims.iter().any(|claim| claim.is_revocable) {
+                    fact = sentence!("{fact}. Or you have taken someone else for {user} earlier");
+                    lines = sentence!("{lines}. To take that back, type !verify {user:#} --other");
+                }
+                warning(fact)
                     .typing(sentence!(
                         "Call {user}, ask for the code that !verify shows there, and type the line that has \
                          it: {lines}"
@@ -195,7 +210,7 @@ impl KeyNotice {
                 "{old} can still read {group}. That key was in use at the same time as the new one, so these \
                  may be two people. Remove it only if {user} has lost that computer"
             ))
-            .typing(sentence!("To do so, type !remove {old:#} #{group:#}"))
+            .typing(sentence!("If they are two, type !verify {user:#} --other. To remove it, type !remove {old:#} #{group:#}"))
             .lasts(Standing),
             Self::Rekeyed(group, user) => plain(sentence!(
                 "{group} has a new key, because {user} has replaced theirs; earlier invitations no longer \

@@ -237,6 +237,8 @@ pub enum Notice {
         code: String,
         /// The known person whose key this one becomes if the user confirms the code.
         replaces: Option<Replaced>,
+        /// Whether the key has a known person's place by a yes that the user can take back.
+        is_revocable: bool,
     },
     /// The other user's code is the same.
     Verified {

@@ -79,20 +79,22 @@ impl Notice {
             Notice::Key(KeyNotice::TakenForFounder { founder, me, .. }) => {
                 vec![choice("That was me", format!("!trust {founder} --as {me}")), someone_else(*founder)]
             }
-            Notice::VerifyCode { user, code, replaces } => {
+            Notice::VerifyCode { user, code, replaces, is_revocable } => {
                 let yes = choice("The codes match", confirmation(*user, code, *replaces));
-                [yes].into_iter().chain(replaces.and(Some(someone_else(*user)))).collect()
+                let no = (replaces.is_some() || *is_revocable).then(|| someone_else(*user));
+                [yes].into_iter().chain(no).collect()
             }
-            Notice::Key(KeyNotice::OldKeyStays { group, old, .. }) => {
-                vec![choice("Remove the old key", format!("!remove {old} #{group}"))]
+            Notice::Key(KeyNotice::OldKeyStays { group, user, old }) => {
+                vec![choice("Remove the old key", format!("!remove {old} #{group}")), someone_else(*user)]
             }
             Notice::Key(KeyNotice::TrustNeeded(user)) => {
                 vec![choice("Compare codes", format!("!verify {user}"))]
             }
-            Notice::Key(KeyNotice::KeyConflict(_, claims)) => claims
-                .iter()
-                .map(|Claim { user, code }| choice(code, format!("!trust {user} {code}")))
-                .collect(),
+            Notice::Key(KeyNotice::KeyConflict(person, claims)) => {
+                let yes = |Claim { user, code, .. }: &Claim| choice(code, format!("!trust {user} {code}"));
+                let no = claims.iter().any(|claim| claim.is_revocable).then(|| someone_else(*person));
+                claims.iter().map(yes).chain(no).collect()
+            }
             Notice::Device(DeviceNotice::Asking(_)) => {
                 vec![choice("It is mine", "!device ".to_owned()), choice("Refuse", "!device off".to_owned())]
             }
@@ -111,8 +113,8 @@ mod tests {
     fn every_choice_is_a_command_that_names_its_group_and_that_line_mode_offers() {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
-        let claim = Claim { user: marked, code: "123".to_owned() };
-        let questions: [Notice; 13] = [
+        let claim = Claim { user: marked, code: "123".to_owned(), is_revocable: true };
+        let questions: [Notice; 14] = [
             PeopleNotice::Knock(group, bob, name.clone()).into(),
             PeopleNotice::KnockAgain(group, bob, name, cid).into(),
             PeopleNotice::LeftOut(group, bob).into(),
@@ -127,7 +129,9 @@ mod tests {
                 user: marked,
                 code: claim.code.clone(),
                 replaces: Some(Replaced { person: bob, is_implied: false, is_online: true }),
+                is_revocable: false,
             },
+            Notice::VerifyCode { user: bob, code: claim.code.clone(), replaces: None, is_revocable: true },
             KeyNotice::KeyConflict(bob, vec![claim]).into(),
             DeviceNotice::Asking(None).into(),
         ];

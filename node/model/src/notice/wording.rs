@@ -170,7 +170,8 @@ impl Notice {
             }
             Notice::KeyChanged { user, candidates } => who_is(*user, candidates).lasts(Standing),
             Notice::KeySighted { user, candidates } => who_is(*user, candidates).lasts(Unseen),
-            Notice::VerifyCode { user, code, replaces } => comparison(*user, code, *replaces),
+            Notice::VerifyCode { user, code, replaces: None, is_revocable: true } => second_thoughts(*user, code),
+            Notice::VerifyCode { user, code, replaces, .. } => comparison(*user, code, *replaces),
             Notice::Verified { user, former: None } => {
                 plain(sentence!("{user} is verified")).typing("!lm shows it")
             }
@@ -282,6 +283,19 @@ fn comparison(user: UserName, code: &str, replaces: Option<Replaced>) -> Present
         }
     }
     quiet(fact).typing(advice).clicking("They find the code under “Compare codes” at your name")
+}
+
+fn second_thoughts(user: UserName, code: &str) -> Presentation {
+    let yes = confirmation(user, code, None);
+    quiet(sentence!(
+        "call the {user} you know, who must see the same code. You have accepted this key in the place of an \
+         earlier one; if {user} still uses that one, this is someone else"
+    ))
+    .typing(sentence!(
+        "your code with {user} is {code}; if it matches, type {yes}. To take your answer back, type !verify \
+         {user:#} --other"
+    ))
+    .clicking("They find the code under “Compare codes” at your name")
 }
 
 /// Formats a duration: in seconds up to two minutes, in minutes up to two hours, in hours up to two days.

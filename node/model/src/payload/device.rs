@@ -48,7 +48,7 @@ pub enum DeviceNote {
     Status(Status),
     /// What the user has decided.
     Choices(List<DatedChoice, CHOICES_MAX>),
-    /// This member of a group has these messages, which were written on the receiver.
+    /// What [`DeviceNote::DeliveredTo`] is for releases up to 0.6.0. It has no key, so it is not sent for one of two namesakes.
     Delivered(GroupId, Login, MessageRange),
     /// All other users who want a group's messages in their mailboxes, with their login names.
     Subscribers(GroupId, List<(Login, Subscription), SUBSCRIPTIONS_MAX>),
@@ -62,6 +62,8 @@ pub enum DeviceNote {
     ErasedPrivate(Login, UserKey, Erasure),
     /// The sender lacks the receiver's status. It may have given the receiver up for a while, which that has not noticed.
     StatusWanted,
+    /// This member of a group has these messages, which were written on the receiver.
+    DeliveredTo(GroupId, Login, UserKey, MessageRange),
 }
 
 /// The user has joined a group, or has left it.

@@ -49,6 +49,8 @@ pub enum Note {
     Holding(Box<Holding>),
     /// The same for a private message.
     Receipt(MessageId),
+    /// The sender has taken back what [`Note::Accepted`] has said. Release 0.6.0 drops this note.
+    Recanted(Login, UserKey, UserKey),
 }
 
 impl Note {

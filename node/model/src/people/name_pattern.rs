@@ -36,7 +36,7 @@ pub enum BadPattern {
 impl Pattern {
     /// Returns the pattern as `/list` reads it. Programs rely on `!u`, for which a name means only that name.
     pub(crate) fn loosened(self) -> Pattern {
-        Pattern { is_loose: true, ..self }
+        Pattern { is_loose: may_be_expression(&self.text), ..self }
     }
 
     /// Returns those of these users whose login name or display name the pattern matches.
@@ -55,7 +55,7 @@ impl Pattern {
             Vec::from_iter(users.iter().copied().filter(is_meant))
         };
         let found = matching(&|name| self.regex.is_match(name));
-        if !found.is_empty() || !self.is_loose || !may_be_expression(&self.text) {
+        if !found.is_empty() || !self.is_loose {
             return Ok(found);
         }
         let expression = compile(&self.text)?;

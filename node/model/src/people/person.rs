@@ -1,5 +1,6 @@
 //! What a node remembers about a person, and what people are called.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use decury::base::id::UserName;
@@ -7,16 +8,17 @@ use decury::base::recent::Recent;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
-use super::retirement::Retirement;
+use super::retirement::{Recantation, Retirement};
 use super::visit::HostTag;
 use crate::Login;
 use crate::base::fold::fold;
+use crate::base::key_tags;
 use crate::base::short_text::{DisplayName, caseless};
 
 /// The number of login names that [`Names`] remembers: as many known users as a node stores, and as many again in one run.
 const LOGINS_MAX: usize = 8_192;
 
-/// What a node can learn about people. A fact is never taken back, so a user's computers can exchange them in any order.
+/// What a node can learn about people. A fact is never deleted, so a user's computers can exchange them in any order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PersonFact {
     /// A key has been in contact.
@@ -27,6 +29,8 @@ pub enum PersonFact {
     Profile(Person),
     /// A key has come beside the others of its name, and not in the place of one. Release 0.5.0 drops a note that has this.
     Namesake(UserKey),
+    /// A retirement by the user's word is void. Release 0.6.0 drops a note that has this.
+    Recanted(Recantation),
 }
 
 impl From<Retirement> for PersonFact {
@@ -137,11 +141,13 @@ pub struct Names {
     shown: BTreeMap<UserName, DisplayName>,
     /// The known users. No display name can stand in for one of them.
     logins: Recent<UserName, ()>,
+    /// The marks of their keys, as far as those are known.
+    marks: Recent<UserName, u32>,
 }
 
 impl Default for Names {
     fn default() -> Names {
-        Names { shown: BTreeMap::new(), logins: Recent::new(LOGINS_MAX) }
+        Names { shown: BTreeMap::new(), logins: Recent::new(LOGINS_MAX), marks: Recent::new(LOGINS_MAX) }
     }
 }
 
@@ -151,6 +157,25 @@ impl Names {
         for user in users {
             self.logins.insert(user, ());
         }
+    }
+
+    /// Notes to which key a handle leads.
+    pub fn set_key(&mut self, user: UserName, key: UserKey) {
+        self.marks.insert(user, key.mark());
+    }
+
+    pub(crate) fn mark(&self, user: UserName) -> Option<u32> {
+        self.marks.get(&user).copied()
+    }
+
+    /// Returns a text in which each mention of a key has the name that its user has here.
+    pub fn with_mentions<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        key_tags::replaced(text, |_, mark| Some(self.of(self.with_mark(mark)?)))
+    }
+
+    /// Returns the user whose key has this mark.
+    pub(crate) fn with_mark(&self, mark: u32) -> Option<UserName> {
+        self.marks.iter().find(|(_, its)| **its == mark).map(|(user, _)| *user)
     }
 
     /// Shows a user under this display name, or else under the login name.

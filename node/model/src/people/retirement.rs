@@ -34,3 +34,26 @@ impl Retirement {
         Retirement { name: name.into(), old, new, cutoff: at, statement: Some(statement), is_handled: false }
     }
 }
+
+/// The user has taken back that two keys are one person's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Recantation {
+    /// Their login name.
+    pub name: Login,
+    /// The key that the user's yes has retired.
+    pub old: UserKey,
+    /// The key that it has accepted.
+    pub new: UserKey,
+    /// When the user has said yes, in microseconds since 1970.
+    pub since: u64,
+    /// A yes up to this time is void.
+    pub at: u64,
+}
+
+impl Recantation {
+    /// Whether this takes back a retirement.
+    pub fn voids(&self, retirement: &Retirement) -> bool {
+        let Retirement { old, new, cutoff, .. } = *retirement;
+        retirement.is_acceptance() && (old, new) == (self.old, self.new) && cutoff <= self.at
+    }
+}

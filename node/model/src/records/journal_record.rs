@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -36,7 +37,7 @@ use crate::payload::parcel::{Parcel, ParcelId};
 use crate::payload::sync::Listed;
 use crate::people::choice::DatedChoice;
 use crate::people::person::{KnownUser, Person, PersonFact};
-use crate::people::retirement::Retirement;
+use crate::people::retirement::{Recantation, Retirement};
 use crate::people::screen_names::ScreenNames;
 
 /// The most messages that the answer to one history request contains.
@@ -81,6 +82,14 @@ pub enum JournalRecord {
     },
     /// What a user has written in a group under the first name now counts for the second.
     Trusted(GroupName, UserName, UserName),
+    /// What a key has signed in a group counts for this user.
+    Attributed(GroupName, UserKey, UserName),
+    /// What the user has signed in a group with this retired key after this time reaches no one any more.
+    Voided(GroupName, UserKey, u64),
+    /// Some messages in a private conversation are another user's.
+    Misplaced(Box<Misplaced>),
+    /// The user has taken back that a key is retired.
+    Recanted(Box<Recantation>),
     /// A user's key is retired.
     Retired(Box<Retirement>),
     /// The user's own key is retired, and the next session has this one.
@@ -259,12 +268,24 @@ pub enum JournalRecord {
     },
 }
 
+/// The messages that a user has written while being taken for another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Misplaced {
+    /// The one in whose conversation they stand.
+    pub holder: UserName,
+    /// Their author.
+    pub author: UserName,
+    /// The sort times of that mistake.
+    pub during: Range<u64>,
+}
+
 impl JournalRecord {
     /// Returns the fact about people that this record stores.
     pub fn person_fact(&self) -> Option<PersonFact> {
         match self {
             Self::UserKeyKnown(known) => Some(PersonFact::Known(*known)),
             Self::Namesake(key) => Some(PersonFact::Namesake(*key)),
+            Self::Recanted(recantation) => Some(PersonFact::Recanted(**recantation)),
             Self::Retired(retirement) => Some(PersonFact::Retired(retirement.clone())),
             Self::Person(person) => Some(PersonFact::Profile((**person).clone())),
             _ => None,
@@ -277,7 +298,10 @@ impl JournalRecord {
             Self::Line { group, .. }
             | Self::Synced { group }
             | Self::Renamed { from: group, .. }
+            | Self::Attributed(group, ..)
+            | Self::Voided(group, ..)
             | Self::Trusted(group, ..) => Some(Chat::Group(group)),
+            Self::Misplaced(ref misplaced) => Some(Chat::User(misplaced.holder)),
             Self::Accepted(Accepted { chat, .. })
             | Self::Moved(chat, _)
             | Self::Receipt { chat, .. }
@@ -531,6 +555,8 @@ pub struct Restored {
     pub conversations: BTreeMap<GroupName, Conversation>,
     /// The retired keys, in the order in which this node has heard of them.
     pub retirements: Vec<Retirement>,
+    /// The retirements that the user has taken back.
+    pub recantations: Vec<Recantation>,
     /// The user's decisions.
     pub choices: Vec<DatedChoice>,
     /// The parcels that this node carries, the oldest first.
@@ -622,6 +648,8 @@ impl Restored {
         let known = self.known_users.iter().copied().map(PersonFact::Known);
         let retired = self.retirements.iter().copied().map(PersonFact::from);
         let namesakes = self.namesakes.iter().copied().map(PersonFact::Namesake);
-        known.chain(namesakes).chain(retired).chain(self.people.iter().cloned().map(PersonFact::Profile))
+        let recanted = self.recantations.iter().copied().map(PersonFact::Recanted);
+        let profiles = self.people.iter().cloned().map(PersonFact::Profile);
+        known.chain(namesakes).chain(recanted).chain(retired).chain(profiles)
     }
 }

@@ -8,6 +8,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::journal_record::HistoryEntry;
 use crate::base::chat::Chat;
+use crate::base::key_tags;
 use crate::base::sanitise::sanitise;
 use crate::messages::amendment::{Amending, Change, Original};
 use crate::messages::file_offer::FileHash;
@@ -100,7 +101,12 @@ impl Text {
         if let Some(line) = self.invitation() {
             return format!("Invitation to {}", line.screen_name()).into();
         }
-        let Some(name) = self.file_name() else { return self.safe() };
+        let Some(name) = self.file_name() else {
+            return match self.safe() {
+                Cow::Borrowed(text) => key_tags::without_marks(text),
+                Cow::Owned(text) => key_tags::without_marks(&text).into_owned().into(),
+            };
+        };
         let caption = self.caption();
         if !caption.is_empty() {
             without_markup(&caption).into()

@@ -41,6 +41,7 @@ macro_rules! re_of {
             | SessionEvent::Stored { .. }
             | SessionEvent::Message(_)
             | SessionEvent::Progress { .. }
+            | SessionEvent::Over(_)
             | SessionEvent::Refused { .. }
             | SessionEvent::Bye { .. } => None,
         }

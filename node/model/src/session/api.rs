@@ -141,6 +141,8 @@ pub enum SessionEvent {
         /// The request.
         request: DoorRequest,
     },
+    /// A standing notice no longer applies. Screens drop it, and nothing is printed.
+    Over(Notice),
     /// A task for the program around the session, which answers it. No front end gets this.
     Upkeep {
         /// The input line to answer.

@@ -5,6 +5,7 @@ use decury::base::id::UserName;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
+use crate::base::key_tags;
 use crate::messages::markup::words::{is_latin, is_unspaced};
 use crate::messages::markup::{self, Style};
 use crate::{AlertRules, Alerts, Arrival, DisplayName, Names, Origin, SessionEvent, Text};
@@ -14,12 +15,15 @@ use crate::{AlertRules, Alerts, Arrival, DisplayName, Names, Origin, SessionEven
 pub struct Me {
     login: Option<UserName>,
     display: Option<DisplayName>,
+    /// The mark of the user's key.
+    mark: Option<u32>,
 }
 
 impl Me {
     /// Looks the user's display name up. There is no login name before the node is ready.
     pub fn new(login: Option<UserName>, names: &Names) -> Me {
-        Me { login, display: login.and_then(|login| names.shown().get(&login)).map(DisplayName::chosen) }
+        let display = login.and_then(|login| names.shown().get(&login)).map(DisplayName::chosen);
+        Me { login, display, mark: login.and_then(|login| names.mark(login)) }
     }
 
     /// Whether this is that user.
@@ -29,14 +33,34 @@ impl Me {
 
     /// Whether another user's message names this one.
     pub fn is_mentioned(&self, from: UserName, text: &Text) -> bool {
-        let mut names =
-            self.login.iter().map(UserName::as_str).chain(self.display.iter().map(DisplayName::as_str));
         if self.is(from) {
             return false;
         }
         let words = if markup::applies_to(text) { text.safe() } else { text.caption().into() };
-        names.any(|name| mentions(&words, name))
+        self.is_named_in(&words)
     }
+
+    fn is_named_in(&self, words: &str) -> bool {
+        if key_tags::find(words).any(|(_, mark)| self.mark == Some(mark)) {
+            return true;
+        }
+        let rest = key_tags::replaced(words, |_, _| Some(String::new()));
+        let marked = self.login.zip(self.mark).map(|(login, mark)| login.marked(mark));
+        let mut logins = self.login.map(UserName::unmarked).into_iter().chain(marked);
+        logins.any(|login| mentions(&rest, login.as_str()))
+            || self.display.as_ref().is_some_and(|name| mentions(&rest, name.as_str()))
+    }
+}
+
+/// Returns what to write after an `@` for one of these members, if the name that is `shown` would also mention another one.
+pub fn exact(user: UserName, shown: &str, members: &[UserName], names: &Names) -> Option<String> {
+    let is_meant = |other: &UserName| *other != user && Me::new(Some(*other), names).is_named_in(shown);
+    if !members.iter().any(is_meant) {
+        return None;
+    }
+    let Me { display, mark, .. } = Me::new(Some(user), names);
+    let by_display = display.and_then(|name| key_tags::tagged(name.as_str(), mark?));
+    by_display.or_else(|| key_tags::tagged(user.unmarked().as_str(), mark?))
 }
 
 /// Whether the user wants to hear of a message.
@@ -117,6 +141,27 @@ mod tests {
     }
 
     #[test]
+    fn a_chosen_member_is_the_only_one_who_is_mentioned() {
+        let [first, second, ann, mary] =
+            ["tom", "tom~02020202", "ann", "mary"].map(|name| name.parse().unwrap());
+        let mut names = Names::default();
+        for (user, byte) in [(first, 1), (second, 2), (ann, 3), (mary, 4)] {
+            names.set_key(user, decury::identity::UserKey([byte; 32]));
+        }
+        names.set(mary, "Mary Ann".parse().ok());
+        let members = [first, second, ann, mary];
+        let meant = |text: &str| {
+            Vec::from_iter(members.into_iter().filter(|&user| Me::new(Some(user), &names).is_named_in(text)))
+        };
+        for (user, shown) in [(first, "tom"), (second, "tom (2)"), (mary, "Mary Ann")] {
+            assert_eq!(meant(&format!("ask @{}!", exact(user, shown, &members, &names).unwrap())), [user]);
+        }
+        assert_eq!(exact(ann, "ann", &members, &names), None);
+        assert_eq!(meant("tom~02020202: hello"), [second]);
+        assert_eq!(meant("tom, hello"), [first, second]);
+    }
+
+    #[test]
     fn a_name_is_found_in_all_scripts() {
         for text in ["annさん、元気?", "你好ann你在吗", "ann님", "สวัสดีannครับ", "תודה ל-ann", "وann", "ＡＮＮ"]
         {
@@ -144,7 +189,7 @@ mod tests {
             ("Ян", "январь", false),
             ("Νίκος", "ΝΊΚΟΣ", true),
         ] {
-            let me = Me { login: "u1".parse().ok(), display: name.parse().ok() };
+            let me = Me { login: "u1".parse().ok(), display: name.parse().ok(), mark: None };
             assert_eq!(
                 me.is_mentioned("bob".parse().unwrap(), &Text::plain(text.into())),
                 is_mention,

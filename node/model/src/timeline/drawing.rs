@@ -15,10 +15,11 @@ use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
     NearbyGroup, Person, Route, Scene, Transfer, Window, by_time, lines, mark_crossed, presence,
 };
-use crate::messages::markup::{self, Style};
+use crate::base::key_tags;
+use crate::messages::markup::{self, Style, StyledPart};
 use crate::messages::rows::{Key, Receipt, Unread};
 use crate::people::screen_names::{is_hashed_group, isolated};
-use crate::session::mentions::Me;
+use crate::session::mentions::{self, Me};
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title, UPLOADS};
 
@@ -185,6 +186,10 @@ impl Drawing<'_> {
         let away: BTreeSet<&UserName> =
             group.away.iter().map(|(user, _)| user).chain(&group.absent).collect();
         group.room = lines::room(group.members.len(), away.len(), group.waits_for_room);
+        let Present { me, names, screen_names, .. } = self.present;
+        let others = Vec::from_iter(group.members.iter().chain(away).copied().filter(|user| user != me));
+        let exact = |&user| Some((user, mentions::exact(user, &screen_names.of(user), &others, names)?));
+        group.mentions = others.iter().filter_map(exact).collect();
         // A visitor's node keeps its place in the view, but no one reads there.
         let closed = &self.present.closed_pages;
         for user in group.members.extract_if(.., |user| closed.contains_key(user)) {
@@ -274,6 +279,7 @@ impl Drawing<'_> {
             author,
             parts: match former {
                 _ if !markup::applies_to(text) => Vec::new(),
+                _ if key_tags::find(&safe).next().is_some() => self.parts_with_names(&safe),
                 Some(former) if former.text == safe => former.parts.clone(),
                 _ => parts(&safe),
             },
@@ -286,12 +292,21 @@ impl Drawing<'_> {
                 chat: Chat::Group(line.invitation.group),
                 name: line.screen_name(),
                 code: line.invitation.to_string(),
+                is_spent: self.present.group_ids.contains(&line.invitation.group_id()),
             }),
             clock: BTreeMap::new(),
             crossed: Vec::new(),
             delivery: Some(Delivery::Pending),
             receipts: BTreeMap::new(),
         })
+    }
+
+    /// Returns the parts of a text whose mentions name keys, with the names that those people have here.
+    fn parts_with_names(&self, text: &str) -> Vec<(String, Vec<Style>)> {
+        let name = |_: &str, mark| Some(self.present.screen_names.of(self.present.names.with_mark(mark)?));
+        let named =
+            |part: StyledPart| (key_tags::replaced(&text[part.range], name).into_owned(), part.styles);
+        markup::parts(text).into_iter().map(named).collect()
     }
 
     fn add_stored(&self, message: &mut Message, chat: Chat, row: &MessageRow, is_followed: bool) {
@@ -331,7 +346,13 @@ impl Drawing<'_> {
                 *receipt = Receipt::Stored.min(*receipt);
             }
         }
+        // The user's own entry says if a retired key has written it.
+        let is_void = chat.group().is_some() && receipts.get(&me) == Some(&Receipt::Failed);
+        for receipt in message.receipts.values_mut().filter(|it| is_void && **it != Receipt::Delivered) {
+            *receipt = Receipt::Failed;
+        }
         message.delivery = (entry.from == me).then(|| match (chat, message.receipts.values().min()) {
+            (_, None) if is_void => Delivery::Failed,
             (Chat::Group(name), None) if self.present.groups.get(&name) == Some(&Membership::Invited) => {
                 Delivery::Pending
             }

@@ -128,6 +128,8 @@ pub struct GroupInvitation {
     pub name: String,
     /// The argument for `!j`.
     pub code: String,
+    /// Whether there is nothing to join: the user is in that group, or in the one that has taken its place.
+    pub is_spent: bool,
 }
 
 /// An offered file.

@@ -165,6 +165,11 @@ impl Timeline {
         }
     }
 
+    /// Returns the notices that stand on the screens.
+    pub fn standing(&self) -> impl Iterator<Item = &Notice> {
+        self.reported.notices.iter()
+    }
+
     /// Notes an event of the session.
     pub fn handle_event(&mut self, event: &SessionEvent) {
         self.is_stale = true;

@@ -72,6 +72,9 @@ pub struct Group {
     /// All members who are not here, each with the time of the last presence in microseconds since 1970.
     #[cfg_attr(test, ts(type = "[string, number][]"))]
     pub away: Vec<(UserName, u64)>,
+    /// What to write after an `@` for each member whose name alone would also mention another one.
+    #[cfg_attr(test, ts(type = "Record<string, string>"))]
+    pub mentions: BTreeMap<UserName, String>,
     /// Whether ten members are connected without the user. Some of those who are `away` are among them.
     pub waits_for_room: bool,
     /// What a list of the members says about the limit, once the group has reached it.

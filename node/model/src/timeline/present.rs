@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::HeldMessage;
 
 use super::overview::{Membership, Roles};
@@ -47,6 +47,8 @@ pub struct Present {
     pub pages_seen_at: BTreeMap<UserName, u64>,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
+    /// The present and the earlier ids of those that the user is in.
+    pub group_ids: BTreeSet<GroupId>,
     /// Their stored titles. Events tell a title only after the group was joined.
     pub titles: BTreeMap<GroupName, Title>,
     /// The roles in those that have a founder.

@@ -5,8 +5,8 @@ use decury::base::id::GroupName;
 use super::overview::Standing;
 use super::present::Present;
 use crate::{
-    Chat, Claim, DeviceNotice, KeyNotice, Lifetime, MemberSummary, MembershipNotice, Notice, Obstacle,
-    PeopleNotice, SessionEvent,
+    Chat, DeviceNotice, KeyNotice, Lifetime, MemberSummary, MembershipNotice, Notice, Obstacle, PeopleNotice,
+    SessionEvent,
 };
 
 /// The number of notices that stand at once. The oldest one makes room.
@@ -49,6 +49,10 @@ impl StandingNotices {
     /// Returns the number of a notice, if it stands.
     pub fn number_of(&self, notice: &Notice) -> Option<u64> {
         self.notices.iter().find(|standing| standing.notice == *notice).map(|standing| standing.number)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Notice> {
+        self.notices.iter().map(|standing| &standing.notice)
     }
 
     /// Whether a group is full without the user.
@@ -122,6 +126,7 @@ impl StandingNotice {
     fn is_ended_by(&self, event: &SessionEvent) -> bool {
         match event {
             SessionEvent::Notice { notice, .. } => is_ended_by_notice(&self.notice, notice),
+            SessionEvent::Over(notice) => self.notice == *notice,
             SessionEvent::Left { group, .. } => self.notice.group() == Some(*group),
             SessionEvent::Joined { group, view, .. } | SessionEvent::View { group, view, .. } => {
                 let (has, has_others) =
@@ -136,7 +141,6 @@ impl StandingNotice {
                     | Notice::InvitationPending { .. }
                     | Notice::Membership(MembershipNotice::PlaceTaken(_))
                     | Notice::Key(KeyNotice::AdminAwaited(..)) => has_others,
-                    Notice::People(PeopleNotice::LeftOut(_, user)) => has(user),
                     // The node reports them again in each view in which they hold.
                     Notice::MergeRefused { .. } | Notice::NameConflict { .. } => true,
                     _ => false,
@@ -147,6 +151,7 @@ impl StandingNotice {
     }
 }
 
+/// Whether one notice reports the end of another's state. For questions about keys and founders, the session says so itself.
 fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
     match (standing, news) {
         (
@@ -168,63 +173,12 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::Device(DeviceNotice::Following(..)),
         )
         | (
-            Notice::Membership(MembershipNotice::LeftBehind(..)),
-            Notice::Membership(MembershipNotice::Continued(..) | MembershipNotice::LeftBehind(..)),
-        )
-        | (
-            Notice::Membership(MembershipNotice::Continued(..)),
-            Notice::Membership(MembershipNotice::FollowWaits(..)),
-        ) => standing.group() == news.group(),
-        (
-            Notice::Key(KeyNotice::OwnKeyRetired | KeyNotice::OwnKeyRefused(_)),
-            Notice::Key(KeyNotice::KeyReplaced(_)),
-        ) => true,
-        (
-            Notice::KeyChanged { user, .. } | Notice::Key(KeyNotice::TakenForFounder { founder: user, .. }),
-            Notice::Verified { user: person, former },
-        ) => former.unwrap_or(*person) == *user,
-        (
-            Notice::KeyChanged { user, .. }
-            | Notice::Key(
-                KeyNotice::KeyRetired(_, Claim { user, .. })
-                | KeyNotice::TakenForFounder { founder: user, .. },
-            ),
-            Notice::Key(KeyNotice::OtherPerson(other)),
-        ) => user == other,
-        // A new key may show up before the statement that explains it.
-        (Notice::KeyChanged { user, .. }, Notice::Key(KeyNotice::KeyRetired(_, claim))) => {
-            claim.user == *user
-        }
-        (Notice::KeyChanged { user, .. }, Notice::Key(KeyNotice::KeyConflict(_, claims))) => {
-            claims.iter().any(|it| it.user == *user)
-        }
-        (Notice::Key(KeyNotice::KeyConflict(_, claims)), Notice::Key(KeyNotice::OtherPerson(other))) => {
-            claims.iter().any(|it| it.user == *other)
-        }
-        (
-            Notice::Key(KeyNotice::KeyRetired(..) | KeyNotice::KeyConflict(..)),
-            Notice::Verified { .. } | Notice::Key(KeyNotice::KeyRetired(..) | KeyNotice::KeyConflict(..)),
-        ) => standing.user() == news.user(),
-        (
-            Notice::Membership(
-                MembershipNotice::Continued(..)
-                | MembershipNotice::FollowWaits(..)
-                | MembershipNotice::LeftBehind(..),
-            )
-            | Notice::Key(
-                KeyNotice::AdminAwaited(..) | KeyNotice::RekeyAwaited(..) | KeyNotice::OldKeyStays { .. },
-            ),
+            Notice::Key(KeyNotice::AdminAwaited(..)),
             Notice::Membership(MembershipNotice::Followed(..)) | Notice::People(PeopleNotice::Secured(..)),
         )
-        | (Notice::KeptOut { is_own: true, .. }, Notice::KeptOut { is_own: true, .. })
-        | (Notice::Key(KeyNotice::RekeyAwaited(..)), Notice::Key(KeyNotice::Rekeyed(..))) => {
+        | (Notice::KeptOut { is_own: true, .. }, Notice::KeptOut { is_own: true, .. }) => {
             standing.group() == news.group()
         }
-        // Another admin has removed it.
-        (
-            Notice::Key(KeyNotice::OldKeyStays { group, old, .. }),
-            Notice::People(PeopleNotice::Removed(..)),
-        ) => (news.group(), news.user()) == (Some(*group), Some(*old)),
         (Notice::MergeRefused { group }, Notice::Device(DeviceNotice::Following(followed, users))) => {
             group == followed && !users.is_empty()
         }
@@ -241,11 +195,6 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..)),
             Notice::People(PeopleNotice::Admitted(..) | PeopleNotice::Denied(..)),
         )
-        | (
-            Notice::People(PeopleNotice::LeftOut(..)),
-            Notice::People(PeopleNotice::LetIn(..) | PeopleNotice::Removed(..)),
-        )
-        | (Notice::Key(KeyNotice::OldKeyStays { .. }), Notice::Key(KeyNotice::Rekeyed(..)))
         | (Notice::KeptOut { .. }, Notice::KeptOut { .. })
         | (Notice::Unreachable { .. }, Notice::Unreachable { .. }) => {
             (standing.group(), standing.user()) == (news.group(), news.user())

@@ -10,7 +10,7 @@ use unicode_segmentation::UnicodeSegmentation as _;
 use super::overlay::{Action, Kind, Overlay};
 use super::viewport::id_of;
 use super::{App, Output};
-use crate::complete::{Completion, complete, complete_path};
+use crate::complete::{Completion, complete_for, complete_path};
 
 const CTRL: Modifiers = Modifiers::CONTROL;
 const ALT: Modifiers = Modifiers::ALT;
@@ -189,8 +189,14 @@ impl App {
 
     fn complete(&mut self) {
         let typed = self.draft.before_cursor();
+        let readers = self.state.group().map(|group| {
+            let mut members = super::state::away(group);
+            members.extend(&group.members);
+            members.retain(|user| self.state.model.me() != Some(*user));
+            members.into_iter().map(|user| (user, group.mentions.get(&user).cloned())).collect()
+        });
         let completion = complete_path(typed, |folder| (self.list)(&self.directory, folder))
-            .unwrap_or_else(|| complete(typed, &self.state.model));
+            .unwrap_or_else(|| complete_for(typed, &self.state.model, readers));
         self.flash = None;
         match completion {
             Completion::Nothing => {}

@@ -224,7 +224,7 @@ impl<'a> Log<'a> {
             None => match &message.invitation {
                 Some(invitation) => {
                     spans.push(format!("Invitation to {}", invitation.name).into());
-                    if message.delivery.is_none() {
+                    if message.delivery.is_none() && !invitation.is_spent {
                         spans.push(format!("  {}Enter: join", if is_chosen { "" } else { "Tab, " }).dim());
                     }
                 }

@@ -120,7 +120,7 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
             _ => Some(item("Download", Action::Fetch(number))),
         });
     }
-    if let Some(invitation) = &message.invitation {
+    if let Some(invitation) = message.invitation.as_ref().filter(|it| !it.is_spent) {
         items.push(run(&format!("Join {}", invitation.name), format!("!j {}", invitation.code)));
     }
     if !message.flags.contains(&Flag::Withdrawn) {

@@ -86,6 +86,7 @@ const INSIDE = {
     noteKnock(event);
     showPassing(event);
   },
+  left: () => close(({ kind }) => kind === 'successor_asked'),
   error(event) {
     if (!event.id && !event.re) report(event);
   },

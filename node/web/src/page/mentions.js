@@ -2,6 +2,8 @@
 
 import { $, make } from './dom.js';
 import { avatar, nameOf } from './names.js';
+import { groupOf } from './scene.js';
+import { view } from './view.js';
 import { beginsWith } from './words.js';
 
 /** @type {HTMLTextAreaElement} */
@@ -31,9 +33,15 @@ function offer(users, index = 0) {
   list.children[index]?.scrollIntoView({ block: 'nearest' });
 }
 
+/**
+ * Returns the text that means only this member, if the name would also mention another one.
+ * @param {string} user
+ */
+const exact = (user) => Object.entries(groupOf(view.chat)?.mentions ?? {}).find(([member]) => member === user)?.[1];
+
 /** @param {string} user */
 function complete(user) {
-  line.setRangeText(`${nameOf(user)} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
+  line.setRangeText(`${exact(user) ?? nameOf(user)} `, line.selectionStart - (typed() ?? '').length, line.selectionStart, 'end');
   line.dispatchEvent(new Event('input'));
 }
 
@@ -46,7 +54,8 @@ export function completeMentions(members) {
     /** @param {string} user */
     const fits = (user) => [user, ...nameOf(user).split(' ')].some((word) => beginsWith(word, start ?? ''));
     // After a whole name, Enter sends.
-    offer(start === undefined || members().some((user) => user === start || nameOf(user) === start) ? [] : members().filter(fits).sort());
+    const isWhole = members().some((user) => (user === start || nameOf(user) === start) && !exact(user));
+    offer(start === undefined || isWhole ? [] : members().filter(fits).sort());
   });
   line.addEventListener('blur', endCompletion);
   line.form?.addEventListener('submit', endCompletion);

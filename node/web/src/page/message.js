@@ -207,7 +207,7 @@ function body(message) {
   if (flags.includes('withdrawn')) return [make('div', { class: 'text' }, 'This message was deleted.')];
   if (invitation) {
     const words = `${author === me.user ? 'You have sent an invitation' : `${named(author)} invites you`} to ${isolated(invitation.name)}.`;
-    const mayJoin = author !== me.user && !me.host;
+    const mayJoin = author !== me.user && !me.host && !invitation.is_spent;
     return [make('div', { class: 'text' }, words), mayJoin && make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, 'Join')];
   }
   if (!file) return [make('div', { class: 'text', dir: direction(text) }, ...markup(message))];

@@ -80,6 +80,33 @@ fn a_visitor_follows_her_host_to_the_founders_new_key() {
 }
 
 #[test]
+fn a_visitors_conversation_goes_on_when_an_open_group_becomes_secret() {
+    let world = TestWorld::new();
+    let mut ann = world.node("ann", &[&HOST[..], &["--join", "camp"]].concat());
+    let udp = ann.event("ready", |event| event["event"] == "ready")["udp"].as_str().unwrap().to_owned();
+    let mut bob = world.node("bob", &[&HOST[..], &["--peer", &udp, "--join", "camp"]].concat());
+    bob.sees("camp", &["ann", "bob"]);
+    let (mut pia, secret) = admit(&mut bob, "Pia", "pia");
+    let before = ann.event("her entry", |event| event["joined"] == json!(["pia"]));
+    pia.types("!p #camp before");
+    ann.hears("camp", "pia", "before");
+    ask(&mut ann, "!secret");
+    bob.notice("continued");
+    ask(&mut bob, "!follow camp");
+    let has_her = |event: &Value| event["joined"].as_array().is_some_and(|all| all.contains(&json!("pia")));
+    ann.event("her return", |event| has_her(event) && *event != before);
+    let mut pia = connect(&bob, &secret);
+    pia.types("!p #camp after");
+    ann.hears("camp", "pia", "after");
+    pia.types("!h camp");
+    let history = pia.event(|event| event["event"] == "history");
+    assert!(
+        history["messages"].as_array().unwrap().iter().map(|it| &it["text"]).eq(["before", "after"].iter()),
+        "{history}"
+    );
+}
+
+#[test]
 fn a_visitor_reaches_no_user_outside_of_its_group() {
     let world = TestWorld::new();
     let mut ann = world.node("ann", &[&HOST[..], &["--join", "private", "--join", "camp"]].concat());

@@ -176,6 +176,21 @@ impl HouseholdRun<'_> {
         self.world.run_for(Duration::from_secs(10));
         self.talk(&others, PROMISE)?;
         self.count("wrong answers");
-        Ok(())
+        self.take_back(club, mistaken)
+    }
+
+    /// The mistaken member compares codes with the victim, and answers "Someone else". Each Tom then gets his own letters.
+    fn take_back(&mut self, club: &Club, mistaken: HostId) -> Verdict {
+        const PROMISE: &str = "a wrong answer taken back";
+        let [victim, _, other] = self.setup.toms();
+        self.run_line(mistaken, format!("!verify {}", self.handle(mistaken, victim)));
+        self.press(mistaken, "Someone else")?;
+        self.world.run_for(Duration::from_secs(10));
+        for reader in [victim, other] {
+            let command = format!("!p {} ", self.handle(mistaken, reader));
+            let text = self.write_for(mistaken, &command, &[mistaken, reader]);
+            self.wait(|_, diary| checks::has_text(diary, reader, text, PROMISE))?;
+        }
+        self.talk(&club.members(), PROMISE)
     }
 }

@@ -10,8 +10,8 @@ use decury_engine::rig::NodeDisk;
 use decury_model::payload::{self, extra::Extra};
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{
-    Accepted, Arrival, Change, Chat, FileState, KeyNotice, Names, Notice, Origin, PeopleNotice, SessionEvent,
-    Text,
+    Accepted, Arrival, Change, Chat, FileState, KeyNotice, Lifetime, Names, Notice, Origin, PeopleNotice,
+    SessionEvent, Text,
 };
 
 use super::folders::is_whole;
@@ -312,7 +312,9 @@ impl Diary {
             self.files.extend(text.offer().and(serial(text)).map(|serial| (*id, serial)));
         }
         let user = &mut self.users[host.0];
-        if let SessionEvent::Notice { notice, .. } = event {
+        if let SessionEvent::Notice { notice, .. } = event
+            && notice.lifetime() != Lifetime::Unseen
+        {
             user.notices.insert(notice.kind());
             if !notice.choices(&Names::default()).is_empty() {
                 user.questions.push(notice.clone());

@@ -74,6 +74,7 @@ impl SessionHost {
             | SessionEvent::Named { .. }
             | SessionEvent::Titled { .. }
             | SessionEvent::Door { .. }
+            | SessionEvent::Over(_)
             | SessionEvent::Upkeep { .. }
             | SessionEvent::Entrance { .. }
             | SessionEvent::Nearby { .. }

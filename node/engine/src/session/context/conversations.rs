@@ -111,6 +111,17 @@ impl Core {
         self.find_conversation(has_replaced).filter(|group| self.is_in_use(*group))
     }
 
+    /// Returns the group whose members have given up the one with this identity and id, to which the user has never moved.
+    pub(crate) fn find_abandoned(&self, identity: &GroupIdentity, id: GroupId) -> Option<GroupName> {
+        let is_visited = |known: &Conversation| {
+            known.identity.is_same(identity)
+                || known.predecessor.as_ref().is_some_and(|it| it.is_same(identity))
+        };
+        let has_id = |group: &GroupName| self.secrets.earlier(*group).contains(&id);
+        let group = self.rosters.groups().find(has_id)?;
+        self.find_conversation(is_visited).is_none().then_some(group)
+    }
+
     /// Returns the handle that a group has, or else the one that it would get. That is `wanted`, unless another group uses it.
     pub(crate) fn handle_for(&self, identity: &GroupIdentity, wanted: GroupName) -> GroupName {
         match self.find_conversation(|known| known.identity.is_same(identity)) {

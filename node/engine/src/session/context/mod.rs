@@ -92,6 +92,8 @@ pub(crate) struct Core {
     pub(crate) people: People,
     /// Whether a fact about people is new since the cards were last read.
     has_people_changed: bool,
+    /// Whether anything has happened that may end a standing question.
+    pub(crate) may_have_answers: bool,
     cards: cards::Cards,
     pages: visitors_pages::VisitorsPages,
     pub(crate) rosters: roster::Rosters,
@@ -187,6 +189,7 @@ impl Core {
             secrets: SecretGroups::new(&config),
             people,
             has_people_changed: false,
+            may_have_answers: false,
             cards: cards::Cards::default(),
             pages: visitors_pages::VisitorsPages::default(),
             rosters: roster::Rosters::new(restored),
@@ -226,6 +229,7 @@ impl Core {
                 Output::Event(event) => self.emit(event),
                 Output::Handle(name, key) => self.endpoint.give_name(name, key),
                 Output::Retired(retirement) => effects.push(Effect::Retired(Box::new(retirement))),
+                Output::Recanted(recantation) => effects.push(Effect::Recanted(Box::new(recantation))),
                 Output::Renamed(from, to) => effects.push(Effect::Renamed(from, to)),
             }
         }
@@ -319,6 +323,7 @@ impl Core {
             if let Some((group, line)) = lines::of(&event) {
                 self.append(JournalRecord::Line { group, line });
             }
+            self.may_have_answers |= matches!(event, SessionEvent::Notice { .. });
             self.timeline.handle_event(&event);
             self.ask_for_quote(&event);
             self.events.push_back((records, event));

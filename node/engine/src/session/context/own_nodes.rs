@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
-use decury::wire::{IDENTITIES, PEOPLE, SYNC, WITHDRAWN_LISTS};
+use decury::wire::{IDENTITIES, KEYED_RECEIPTS, PEOPLE, SYNC, WITHDRAWN_LISTS};
 use decury_model::Login;
 use decury_model::payload::device::{Status, is_key_request};
 
@@ -104,6 +104,10 @@ impl Core {
     /// Whether a node reads deletions and questions for its status. They have come with the same release as this capability.
     pub(crate) fn reads_all_device_notes(&self, node: Incarnation) -> bool {
         self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(WITHDRAWN_LISTS))
+    }
+
+    pub(crate) fn reads_keyed_receipts(&self, node: Incarnation) -> bool {
+        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(KEYED_RECEIPTS))
     }
 
     /// Whether nothing may be sent to a node, or taken from it.

@@ -11,7 +11,7 @@ use decury_model::groups::roster::Roster;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::{Chat, FileNote, FileOffer, Login};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -117,6 +117,8 @@ pub(crate) enum Effect {
     NameTaken(GroupId),
     /// A key is retired.
     Retired(Box<Retirement>),
+    /// The user has taken back that two keys are one person's.
+    Recanted(Box<Recantation>),
     /// The user with the first handle has turned out to be the person with the second.
     Renamed(UserName, UserName),
     /// What waits for the user with this name and key must not arrive.

@@ -9,6 +9,7 @@ mod pairing;
 mod request;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::mem::discriminant;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, Incarnation, UserName};
@@ -17,11 +18,10 @@ use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::groups::subscription::SUBSCRIPTIONS_MAX;
 use decury_model::messages::erasure::Erasure;
-use decury_model::messages::rows::Receipt;
+use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupChoice, Status};
 use decury_model::people::choice::{Choice, DatedChoice};
-use decury_model::people::person::PersonFact;
-use decury_model::{Chat, DeviceNotice, JournalRecord, Restored};
+use decury_model::{Chat, DeviceNotice, JournalRecord, Login, Restored};
 
 use crate::session::context::{Core, Effect, OwnNode, Part};
 use choices::Choices;
@@ -67,10 +67,9 @@ struct Link {
 impl Link {
     fn new(core: &Core, node: Incarnation, choices: &Choices) -> Link {
         let facts = if core.knows_people(node) { core.people.facts() } else { Vec::new() };
-        // Release 0.5.0 drops a whole note for one unknown fact.
-        let (newer, older) =
-            facts.split_at(facts.partition_point(|fact| matches!(fact, PersonFact::Namesake(_))));
-        let chunks = newer.chunks(FACTS_MAX).chain(older.chunks(FACTS_MAX));
+        // Earlier releases drop a whole note for one unknown fact.
+        let kinds = facts.chunk_by(|one, next| discriminant(one) == discriminant(next));
+        let chunks = kinds.flat_map(|kind| kind.chunks(FACTS_MAX));
         let people = chunks.map(|some| DeviceNote::People(some.iter().cloned().collect()));
         let erasures = core.sort_times.erasures().filter_map(|(chat, it)| erasure_note(core, node, chat, it));
         let question = core.reads_all_device_notes(node).then_some(DeviceNote::StatusWanted);
@@ -78,6 +77,25 @@ impl Link {
             question.into_iter().chain(people).chain(notes(core, node, choices.all())).chain(erasures);
         Link { told: None, unsent: unsent.collect() }
     }
+}
+
+/// Returns the note that tells the computer which has written messages that a member has them.
+fn receipt_note(
+    core: &Core,
+    node: Incarnation,
+    group: GroupName,
+    user: UserName,
+    range: MessageRange,
+) -> Option<DeviceNote> {
+    let (id, name) = (core.groups.id(group)?, Login::from(user));
+    if !core.reads_keyed_receipts(node) {
+        let is_plain = core.people.only_person(name) == Some(user);
+        return is_plain.then_some(DeviceNote::Delivered(id, name, range));
+    }
+    let mut members = core.rosters.entries(group);
+    let listed = members.find(|(key, entry)| core.people.name_of(entry.name, *key) == user);
+    let key = listed.map(|(key, _)| key).or(core.people.key(user))?;
+    Some(DeviceNote::DeliveredTo(id, name, key, range))
 }
 
 /// Returns the notes that tell a node of decisions. One of release 0.3.0 knows a group only by its name.
@@ -237,12 +255,12 @@ impl Devices {
                 self.send(core);
             }
             JournalRecord::Receipt { chat: Chat::Group(group), user, range, receipt: Receipt::Delivered } => {
-                // The note has no key, so a namesake must tell that computer himself.
-                if core.devices.contains(range.sender.incarnation)
-                    && core.people.only_person(user.into()) == Some(user)
-                    && let Some(id) = core.groups.id(group)
+                let author = range.sender.incarnation;
+                if let Some(link) = self.links.get_mut(&author)
+                    && link.unsent.len() < UNSENT_MAX
                 {
-                    self.share(core, &DeviceNote::Delivered(id, user.into(), range));
+                    link.unsent.extend(receipt_note(core, author, group, user, range));
+                    self.send(core);
                 }
             }
             _ => self.choices.handle_record(core, record),

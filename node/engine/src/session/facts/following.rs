@@ -105,32 +105,38 @@ impl KnownGroup {
         core.push(Effect::Announce(entry.name, by, Box::new(Note::Handover(Box::new(handover)))));
     }
 
-    /// Asks about a member's offer, or says that the member has left the user behind.
-    fn report_move(&self, core: &mut Core, group: GroupName, by: UserKey) {
-        let (Some(entry), Some(moved)) = (core.rosters.get(group, by), self.stored.continuations.get(&by))
-        else {
-            return;
-        };
+    /// Returns the question about a member's offer, or the news that the member has left the user behind.
+    pub(super) fn move_notice(&self, core: &Core, group: GroupName, by: UserKey) -> Option<MembershipNotice> {
+        let (entry, moved) = (core.rosters.get(group, by)?, self.stored.continuations.get(&by)?);
         let user = core.people.name_of(entry.name, by);
-        // The question about a new key comes first.
-        let is_unaccepted = core.people.is_unaccepted(user, by);
         let is_invited =
             self.stored.continuations.values().any(|other| other.id == moved.id && other.key.is_some());
         if !is_invited {
-            core.notice(None, MembershipNotice::LeftBehind(group, user));
-        } else if self
-            .stored
-            .terms
-            .get(&by)
-            .is_some_and(|terms| terms.is_wanted && self.invites_removed(core, group, terms))
-        {
-            core.notice(None, MembershipNotice::FollowWaits(group, user));
-        } else if moved.key.is_some()
-            && !core.people.is_blocked(user, Some(by))
-            && !is_unaccepted
-            && self.due_offer(core, group) != Some(by)
-        {
-            core.notice(None, MembershipNotice::Continued(group, user));
+            return Some(MembershipNotice::LeftBehind(group, user));
+        }
+        let terms = self.stored.terms.get(&by);
+        if terms.is_some_and(|terms| terms.is_wanted && self.invites_removed(core, group, terms)) {
+            return Some(MembershipNotice::FollowWaits(group, user));
+        }
+        // The question about a new key comes first.
+        let is_heard = !core.people.is_blocked(user, Some(by)) && !core.people.is_unaccepted(user, by);
+        let is_open = moved.key.is_some() && is_heard && self.due_offer(core, group) != Some(by);
+        is_open.then_some(MembershipNotice::Continued(group, user))
+    }
+
+    fn report_move(&self, core: &mut Core, group: GroupName, by: UserKey) {
+        if let Some(notice) = self.move_notice(core, group, by) {
+            core.notice(None, notice);
+        }
+    }
+
+    /// Forgets a member's earlier move if the member has gone on from there. An invitation to it must not split the group again.
+    fn abandon(&mut self, by: UserKey, ids: &[GroupId], to: GroupId) {
+        let is_left = |moved: &&Continuation| moved.id != to && ids.contains(&moved.id);
+        let Some(&earlier) = self.stored.continuations.get(&by).filter(is_left) else { return };
+        self.stored.continuations.remove(&by);
+        if earlier.key.is_some() {
+            self.leave_id(earlier.id);
         }
     }
 }
@@ -153,10 +159,15 @@ impl Facts {
         let is_outdated = is_founder
             && known.stored.predecessor.is_some()
             && core.rosters.id(group).is_some_and(|id| !ids.contains(&id));
+        let before = known.stored.clone();
+        known.abandon(by, &ids, to.id);
         if !to.key.is_none_or(is_genuine) || core.known_ids(group).contains(&to.id) || is_outdated {
+            if known.stored != before {
+                known.save(core, group);
+                core.push(Effect::ShareFacts);
+            }
             return log::info!("ignored the news that {} has moved on from #{group}", entry.name);
         }
-        let before = known.stored.clone();
         known.stored.continuations.retain(|member, _| core.rosters.get(group, *member).is_some());
         known.stored.continuations.insert(by, to);
         let is_wanted = known.stored.terms.remove(&by).is_some_and(|terms| terms.is_wanted);

@@ -61,6 +61,26 @@ impl Facts {
         }
     }
 
+    /// Handles that a user has taken such an answer back.
+    pub(crate) fn handle_recantation(&mut self, core: &mut Core, said: Acceptance) {
+        let Acceptance { from, by, name, old, new } = said;
+        self.hearsay.retain(|other| (other.by, other.old, other.new) != (by, old, new));
+        if old == core.me {
+            core.update_people(|people| people.end_refusal(from, by));
+        } else if core.config.host == Some(by) || (core.is_unattended() && self.is_admin_over(by, old)) {
+            let latest = core.latest_time();
+            core.update_people(|people| people.recant_after(name, old, new, latest));
+        }
+        core.push(Effect::ShareFacts);
+    }
+
+    /// Whether the user has yet to say if the key with this handle was their own.
+    pub(super) fn is_taken_for(&self, core: &Core, founder: UserName) -> bool {
+        let Some(old) = core.people.key(founder) else { return false };
+        let is_said = self.hearsay.iter().any(|said| (said.old, said.new) == (old, core.me));
+        is_said && !core.people.is_own(old) && !core.people.is_distinct(founder, old)
+    }
+
     /// Whether a user may remove members from a group of this node in which this key is, or has been.
     fn is_admin_over(&self, admin: UserKey, key: UserKey) -> bool {
         self.groups.values().any(|known| {
@@ -70,6 +90,14 @@ impl Facts {
     }
 
     pub(super) fn apply_hearsay(&mut self, core: &mut Core) {
+        let is_back = |key: &UserKey| {
+            let mut groups = self.groups.values();
+            groups.clone().any(|known| known.entitled().contains(key))
+                && !groups.any(|known| known.outside().contains(key))
+        };
+        for key in Vec::from_iter(core.people.replaced_keys().filter(is_back)) {
+            core.update_people(|people| people.forget_replacement(key));
+        }
         for said in std::mem::take(&mut self.hearsay) {
             if said.new == core.me {
                 self.ask_about_founder(core, said);

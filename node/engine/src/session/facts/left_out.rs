@@ -35,7 +35,13 @@ impl Facts {
     /// Asks the user about each such member, once in a run.
     pub(crate) fn ask_about_left_out(&mut self, core: &mut Core) {
         for (&group, known) in &mut self.groups {
-            for (key, name) in known.left_out(core, group) {
+            let left_out = known.left_out(core, group);
+            if !known.asked_about.is_empty() {
+                // A question that has ended can come again.
+                let open = [&left_out[..], &known.retired_inside(core)].concat();
+                known.asked_about.retain(|asked| open.iter().any(|(key, _)| key == asked));
+            }
+            for (key, name) in left_out {
                 if known.asked_about.insert(key) {
                     core.update_people(|people| people.know(name, key));
                     core.notice(None, PeopleNotice::LeftOut(group, core.people.name_of(name, key)));

@@ -23,7 +23,7 @@ use decury::identity::{GroupKey, UserKey};
 use decury::machine::Wakeup;
 use decury_model::groups::charter::Charter;
 use decury_model::groups::group_facts::StoredFacts;
-use decury_model::{JournalRecord, Restored, Title};
+use decury_model::{JournalRecord, KeyNotice, MembershipNotice, Notice, PeopleNotice, Restored, Title};
 
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use exchange::ReceivedFacts;
@@ -90,6 +90,10 @@ impl KnownGroup {
 
     fn save(&mut self, core: &mut Core, group: GroupName) {
         self.prune_details();
+        // A member who has come here from a continuation names it among the earlier ids.
+        let StoredFacts { facts, continuations, terms, .. } = &mut self.stored;
+        continuations.retain(|_, moved| !facts.earlier.contains(&moved.id));
+        terms.retain(|by, _| continuations.contains_key(by));
         self.stored.former_charter = match self.stored.facts.charter {
             Some(_) => None,
             None => core.conversation(group).and_then(|it| it.identity.charter),
@@ -153,6 +157,38 @@ impl Facts {
         let waiting: BTreeSet<UserKey> = core.people.retirements().map(|it| it.new).collect();
         let is_undecided = |key: &UserKey| !gone.is_empty() || waiting.contains(key);
         core.strike_off(group, |key| !entitled.contains(key) && (gone.contains(key) || !is_undecided(key)));
+    }
+
+    /// Whether a notice is a question of this part that no longer applies.
+    pub(crate) fn is_moot(&self, core: &Core, notice: &Notice) -> bool {
+        let Some((group, known)) = notice.group().and_then(|group| Some((group, self.groups.get(&group)?)))
+        else {
+            return false;
+        };
+        let people = &core.people;
+        let inside = || known.retired_inside(core).into_iter();
+        let holds = match *notice {
+            Notice::Membership(
+                ref moved @ (MembershipNotice::Continued(..)
+                | MembershipNotice::FollowWaits(..)
+                | MembershipNotice::LeftBehind(..)),
+            ) => {
+                let mut members = known.stored.continuations.keys();
+                members.any(|&by| known.move_notice(core, group, by).as_ref() == Some(moved))
+            }
+            Notice::People(PeopleNotice::LeftOut(_, user)) => {
+                known.left_out(core, group).into_iter().any(|(key, name)| people.name_of(name, key) == user)
+            }
+            Notice::Key(KeyNotice::RekeyAwaited(_, user)) => {
+                inside().any(|(key, name)| people.person_of(name, key) == user)
+            }
+            Notice::Key(KeyNotice::OldKeyStays { old, .. }) => {
+                inside().any(|(key, name)| people.name_of(name, key) == old)
+            }
+            Notice::Key(KeyNotice::TakenForFounder { founder, .. }) => self.is_taken_for(core, founder),
+            _ => true,
+        };
+        !holds
     }
 
     /// Whether a key is one that the group's charter has led to, or may lead to.

@@ -5,6 +5,8 @@
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
 use decury_model::groups::charter::{Charter, Decision};
+use decury_model::groups::roster::RosterEntry;
+use decury_model::people::retirement::Recantation;
 use decury_model::{KeyNotice, Login};
 
 use super::{Facts, KnownGroup, Request};
@@ -22,7 +24,7 @@ impl KnownGroup {
     }
 
     /// Returns the retired keys that have the group's present key, with their login names.
-    fn retired_inside(&self, core: &Core) -> Vec<(UserKey, Login)> {
+    pub(super) fn retired_inside(&self, core: &Core) -> Vec<(UserKey, Login)> {
         let entitled = self.entitled();
         let inside = core.people.retirements().filter(|it| entitled.contains(&it.old) && it.old != core.me);
         inside.map(|it| (it.old, it.name)).collect()
@@ -35,11 +37,18 @@ fn may_expel(core: &Core, charter: &Charter, key: UserKey) -> bool {
     has_right && charter.has_room()
 }
 
+/// Gives a member an entry again, with the right to all that was written since the wrong answer.
+fn expect_again(core: &mut Core, group: GroupName, key: UserKey, recantation: &Recantation) {
+    let entry = RosterEntry::new(recantation.name, recantation.since);
+    core.merge_roster(group, core.me, &[(key, RosterEntry { floor: Some(recantation.since), ..entry })]);
+    core.expect_back(group, key, true);
+}
+
 impl Facts {
     /// Does what the known retirements require in each group.
     pub(crate) fn apply_retirements(&mut self, core: &mut Core, outbox: &mut Outbox) {
         self.apply_hearsay(core);
-        if core.people.retired().is_empty() || core.phase.is_over() {
+        if !core.people.has_key_news() || core.phase.is_over() {
             return;
         }
         for group in core.groups.joined() {
@@ -89,7 +98,40 @@ impl Facts {
             }
         }
         if certain.is_empty() && charter.may_remove(core.me) {
+            self.let_back_in(core, outbox, group, &charter);
             self.let_successors_in(core, outbox, group, charter);
+        }
+    }
+
+    /// Expects a user back whose key a wrong answer has retired, wherever that has not cost the place.
+    pub(crate) fn restore_member(&mut self, core: &mut Core, recantation: &Recantation) {
+        let key = recantation.old;
+        for (&group, known) in &self.groups {
+            if known.entitled().contains(&key) || core.rosters.is_here(group, key) {
+                expect_again(core, group, key, recantation);
+            }
+            core.endpoint.shun(group, core.shunned(group));
+        }
+    }
+
+    /// Undoes the removals that have followed from a wrong answer.
+    ///
+    /// Only the user's own count. Another admin who still says yes would remove the key again, and so on until the charter is full.
+    fn let_back_in(&mut self, core: &mut Core, outbox: &mut Outbox, group: GroupName, charter: &Charter) {
+        for recantation in Vec::from_iter(core.people.recantations().copied()) {
+            for key in [recantation.old, recantation.new] {
+                let Some((keys, current)) = core.people.keys_in_use(recantation.name, key) else { continue };
+                let removals = Vec::from_iter(charter.removals().filter(|(_, it)| keys.contains(&it.key)));
+                let is_undone =
+                    removals.iter().all(|(by, it)| core.people.is_own(*by) && it.is_replacement());
+                let is_out =
+                    self.groups.get(&group).is_some_and(|known| !known.entitled().contains(&current));
+                if is_out && is_undone && !removals.is_empty() {
+                    expect_again(core, group, current, &recantation);
+                    self.let_in(core, None, (group, recantation.name, current));
+                    self.post(core, outbox);
+                }
+            }
         }
     }
 

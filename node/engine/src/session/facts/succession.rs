@@ -231,7 +231,12 @@ impl Facts {
         known.stored.predecessor = core.conversation(group).map(|former| former.identity);
         // The user may have trusted a thief's key, and can then still follow the founder's.
         let is_rival = |by: &UserKey| core.people.is_successor(founder) && core.people.is_successor(*by);
-        known.stored.continuations.retain(|by, _| *by != founder && is_rival(by));
+        // A user who continues the group beside another member can still follow that one.
+        let is_own = Charter::founded(core.me, key).is_some();
+        known
+            .stored
+            .continuations
+            .retain(|by, moved| *by != founder && (is_rival(by) || is_own && moved.key.is_some()));
         known.stored.terms.retain(|by, _| known.stored.continuations.contains_key(by));
         known.stored.founding = None;
         known.stored.unposted.clear();

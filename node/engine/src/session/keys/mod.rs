@@ -8,7 +8,7 @@ use decury::base::id::{Incarnation, UserName};
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury_model::payload::note::Note;
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::people::visit::HostTag;
 
 use crate::session::context::{Core, Effect};
@@ -24,7 +24,7 @@ pub(crate) struct KeyNews(BTreeMap<Incarnation, Told>);
 #[derive(Clone, Debug)]
 struct Told {
     user: UserName,
-    /// The number of retirements that this node has gone through for it.
+    /// The number of recantations and retirements that this node has gone through for it.
     count: usize,
     /// Its fellow members, if it relies on this user for their keys. A new one may make an earlier answer matter.
     companions: BTreeSet<UserKey>,
@@ -53,6 +53,14 @@ fn note_for(core: &Core, reader: UserKey, retirement: &Retirement) -> Option<Not
     (is_advice || is_shut_out || reader == new).then_some(Note::Accepted(name, old, new))
 }
 
+/// Returns what a user may learn of a recantation: all who may have heard of the yes hear of it.
+fn recantation_for(core: &Core, reader: UserKey, recantation: &Recantation) -> Option<Note> {
+    let Recantation { name, old, new, .. } = *recantation;
+    let is_advice = relies_on_others(core, reader) && core.rosters.companions(reader).contains(&new);
+    let is_told = (is_advice || [old, new].contains(&reader)) && !core.people.is_retired(reader);
+    is_told.then_some(Note::Recanted(name, old, new))
+}
+
 /// Whether a node understands the notes. Today's say so before their cards come, and so hear of their retirement before any receipt.
 fn reads_news(core: &Core, node: Incarnation) -> bool {
     core.knows_people(node) || core.knows_identities(node)
@@ -61,7 +69,7 @@ fn reads_news(core: &Core, node: Incarnation) -> bool {
 impl KeyNews {
     /// Sends the news to the known users in reach.
     pub(crate) fn share(&mut self, core: &mut Core) {
-        if core.people.retired().is_empty() {
+        if !core.people.has_key_news() {
             return;
         }
         self.0.retain(|node, _| reads_news(core, *node));
@@ -82,8 +90,12 @@ impl KeyNews {
             if !told.companions.is_superset(&new.companions) {
                 *told = new;
             }
-            for retirement in Vec::from_iter(core.people.retirements().skip(told.count).copied()) {
-                if let Some(note) = note_for(core, key, &retirement)
+            let known = core.people.recantations().count();
+            let recanted =
+                core.people.recantations().skip(told.count).map(|it| recantation_for(core, key, it));
+            let retired = core.people.retirements().skip(told.count.saturating_sub(known));
+            for note in Vec::from_iter(recanted.chain(retired.map(|it| note_for(core, key, it)))) {
+                if let Some(note) = note
                     && core.endpoint.send_private(core.now, &node, note.encode()).is_err()
                 {
                     break;

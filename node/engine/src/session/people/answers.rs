@@ -28,11 +28,6 @@ fn digits(code: &str) -> String {
     code.chars().filter(char::is_ascii_digit).collect()
 }
 
-fn decision(name: Login, old: UserKey, new: UserKey, cutoff: u64) -> Retirement {
-    debug_assert_ne!(old, new);
-    Retirement { name, old, new, cutoff, statement: None, is_handled: false }
-}
-
 fn ambiguous(user: UserName, candidates: &[UserName]) -> Refusal {
     let known = Sentence::list(candidates, " or ");
     let options = Sentence::list(candidates.iter().map(|person| sentence!("--as {person:#}")), " or ");
@@ -53,6 +48,15 @@ impl People {
         latest: u64,
     ) -> Result<Notice, Refusal> {
         let user = self.current_name(user);
+        if let Reply::Other(code) = reply
+            && let Some(notice) = self.take_back(user, code, latest)?
+        {
+            return Ok(notice);
+        }
+        // The comparison with the person is the way to take a yes back.
+        let is_in_doubt = |key: &UserKey| self.is_former_key(user) && self.is_revocable(*key);
+        let former = self.key(user).filter(is_in_doubt).filter(|_| matches!(reply, Reply::Verify(None)));
+        let user = former.map_or(user, |key| self.person_of(user.into(), key));
         let Some(key) = self.key(user).filter(|key| *key != self.me) else {
             let text = if user == self.name {
                 Sentence::advising(sentence!("you are {user}"), "!verify compares a code with another user")
@@ -71,12 +75,14 @@ impl People {
             && matches!(reply, Reply::Trust(None))
             && Login::from(user).is_of(self.name)
         {
-            self.retire(decision(user.into(), key, self.me, latest));
+            self.decide(user.into(), key, self.me, latest);
             return Ok(Notice::Verified { user: self.name, former: Some(user) });
         }
         let (named, key) = (user, self.meant_key(user, key, reply)?);
         let user = self.name_of(user, key);
-        let person = person.map(|person| self.current_name(person)).or((named != user).then_some(named));
+        // The named key may be one that a person has had, and then is no person.
+        let claimed = Some(named).filter(|named| *named != user && !self.is_former_key(*named));
+        let person = person.map(|person| self.current_name(person)).or(claimed);
         let implied = self.implied_persons(user, key, reply);
         let replaces = match (person, &implied[..]) {
             // The user has said so before.
@@ -105,13 +111,40 @@ impl People {
         if shows_code {
             let replaces =
                 replaces.map(|person| Replaced { person, is_implied: implied == [person], is_online: false });
-            return Ok(Notice::VerifyCode { user, code: self.me.safety_code(&key), replaces });
+            let (code, is_revocable) = (self.me.safety_code(&key), self.is_revocable(key));
+            return Ok(Notice::VerifyCode { user, code, replaces, is_revocable });
         }
+        let replaces = replaces.map(|person| self.part_before(person, key, latest));
         self.set_flags(user, key, |known| known.is_verified = true);
         self.replaced.entry(key).and_modify(|said| *said = Replacement::Refuted);
         self.accept(replaces.unwrap_or(user), key, latest);
         self.questions.sighted.insert(user, (key, false));
         Ok(Notice::Verified { user: self.name_of(user, key), former: replaces.and(Some(user)) })
+    }
+
+    /// Whether a handle leads to a key in whose place the user has accepted another one.
+    fn is_former_key(&self, user: UserName) -> bool {
+        self.key(user).is_some_and(|key| self.keys.current(key) != key)
+    }
+
+    /// Takes "someone else" as the end of an earlier yes about this key, if there is one that may be wrong.
+    fn take_back(
+        &mut self,
+        user: UserName,
+        code: Option<&str>,
+        latest: u64,
+    ) -> Result<Option<Notice>, Refusal> {
+        // A retired key has a handle only while it is in reach.
+        let has_mark = |key: &UserKey| user.marked(key.mark()) == user;
+        let key = self.key(user).or_else(|| self.bearers(user.into()).map(|known| known.key).find(has_mark));
+        let Some((key, (old, new))) = key.and_then(|key| Some((key, self.latest_guess(key)?))) else {
+            return Ok(None);
+        };
+        if let Some(code) = code {
+            self.key_with_code(user, &[key], code)?;
+            self.set_flags(user, key, |known| known.is_verified = true);
+        }
+        Ok(self.part(user.into(), old, new, latest).map(|second| KeyNotice::OtherPerson(second).into()))
     }
 
     /// Returns the key that a reply is about: the person's own, or one that claims its place. A code names the whole key.
@@ -219,18 +252,25 @@ impl People {
             self.retire(statement);
         }
         for old in earlier.into_iter().filter(|old| *old != key) {
-            self.retire(decision(name, old, key, latest));
+            self.decide(name, old, key, latest);
         }
         let person = self.name_of(name, key);
         // The user may have been misled, and can then still accept a rival.
         for rival in self.claims(person, key) {
             if self.keys.is_accepted(rival) {
-                self.retire(decision(name, rival, key, latest));
+                self.decide(name, rival, key, latest);
             } else {
                 self.set_flags(name, rival, |known| known.is_distinct = true);
             }
         }
         self.questions.claims.remove(&person);
+    }
+
+    /// Retires a key by the user's word, which overrules an earlier recantation whatever the clock says.
+    fn decide(&mut self, name: Login, old: UserKey, new: UserKey, latest: u64) {
+        debug_assert_ne!(old, new);
+        let cutoff = self.keys.recanted_at(old, new).map_or(latest, |at| latest.max(at.saturating_add(1)));
+        self.retire(Retirement { name, old, new, cutoff, statement: None, is_handled: false });
     }
 
     /// Notes that a namesake is someone else. The known person is marked too, for a computer that has met the two in the other order.

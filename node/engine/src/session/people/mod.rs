@@ -5,6 +5,7 @@
 //! - Each key has a *handle* from its first contact on. The first key under a login name gets that name, and later ones get
 //!   it with a mark, as in `bob~7f3a91c2`. The rest of the session knows people by handles, and the endpoint translates.
 //! - The keys that the user has accepted for each other are one *person*. The handle of its first key leads to its current one.
+//!   `recanting` parts them again.
 //! - A key that has no answer yet is a person of its own. `strangers` and `questions` ask about it, and `answers` has the replies.
 
 #![allow(clippy::disallowed_methods, reason = "handles are made here")]
@@ -13,6 +14,7 @@ mod answers;
 mod keys;
 mod profiles;
 mod questions;
+mod recanting;
 mod retirements;
 mod screen_names;
 mod strangers;
@@ -24,7 +26,7 @@ use decury::base::recent::Recent;
 use decury::endpoint::Handles;
 use decury::identity::UserKey;
 use decury_model::people::person::{KnownUser, PersonFact};
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::{JournalRecord, KeyNotice, Login, PeopleNotice, SessionEvent};
 
@@ -77,6 +79,8 @@ pub(crate) enum Output {
     Handle(UserName, Option<UserKey>),
     /// Nothing more may go to a key.
     Retired(Retirement),
+    /// Two keys are two persons again.
+    Recanted(Recantation),
     /// The key that had the first handle has the second one.
     Renamed(UserName, UserName),
 }
@@ -148,6 +152,12 @@ impl People {
                 self.outputs.extend(is_new.then_some(Output::Retired(retirement)));
                 retirement.name
             }
+            PersonFact::Recanted(recantation) => {
+                if !self.learn_recantation(recantation) {
+                    return;
+                }
+                recantation.name
+            }
             PersonFact::Profile(person) => return self.merge_profile(person),
             PersonFact::Namesake(key) => {
                 if self.namesakes.len() < KNOWN_USERS_MAX && self.namesakes.insert(key) {
@@ -169,9 +179,14 @@ impl People {
         for (handle, key) in Vec::from_iter(others.map(|known| (known.user, known.key))) {
             self.give(handle, Some(key));
         }
-        for ((handle, key), before) in persons.into_iter().zip(before) {
+        for &(handle, key) in &persons {
             self.give(handle, Some(key));
-            self.outputs.extend(before.filter(|it| *it != handle).map(|it| Output::Renamed(it, handle)));
+        }
+        for ((handle, key), before) in persons.into_iter().zip(before) {
+            // After a recantation, the former handle is another person's, and all that stands under it stays there.
+            let is_own = |former| self.key(former).is_none_or(|its| self.keys.of_person(key).contains(&its));
+            let former = before.filter(|former| *former != handle && is_own(*former));
+            self.outputs.extend(former.map(|former| Output::Renamed(former, handle)));
         }
         self.questions.note_change(name);
         self.profiles.is_stale = true;
@@ -300,6 +315,13 @@ impl People {
         }
     }
 
+    /// Notes that such a user has taken that back.
+    pub(crate) fn end_refusal(&mut self, user: UserName, key: UserKey) {
+        if self.refusers.remove(&key) {
+            self.report(KeyNotice::OwnKeyRestored(user));
+        }
+    }
+
     /// Makes a key known. A connection alone must not do that, or one node could claim any number of names.
     pub(crate) fn know(&mut self, name: impl Into<Login>, key: UserKey) {
         let name = name.into();
@@ -338,9 +360,11 @@ impl People {
         let known = |is_marked| known(is_marked).copied().map(PersonFact::Known);
         let retired = self.keys.iter().copied().map(PersonFact::from);
         let namesakes = self.namesakes.iter().copied().map(PersonFact::Namesake);
+        let recanted = self.keys.recantations().copied().map(PersonFact::Recanted);
         namesakes
             .chain(known(false))
             .chain(known(true))
+            .chain(recanted)
             .chain(retired)
             .chain(self.profiles().cloned().map(PersonFact::Profile))
             .collect()
@@ -356,6 +380,9 @@ impl People {
                     self.learn(PersonFact::Known(KnownUser { verified_under, ..known }));
                 }
             }
+            // That computer has not heard yet, or has release 0.6.0.
+            PersonFact::Retired(retirement) if self.keys.is_void(&retirement) => {}
+            PersonFact::Recanted(recantation) => self.adopt_recantation(recantation),
             PersonFact::Retired(retirement) if self.may_adopt(&retirement) => {
                 let is_news = retirement.is_acceptance() && !self.keys.has(&retirement);
                 self.retire(Retirement { is_handled: false, ..*retirement });

@@ -143,7 +143,10 @@ impl People {
 /// Sets apart each display name that looks like a name of another key.
 fn distinct_names(logins: &[(UserName, UserKey)], named: &[(UserName, UserKey, &DisplayName)]) -> Names {
     let mut names = Names::default();
-    names.meet(logins.iter().map(|(user, _)| *user));
+    for &(user, key) in logins {
+        names.meet([user]);
+        names.set_key(user, key);
+    }
     if named.is_empty() {
         return names;
     }

@@ -123,17 +123,48 @@ impl People {
         }
     }
 
-    fn update_claims(&mut self, user: UserName, current: UserKey) {
+    /// Returns the keys among which the user must choose a person's, the one in use first.
+    fn claimants(&self, user: UserName, current: UserKey) -> Vec<UserKey> {
         let mut keys = self.claims(user, current);
         if !keys.is_empty() && !self.keys.is_retired(current) {
             keys.insert(0, current);
         }
+        keys
+    }
+
+    /// Whether a notice is a question of this part that no longer applies.
+    pub(crate) fn is_moot(&self, notice: &Notice) -> bool {
+        let still_claim = |user: UserName, claims: &[Claim]| {
+            let current = self.persons(user.into()).into_iter().find(|(person, _)| *person == user);
+            let keys = current.map(|(_, key)| self.claimants(user, key)).unwrap_or_default();
+            keys.iter().map(|key| self.name_of(user, *key)).eq(claims.iter().map(|claim| claim.user))
+        };
+        match notice {
+            Notice::KeyChanged { user, .. } => !self.is_doubtful(*user) || self.is_blocked(*user, None),
+            Notice::Key(KeyNotice::KeyRetired(user, claim)) => {
+                !still_claim(*user, std::slice::from_ref(claim))
+            }
+            Notice::Key(KeyNotice::KeyConflict(user, claims)) => !still_claim(*user, claims),
+            Notice::Key(KeyNotice::OwnKeyRetired) => !self.keys.is_retired(self.me),
+            Notice::Key(KeyNotice::OwnKeyRefused(user)) => !self
+                .refusers
+                .iter()
+                .any(|&key| self.name_of(*user, key) == *user && self.is_known(*user, key)),
+            _ => false,
+        }
+    }
+
+    fn update_claims(&mut self, user: UserName, current: UserKey) {
+        let keys = self.claimants(user, current);
         let before = self.questions.claims.remove(&user).unwrap_or_default();
         if keys != before {
             // Earlier releases have stored no handles for claims.
             keys.iter().for_each(|key| self.set_flags(user, *key, |_| ()));
-            let claim =
-                |key: &UserKey| Claim { user: self.name_of(user, *key), code: self.me.safety_code(key) };
+            let claim = |key: &UserKey| Claim {
+                user: self.name_of(user, *key),
+                code: self.me.safety_code(key),
+                is_revocable: self.is_revocable(*key),
+            };
             match &keys[..] {
                 [] if self.keys.is_retired(current) => {
                     before

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::identity::{KeyChange, UserKey};
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 
 use super::STATEMENTS_MAX;
 
@@ -12,6 +12,8 @@ use super::STATEMENTS_MAX;
 pub(super) struct Retirements {
     all: Vec<Retirement>,
     retired: BTreeSet<UserKey>,
+    /// The latest one for each pair of keys. The decisions that they void are not in `all`.
+    recanted: Vec<Recantation>,
 }
 
 fn is_same(one: &Retirement, other: &Retirement) -> bool {
@@ -40,6 +42,9 @@ impl Retirements {
 
     /// Adds a retirement. Returns what is known of it, if that has changed.
     pub(super) fn insert(&mut self, new: Retirement) -> Option<Retirement> {
+        if self.is_void(&new) {
+            return None;
+        }
         self.retired.insert(new.old);
         let Some(known) = self.all.iter_mut().find(|known| is_same(known, &new)) else {
             self.all.push(new);
@@ -49,6 +54,38 @@ impl Retirements {
         known.cutoff = known.cutoff.min(new.cutoff);
         known.is_handled |= new.is_handled;
         (*known != before).then_some(*known)
+    }
+
+    pub(super) fn is_void(&self, retirement: &Retirement) -> bool {
+        self.recanted.iter().any(|it| it.voids(retirement))
+    }
+
+    /// Adds a recantation, and drops the decision that it voids. Returns whether it is news.
+    pub(super) fn recant(&mut self, new: Recantation) -> bool {
+        if self.recanted_at(new.old, new.new) >= Some(new.at) {
+            return false;
+        }
+        self.recanted.retain(|it| (it.old, it.new) != (new.old, new.new));
+        self.recanted.push(new);
+        self.all.retain(|it| !new.voids(it));
+        self.retired = self.all.iter().map(|it| it.old).collect();
+        true
+    }
+
+    pub(super) fn recantations(&self) -> impl Iterator<Item = &Recantation> {
+        self.recanted.iter()
+    }
+
+    pub(super) fn recanted_at(&self, old: UserKey, new: UserKey) -> Option<u64> {
+        self.recanted.iter().find(|it| (it.old, it.new) == (old, new)).map(|it| it.at)
+    }
+
+    /// Returns a key together with those that statements link to it, in either direction.
+    pub(super) fn lineage(&self, key: UserKey) -> BTreeSet<UserKey> {
+        let statements = self.iter().filter(|it| !it.is_acceptance());
+        let mut keys = reached(key, statements.flat_map(|it| [(it.old, it.new), (it.new, it.old)]));
+        keys.insert(key);
+        keys
     }
 
     pub(super) fn is_retired(&self, key: UserKey) -> bool {
@@ -84,7 +121,7 @@ impl Retirements {
         self.statement_about(key).is_some()
     }
 
-    fn acceptances(&self) -> impl Iterator<Item = &Retirement> + Clone {
+    pub(super) fn acceptances(&self) -> impl Iterator<Item = &Retirement> + Clone {
         self.iter().filter(|retirement| retirement.is_acceptance())
     }
 

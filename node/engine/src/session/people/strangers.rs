@@ -171,6 +171,19 @@ impl People {
         }
     }
 
+    /// Returns the keys that admins have shut out, unless the user has compared codes with them since.
+    pub(crate) fn replaced_keys(&self) -> impl Iterator<Item = UserKey> {
+        self.replaced.iter().filter(|(_, said)| **said != Replacement::Refuted).map(|(key, _)| *key)
+    }
+
+    /// Notes that such a key is back in all its groups, beside the one that was to replace it.
+    pub(crate) fn forget_replacement(&mut self, key: UserKey) {
+        if let Some(Replacement::By(other)) = self.replaced.remove(&key) {
+            self.learn(PersonFact::Namesake(key));
+            self.learn(PersonFact::Namesake(other));
+        }
+    }
+
     fn replacement(&self, person: UserName) -> Option<Replacement> {
         self.replaced.get(&self.key(person)?).copied()
     }

@@ -41,12 +41,14 @@ fn trust(people: &mut People, number: u8) {
     people.answer(people.name_of(bob(), key(number)), Reply::Trust(None), None, NOW).unwrap();
 }
 
+/// Returns the notices that screens show.
 fn notices(people: &mut People) -> Vec<Notice> {
     let notice = |output| match output {
         Output::Event(SessionEvent::Notice { notice, .. }) => Some(notice),
         _ => None,
     };
-    std::iter::from_fn(|| people.poll_output()).filter_map(notice).collect()
+    let is_shown = |notice: &Notice| notice.lifetime() != decury_model::Lifetime::Unseen;
+    std::iter::from_fn(|| people.poll_output()).filter_map(notice).filter(is_shown).collect()
 }
 
 /// Returns all that the rest of a session can learn about these keys.
@@ -292,4 +294,30 @@ fn a_statement_voids_nothing_from_before_the_last_meeting_unless_its_key_is_acce
     assert_eq!(people.cutoff(key(1)), Some(700));
     trust(&mut people, 2);
     assert_eq!(people.cutoff(key(1)), Some(500));
+}
+
+/// Release 0.6.0 has let each Bob's new key displace the other's.
+#[test]
+fn someone_else_parts_two_people_who_have_displaced_each_other() {
+    let mut people = ann();
+    for (old, new) in [(1, 3), (2, 4)] {
+        people.meet(bob(), key(old));
+        take(&mut people, statement(old, new, NOW)).unwrap();
+    }
+    for (cutoff, (old, new)) in (NOW..).zip([(1, 2), (2, 3), (3, 4)]) {
+        let (name, old, new) = (bob().into(), key(old), key(new));
+        people.retire(Retirement { name, old, new, cutoff, statement: None, is_handled: true });
+    }
+    assert_eq!(people.key(bob()), Some(key(4)));
+    people.answer(bob(), Reply::Other(None), None, NOW + 9).unwrap();
+    let second = people.name_of(bob(), key(2));
+    for person in [bob(), second] {
+        assert!(people.awaits_trust(person));
+        people.answer(person, Reply::Trust(None), None, NOW + 9).unwrap();
+    }
+    let mut laptop = ann_with([]);
+    people.facts().into_iter().for_each(|fact| laptop.adopt(fact));
+    for computer in [&people, &laptop] {
+        assert_eq!([bob(), second].map(|person| computer.key(person)), [3, 4].map(|n| Some(key(n))));
+    }
 }

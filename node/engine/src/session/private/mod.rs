@@ -118,10 +118,14 @@ impl PrivateMessages {
             let text = sentence!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
         } else if core.people.refuses_me(to) && re.is_some() {
-            let text = Sentence::advising(
-                sentence!("this computer's key is retired, so {to} drops what it writes"),
-                "type !newkey first",
-            );
+            let text = if core.people.is_retired(core.me) {
+                let fact = sentence!("this computer's key is retired, so {to} drops what it writes");
+                Sentence::advising(fact, "type !newkey first")
+            } else {
+                let fact =
+                    sentence!("{to} has accepted another key as yours, and drops what this computer writes");
+                Sentence::advising(fact, sentence!("call {to}, who can take that back"))
+            };
             core.error(re, ErrorCode::NotAllowed, text);
         } else if core.config.host.is_some() && core.people.key(to).is_none() {
             core.error(

@@ -117,10 +117,15 @@ impl CurrentView {
     fn look(&mut self, core: &mut Core, keeper: &Keeper, group: GroupName) -> bool {
         let Some(written @ MessageRange { sender, first, last }) = self.written else { return false };
         let chat = Chat::Group(group);
-        if std::mem::replace(&mut self.recorded, last) < last {
+        let recorded = std::mem::replace(&mut self.recorded, last);
+        if recorded < last {
             // The user's own entry says that the list of receivers is complete, so it comes last.
             for user in self.confirmed.keys().copied().chain([core.config.name]) {
                 core.record_receipt(chat, user, written, Receipt::Sent);
+            }
+            if core.people.is_retired(core.me) {
+                let latest = MessageRange { first: first.max(recorded + 1), ..written };
+                core.record_receipt(chat, core.config.name, latest, Receipt::Failed);
             }
         }
         for count in (first..=last).rev().take(LOOKED_AT) {

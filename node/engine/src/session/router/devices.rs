@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use decury::base::id::{GroupName, Incarnation};
+use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::identity::GroupKey;
 use decury::order::Order;
 use decury_model::Chat;
 use decury_model::groups::conversation::{Conversation, GroupIdentity};
-use decury_model::messages::rows::Receipt;
+use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::device::{DeviceNote, GroupChoice};
 use decury_model::people::choice::{Choice, DatedChoice};
 
@@ -52,13 +52,14 @@ impl Session {
                 core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
             }
             DeviceNote::Delivered(id, name, range) => {
-                let is_own = range.sender.incarnation == core.endpoint.incarnation();
-                if is_own
-                    && let Some((group, user)) = core.groups.with_id(id).zip(core.people.only_person(name))
-                {
-                    core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
-                    self.keeper.settle(core, group, user, range);
+                if let Some(user) = core.people.only_person(name) {
+                    self.take_receipt(id, user, range);
                 }
+            }
+            DeviceNote::DeliveredTo(id, name, key, range) => {
+                // Two members of one name who have never been here would otherwise share a handle.
+                core.update_people(|people| people.know(name, key));
+                self.take_receipt(id, self.core.people.name_of(name, key), range);
             }
             DeviceNote::Subscribers(id, subscribers) => {
                 let Some(group) = core.groups.with_id(id) else { return };
@@ -81,6 +82,17 @@ impl Session {
                 self.follow_erasure(Chat::User(user), erasure);
             }
             DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
+        }
+    }
+
+    /// Notes that a member has got this node's messages from another computer of the user.
+    fn take_receipt(&mut self, id: GroupId, user: UserName, range: MessageRange) {
+        let core = &mut self.core;
+        if range.sender.incarnation == core.endpoint.incarnation()
+            && let Some(group) = core.groups.with_id(id)
+        {
+            core.record_receipt(Chat::Group(group), user, range, Receipt::Delivered);
+            self.keeper.settle(core, group, user, range);
         }
     }
 

@@ -35,6 +35,7 @@ impl Session {
             } else if let Some((from, datagram)) = self.core.tracker.poll_relayed() {
                 self.handle_arrival(outside_address(from), &mut datagram.to_vec());
             } else if !self.advance() {
+                self.drop_moot_questions();
                 self.waiting.save(&mut self.core, self.private.unlocated());
                 self.refresh_screens();
                 return self.follow_records();
@@ -102,6 +103,7 @@ impl Session {
                 }
             }
             Effect::Retired(retirement) => self.handle_retired(*retirement),
+            Effect::Recanted(recantation) => self.handle_recanted(&recantation),
             Effect::Renamed(from, to) => self.rename(from, to),
             Effect::Recall(user, key, why) => self.recall(user, key, why),
             Effect::TellRemoved(group, name, key, left) => {
@@ -130,6 +132,7 @@ impl Session {
             Effect::NotificationsDue => self.notifications.look(core, |chat| self.sync.is_pulling(chat)),
             Effect::Note(from, key, note) => self.handle_note(from, key, *note),
             Effect::ShareFacts => {
+                core.may_have_answers = true;
                 core.recognise_members();
                 self.key_news.share(core);
                 self.facts.apply_retirements(core, outbox);

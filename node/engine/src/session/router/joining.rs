@@ -68,10 +68,14 @@ impl Session {
             return self.facts.take_offer(&mut self.core, re, group, by);
         }
         let identity = GroupIdentity::new(name, key);
-        if let Some(group) = self.core.find_renewed(&identity) {
+        let abandoned = key.and_then(|key| self.core.find_abandoned(&identity, key.group(order)));
+        if let Some(group) = self.core.find_renewed(&identity).or(abandoned) {
             return self.act_on(re, Some(group), GroupAction::Join(None));
         }
-        let group = self.core.handle_for(&identity, name);
+        // A visitor's invitations come from her host, who has one group of each name. So this one continues hers.
+        let follows_host =
+            self.core.config.host.is_some() && key.is_some() && self.core.groups.get(name).is_some();
+        let group = if follows_host { name } else { self.core.handle_for(&identity, name) };
         if self.core.groups.is_leaving(group) {
             return self.postpone(re, Command::Accept { invitation: Box::new(invitation.clone()) });
         }
@@ -91,7 +95,7 @@ impl Session {
         } else if let Some(key) = key.filter(|key| !core.known_ids(group).contains(&key.group(order)))
             && core.returns_to(group)
         {
-            // The group has a key that no one has given to this user, who was removed and is invited again.
+            // The group has a key that no one has given to this user, who was removed and is invited again, or is a visitor.
             self.facts.replace_key(core, group, (key, order), core.me, BTreeMap::new());
         }
         debug_assert_eq!(core.secrets.contains(group), key.is_some());

@@ -5,12 +5,13 @@ use decury::endpoint::Protection;
 use decury::identity::{NodeKeys, UserKey};
 use decury_model::payload::extra::Extra;
 use decury_model::payload::parcel::ParcelContent;
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored};
 use decury_tracker::client::TrackerQuestion;
 
 use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
+use crate::session::keys::KeyNews;
 use crate::session::people::{People, Reply};
 use crate::session::{Session, keys};
 
@@ -21,27 +22,65 @@ impl Session {
         keys::spread(core, &retirement);
         core.pass_entries_on(&retirement);
         self.carrier.recall(core, old);
-        if !core.people.has_statement(old) {
-            // The carriers don't know, so they get empty parcels in the place of those that they have.
-            let (person, waiting) =
-                (core.people.name_of(name, retirement.new), self.private.queues.stranded());
-            for (id, _) in
-                waiting.into_iter().filter(|(user, _)| *user == person).flat_map(|(_, messages)| messages)
-            {
-                let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
-                self.carrier.dispatch(core, person, old, &content);
+        if core.people.is_own(old)
+            && let Some(cutoff) = core.people.cutoff(old)
+        {
+            // This computer may have written on without knowing, and the members drop those lines.
+            for group in Vec::from_iter(core.rosters.groups()) {
+                core.append(JournalRecord::Voided(group, old, cutoff));
             }
         }
+        if !core.people.has_statement(old) {
+            let person = core.people.name_of(name, retirement.new);
+            self.withdraw_parcels(person, old);
+        }
+        let core = &mut self.core;
         let user = core.people.name_of(name, old);
         if core.people.key(user) == Some(old) {
             self.recall_letters(user);
         }
         let core = &mut self.core;
         core.update_people(|people| people.set_handled(retirement));
+        if retirement.is_acceptance() {
+            // It may overrule a recantation, and so shorten the list that each node is told.
+            self.key_news = KeyNews::default();
+        }
         // The members must have the statement before anything that is written after it.
         self.key_news.share(core);
         self.facts.apply_retirements(core, &mut self.outbox);
         core.push(Effect::ShareFacts);
+    }
+
+    /// Stops the messages for a person that carriers have for this key. They know nothing of the user's answers, so they get
+    /// empty parcels in their place.
+    fn withdraw_parcels(&mut self, person: UserName, key: UserKey) {
+        let waiting = self.private.queues.stranded().into_iter().filter(|(user, _)| *user == person);
+        for (id, _) in waiting.flat_map(|(_, messages)| messages) {
+            let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
+            self.carrier.dispatch(&mut self.core, person, key, &content);
+        }
+    }
+
+    /// Gives two persons their own lines, letters and places again.
+    pub(super) fn handle_recanted(&mut self, recantation: &Recantation) {
+        let (core, Recantation { name, old, new, .. }) = (&mut self.core, *recantation);
+        for group in Vec::from_iter(core.rosters.groups()) {
+            for key in core.people.parted_keys(recantation) {
+                let author = core.people.heir_of(name, key).unwrap_or(core.people.name_of(name, key));
+                core.append(JournalRecord::Attributed(group, key, author));
+            }
+        }
+        if let Some(misplaced) = core.people.misplaced(recantation) {
+            core.append(JournalRecord::Misplaced(Box::new(misplaced)));
+        }
+        self.facts.restore_member(core, recantation);
+        self.key_news = KeyNews::default();
+        let person = core.people.person_of(name, old);
+        if let Some((_, other)) = core.people.keys_in_use(name, new) {
+            self.withdraw_parcels(person, other);
+        }
+        self.recall_letters(person);
+        self.follow_handle(person);
     }
 
     /// Takes back the letters that a user's retired key could fetch. They are sent again once there is another one.
@@ -105,6 +144,12 @@ impl Session {
             core.append(JournalRecord::Trusted(group, from, to));
         }
         self.private.queues.rename(from, to);
+        self.follow_handle(to);
+    }
+
+    /// Tells all parts that a handle leads to another key.
+    fn follow_handle(&mut self, to: UserName) {
+        let core = &mut self.core;
         self.private.look_again(core, |user, _| user == to);
         self.carrier.renew(core, to);
         self.groups.show_renamed(core, to.into());

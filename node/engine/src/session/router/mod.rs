@@ -16,6 +16,7 @@ mod keys;
 mod leaving;
 mod people;
 mod phases;
+mod questions;
 mod records;
 mod screens;
 mod tracker_events;

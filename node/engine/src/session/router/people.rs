@@ -253,6 +253,9 @@ impl Session {
             Note::Accepted(name, old, new) => {
                 self.facts.handle_acceptance(core, Acceptance { from, by: key, name, old, new })
             }
+            Note::Recanted(name, old, new) => {
+                self.facts.handle_recantation(core, Acceptance { from, by: key, name, old, new })
+            }
             Note::Facts(id, facts) => self.facts.receive(core, ReceivedFacts { from: key, id, facts }),
             Note::Removed(id) => self.facts.handle_removed(core, key, id),
         }

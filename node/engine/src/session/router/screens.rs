@@ -140,6 +140,7 @@ impl Session {
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),
             held: groups.keys().map(|&group| (group, core.endpoint.held(group))).collect(),
+            group_ids: core.rosters.groups().flat_map(|group| core.known_ids(group)).collect(),
             titles: core.titles.clone(),
             groups,
             lacking,

@@ -166,8 +166,9 @@ impl Pull {
         news: News,
         defers_unknown: bool,
     ) -> Pull {
-        let (span, is_whole_group) =
-            (Span { from: news.from, to: u64::MAX }, chat.group().is_some() && news.from == 0);
+        let parted_at = if scope == Scope::Private { core.people.parted_at(key) } else { 0 };
+        let span = Span { from: news.from.max(parted_at), to: u64::MAX };
+        let is_whole_group = chat.group().is_some() && news.from == 0;
         let steps = [
             is_whole_group.then_some(Step::Proofs),
             (!span.is_empty()).then_some(if news.is_live {

@@ -108,6 +108,7 @@ impl Asker {
 fn floor(core: &Core, chat: Chat, user: UserKey) -> Option<u64> {
     match chat {
         Chat::Group(group) if user != core.me => core.rosters.get(group, user)?.floor,
+        Chat::User(_) if user != core.me => Some(core.people.parted_at(user)),
         Chat::Group(_) | Chat::User(_) => Some(0),
     }
 }

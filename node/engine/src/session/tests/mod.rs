@@ -31,6 +31,7 @@ mod returning;
 mod routes;
 mod screen_names;
 mod searches;
+mod second_thoughts;
 mod secret;
 mod shown;
 mod shutdown;
@@ -81,6 +82,11 @@ fn is_stored(event: &SessionEvent) -> bool {
 }
 
 /// Whether an event is a notice of this kind.
+/// Whether screens ask who a second key under a known name is.
+fn is_question_about_key(event: &SessionEvent) -> bool {
+    matches!(event, SessionEvent::Notice { notice: decury_model::Notice::KeyChanged { .. }, .. })
+}
+
 fn is_notice(event: &SessionEvent, kind: &str) -> bool {
     matches!(event, SessionEvent::Notice { notice, .. } if notice.kind() == kind)
 }

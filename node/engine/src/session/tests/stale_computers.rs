@@ -5,6 +5,7 @@ use decury::base::version::Capabilities;
 use decury_model::groups::presence::Presence;
 use decury_model::messages::rows::Receipt;
 use decury_model::payload::note::Note;
+use decury_model::timeline::Delivery;
 
 use super::devices::second;
 use super::invitation::{accept, invite};
@@ -247,4 +248,36 @@ fn nothing_of_a_former_group_reaches_its_namesake() {
         assert!(!has_notice(&world, node, "history_gap"), "{node}");
     }
     assert_eq!(typed(&mut world, back, "#camp"), ["in the second", "hello"]);
+}
+
+#[test]
+fn a_line_under_the_old_key_is_marked_as_failed_once_the_computer_knows() {
+    for is_told_first in [false, true] {
+        let mut world = camp();
+        let netbook = second(&mut world, BOB);
+        run(&mut world, netbook, "in time");
+        stop(&mut world, netbook);
+        run(&mut world, BOB, "!newkey");
+        super::who_is_who::accept_key(&mut world, ANN, "bob");
+        let mut netbook = world.restart(netbook);
+        super::people::boot(&mut world, netbook, None);
+        world.answer(netbook, "!fault cut");
+        world.pass(20 * SECOND);
+        run(&mut world, netbook, "too late");
+        if is_told_first {
+            run(&mut world, netbook, "!fault clear");
+            world.pass(30 * SECOND);
+            run(&mut world, netbook, "later still");
+        }
+        stop(&mut world, netbook);
+        let secret = world.nodes[BOB].restored().user;
+        world.nodes[netbook].store.pair(&secret);
+        netbook = come_back(&mut world, netbook, None);
+        world.pass(20 * SECOND);
+        let scene = super::timeline::open(&mut world, netbook, "#camp");
+        let deliveries = Vec::from_iter(scene.items.iter().filter_map(|item| item.message()?.delivery));
+        let expected = [Delivery::Delivered, Delivery::Failed, Delivery::Failed];
+        assert_eq!(deliveries, expected[..2 + usize::from(is_told_first)]);
+        assert_eq!(typed(&mut world, ANN, "#camp"), ["in time"]);
+    }
 }

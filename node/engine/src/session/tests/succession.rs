@@ -1,8 +1,11 @@
 //! Departures, successors, and groups whose founder is gone.
 
 use super::devices::second;
+use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, stop};
 use super::stories::{away, has_notice, run, typed};
+use super::timeline::open;
+use super::world::SessionWorld;
 use super::*;
 
 #[test]
@@ -139,4 +142,76 @@ fn the_advice_to_follow_works_although_the_offer_waits_at_a_tracker_that_is_down
     assert!(typed(&mut world, cid, "@bob")[0].contains("!follow"));
     assert!(is_notice(&run(&mut world, cid, "!follow"), "followed"));
     assert_eq!(key(&world, cid), key(&world, BOB));
+}
+
+#[test]
+fn the_question_about_a_continuation_goes_when_its_founder_follows_another() {
+    for dee_follows_first in [false, true] {
+        let mut world = camp();
+        let dee = enter(&mut world, "dee", ANN, None);
+        stop(&mut world, ANN);
+        world.type_line(BOB, "!secret");
+        run(&mut world, CID, "!secret");
+        world.pass(10 * SECOND);
+        let abandoned = invite(&mut world, CID);
+        run(&mut world, CID, &format!("!p dee {abandoned}"));
+        let asked_about = |world: &mut SessionWorld| {
+            Vec::from_iter(
+                open(world, dee, "#camp").notices.iter().filter_map(|it| Some(it.user?.to_string())),
+            )
+        };
+        let may_join = |world: &mut SessionWorld| {
+            !open(world, dee, "@cid")
+                .items
+                .last()
+                .unwrap()
+                .message()
+                .unwrap()
+                .invitation
+                .as_ref()
+                .unwrap()
+                .is_spent
+        };
+        assert_eq!((asked_about(&mut world).len(), may_join(&mut world)), (2, true));
+        if dee_follows_first {
+            run(&mut world, dee, "!follow camp bob");
+        }
+        run(&mut world, CID, "!follow camp bob");
+        world.pass(10 * SECOND);
+        assert_eq!(asked_about(&mut world), ["bob"][usize::from(dee_follows_first)..]);
+        assert!(!may_join(&mut world));
+        run(&mut world, dee, "!follow");
+        accept(&mut world, dee, &abandoned);
+        assert_eq!((key(&world, dee), world.nodes[dee].restored().groups.len()), (key(&world, BOB), 1));
+    }
+}
+
+#[test]
+fn a_member_who_continues_the_group_second_can_still_follow_the_first() {
+    let mut world = camp();
+    stop(&mut world, ANN);
+    for node in [BOB, CID] {
+        run(&mut world, node, "!secret");
+        world.pass(5 * SECOND);
+    }
+    assert!(is_notice(&run(&mut world, CID, "!follow"), "followed"));
+    world.pass(10 * SECOND);
+    assert_eq!(key(&world, CID), key(&world, BOB));
+    for node in [BOB, CID] {
+        assert_eq!(open(&mut world, node, "#camp").notices, []);
+    }
+}
+
+#[test]
+fn an_invitation_loses_its_join_when_the_user_is_in_the_group() {
+    let mut world = camp();
+    run(&mut world, ANN, "!j shed --secret");
+    run(&mut world, ANN, "!invite @bob");
+    let shown = |world: &mut SessionWorld| {
+        open(world, BOB, "@ann").items.last().unwrap().message().unwrap().invitation.clone().unwrap()
+    };
+    let invitation = shown(&mut world);
+    assert!(!invitation.is_spent);
+    run(&mut world, BOB, &format!("!j {}", invitation.code));
+    assert!(shown(&mut world).is_spent);
 }

@@ -1,6 +1,7 @@
 //! Several people of one name, wrong answers, and keys that change at the same time.
 
-use decury_model::timeline::{Content, Scene};
+use decury_model::messages::rows::Receipt;
+use decury_model::timeline::{Content, Flag, Scene};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
@@ -22,6 +23,10 @@ fn two_bobs() -> (SessionWorld, usize, String) {
     run(&mut world, schmidt, "!nick Bob Schmidt");
     let handle = marked(&world, schmidt);
     (world, schmidt, handle)
+}
+
+fn is_asked(world: &SessionWorld, node: usize) -> bool {
+    world.nodes[node].events.iter().any(is_question_about_key)
 }
 
 fn authors(scene: &Scene) -> Vec<&str> {
@@ -107,7 +112,7 @@ fn a_newcomer_sees_both_bobs_nearby_and_reaches_each() {
         stop(&mut world, node);
         world.pass(10 * SECOND);
     }
-    assert!(!has_notice(&world, dee, "key_changed"));
+    assert!(!is_asked(&world, dee));
 }
 
 #[test]
@@ -126,7 +131,7 @@ fn two_bobs_who_share_a_group_cause_no_question_whoever_is_away() {
     run(&mut world, miller, "!p dee hello");
     assert_eq!(standing(&mut world, dee), [""; 0]);
     for node in 0..world.nodes.len() {
-        assert!(!has_notice(&world, node, "key_changed"), "at {node}");
+        assert!(!is_asked(&world, node), "at {node}");
         assert!(world.nodes[node].session.core.people.retired().is_empty(), "at {node}");
     }
 }
@@ -136,7 +141,7 @@ fn a_stranger_nearby_is_asked_about_only_once_he_writes_and_a_wrong_no_can_be_co
     let mut world = camp();
     stop(&mut world, BOB);
     let other = second_bob(&mut world);
-    assert!(!has_notice(&world, ANN, "key_changed"));
+    assert!(!is_asked(&world, ANN));
     run(&mut world, other, "!p ann hello");
     assert!(open(&mut world, ANN, "#camp").notices[0].page_text.starts_with("Is bob (2) your bob "));
     press(&mut world, ANN, "Someone else");
@@ -311,4 +316,40 @@ fn an_answer_moves_no_number_to_the_known_person() {
     assert_eq!(authors(&open(&mut world, ANN, "#camp")), ["Bob Schmidt", "Bob Schmidt (2)"]);
     accept_key(&mut world, ANN, &handle);
     assert_eq!(authors(&open(&mut world, ANN, "#camp")), ["Bob Schmidt"; 2]);
+}
+
+#[test]
+fn a_line_from_the_laptop_gets_the_ticks_of_both_bobs() {
+    let (mut world, _, handle) = two_bobs();
+    let laptop = second(&mut world, ANN);
+    // Only the desktop can tell the laptop.
+    for user in ["bob", "cid", &handle] {
+        world.answer(laptop, &format!("!fault from={user},cut"));
+    }
+    run(&mut world, laptop, "from the laptop");
+    world.pass(30 * SECOND);
+    let scene = open(&mut world, laptop, "#camp");
+    let receipts = &scene.items.last().unwrap().message().unwrap().receipts;
+    for user in ["bob", &handle] {
+        assert_eq!(receipts.get(&user.parse().unwrap()), Some(&Receipt::Delivered), "{receipts:?}");
+    }
+}
+
+#[test]
+fn a_mention_from_the_list_reaches_one_bob_whatever_each_computer_calls_him() {
+    let (mut world, schmidt, handle) = two_bobs();
+    let scene = open(&mut world, ANN, "#camp");
+    let mentions = &scene.conversations.iter().find_map(|it| it.group.as_ref()).unwrap().mentions;
+    assert!(!mentions.contains_key(&"cid".parse().unwrap()));
+    for user in ["bob", &handle] {
+        run(&mut world, ANN, &format!("ask @{}", mentions[&user.parse().unwrap()]));
+    }
+    for (node, expected) in [(BOB, [true, false]), (schmidt, [false, true]), (CID, [false; 2])] {
+        let scene = open(&mut world, node, "#camp");
+        let messages = Vec::from_iter(scene.items.iter().filter_map(|item| item.message()));
+        assert_eq!(Vec::from_iter(messages.iter().map(|it| it.flags.contains(&Flag::Mention))), expected);
+        assert!(
+            messages[1].parts[0].0.starts_with("ask @Bob Schmidt") && !messages[1].parts[0].0.contains('#')
+        );
+    }
 }

@@ -240,3 +240,13 @@ CREATE TABLE decisions (
     is_handled INTEGER NOT NULL,
     PRIMARY KEY (old, new)
 ) WITHOUT ROWID;
+
+-- The decisions that the user has taken back (`Recantation`).
+CREATE TABLE recantations (
+    name TEXT NOT NULL,
+    old BLOB NOT NULL,
+    new BLOB NOT NULL,
+    since INTEGER NOT NULL,
+    at INTEGER NOT NULL,
+    PRIMARY KEY (old, new)
+) WITHOUT ROWID;

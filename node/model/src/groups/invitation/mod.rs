@@ -14,7 +14,7 @@ use std::str::FromStr;
 
 use data_encoding::BASE32_NOPAD;
 use decury::base::address::is_dialable;
-use decury::base::id::{GroupName, Incarnation};
+use decury::base::id::{GroupId, GroupName, Incarnation};
 use decury::base::list::List;
 use decury::identity::GroupKey;
 use decury::order::Order;
@@ -81,6 +81,11 @@ pub enum BadInvitation {
 }
 
 impl Invitation {
+    /// Returns the id that the group has had at the time.
+    pub(crate) fn group_id(&self) -> GroupId {
+        self.key.map_or_else(|| GroupId::of(self.group, self.order), |key| key.group(self.order))
+    }
+
     /// Creates an invitation from a node that is in the group.
     ///
     /// `addresses` are the node's own ones, and `tracker` is the one that it uses, even if that is out of reach now.

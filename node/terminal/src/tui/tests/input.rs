@@ -336,7 +336,8 @@ fn typing_on_after_any_answer_keeps_the_whole_sentence() {
 #[test]
 fn the_menu_offers_the_choices_of_a_standing_question() {
     let mut stage = Stage::after(0);
-    let claim = decury_model::Claim { user: user("bob~7f3a91c2"), code: "123".to_owned() };
+    let claim =
+        decury_model::Claim { user: user("bob~7f3a91c2"), code: "123".to_owned(), is_revocable: false };
     let notice = Notice::from(decury_model::KeyNotice::KeyRetired(user("bob"), claim));
     let choices = notice.choices(&decury_model::Names::default());
     stage.scene.notices.push(Standing { user: Some(user("bob")), choices, ..standing(1, None, "a new key") });
@@ -373,8 +374,12 @@ fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
 fn the_code_of_a_new_key_is_confirmed_in_a_menu() {
     let mut stage = Stage::after(0);
     let replaces = Some(decury_model::Replaced { person: user("bob"), is_implied: false, is_online: false });
-    let notice =
-        decury_model::Notice::VerifyCode { user: user("bob~7f3a91c2"), code: "12345".to_owned(), replaces };
+    let notice = decury_model::Notice::VerifyCode {
+        user: user("bob~7f3a91c2"),
+        code: "12345".to_owned(),
+        replaces,
+        is_revocable: false,
+    };
     stage.app.handle_event(0, &SessionEvent::Notice { re: Some(999), notice });
     stage.settle();
     stage.shows("12345");

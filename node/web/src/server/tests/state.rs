@@ -66,7 +66,8 @@ fn a_notice_stands_until_its_state_is_over() {
 fn a_changed_key_stands_until_the_codes_are_compared() {
     let mut test = started();
     let (ann, bob, other) = (name("ann"), name("bob"), name("bob~7f3a91c2"));
-    test.happens(notice(Notice::KeyChanged { user: other, candidates: vec![other.unmarked()] }));
+    let question = Notice::KeyChanged { user: other, candidates: vec![other.unmarked()] };
+    test.happens(notice(question.clone()));
     test.happens(view(2, &[ann, other]));
     test.happens(view(3, &[ann]));
     test.happens(view(4, &[ann, other]));
@@ -77,6 +78,7 @@ fn a_changed_key_stands_until_the_codes_are_compared() {
         re: Some(2),
         notice: Notice::Verified { user: bob, former: Some(other) },
     });
+    test.happens(SessionEvent::Over(question));
     assert_eq!(begins_with(&mut test, "notice"), Vec::<Value>::new());
 }
 

@@ -75,6 +75,28 @@ fn namesakes_of_both_builds_share_a_group_and_each_has_his_own_messages() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
+fn a_member_of_a_release_is_back_when_a_wrong_yes_is_taken_back() {
+    for release in [Build::V0_5, Build::V0_6] {
+        let household = Household::new(Build::Current);
+        let [mut ann, bob, mut cid] = household.camp([Build::Current, release, release]);
+        quit(bob);
+        let (namesake, marked) = enter_as(&household, release, "bob", (&mut ann, Build::Current));
+        assert_eq!(ask(&mut ann, &format!("!trust {marked}"))["kind"], "verified");
+        ann.notice("rekeyed");
+        assert_eq!(ask(&mut ann, "!verify bob --other")["user"], marked);
+        let bob = household.start_with(release, "bob", &["--name", "bob", "--peer", &address(&ann)]);
+        ann.sees("camp", &["ann", "bob", &marked, "cid"]);
+        cid.types("for all");
+        ann.types("!p bob only for the first");
+        gets(&bob, "for all");
+        gets(&bob, "only for the first");
+        gets(&namesake, "for all");
+        never_got(namesake, "only for the first");
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
 fn a_computer_of_the_other_build_learns_the_users_answers_about_keys() {
     for (at_desk, on_laptop) in BOTH_WAYS_SINCE_0_5 {
         let household = Household::new(at_desk);
@@ -118,7 +140,7 @@ fn an_accepted_fresh_start_is_passed_on_to_an_unattended_member_and_to_the_lost_
         quit(cid);
         quit(lost);
 
-        let (mut bob, marked) = enter_as(&household, other, "bob", (&mut ann, one));
+        let (mut bob, marked) = enter_as(&household, other, "bob", (&mut ann, admin));
         assert_eq!(ask(&mut ann, &format!("!trust {marked}"))["kind"], "verified");
         assert_eq!(pi.notice("verified")["user"], "bob");
         let lost = household.start_with(other, "bob", &["--name", "bob", "--peer", &address(&ann)]);

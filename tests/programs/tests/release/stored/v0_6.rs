@@ -77,6 +77,27 @@ fn namesakes_stay_two_people() {
 }
 
 #[test]
+fn a_wrong_yes_can_be_taken_back() {
+    let world = TestWorld::new();
+    let mut ann = V0_6.start(&world, "ann", "ann", &[]);
+    let second = V0_6.marked("other-dee", "dee");
+    assert_eq!(ask(&mut ann, "!verify dee --other")["user"], second);
+    let history = ask(&mut ann, "!h #camp");
+    let author = |text: &str| {
+        history["messages"].as_array().unwrap().iter().find(|it| it["text"] == text).unwrap()["from"].clone()
+    };
+    assert_eq!([author("hello from dee"), author("hello from the second dee")], ["dee", &second]);
+
+    let [dee, other] = ["dee", "other-dee"].map(|directory| V0_6.start(&world, directory, "dee", &[&ann]));
+    ann.types("!p dee only for the first");
+    ann.types(&format!("!p {second} only for the second"));
+    gets(&dee, "only for the first");
+    gets(&other, "only for the second");
+    never_got(dee, "only for the second");
+    never_got(other, "only for the first");
+}
+
+#[test]
 fn a_backup_is_restored_whole_with_its_deletions_and_namesakes() {
     let world = TestWorld::new();
     restore_backup(V0_6, &world, "ann.decury", None);
