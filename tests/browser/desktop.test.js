@@ -173,6 +173,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await page.getByRole('textbox').fill('decury:nonsense');
     await page.keyboard.press('Enter');
     await page.getByRole('alert').getByText('not the code of another computer').waitFor();
+    assert.match(await own.run('status'), /is running, and waits for your name/);
+    assert.equal(JSON.parse(await own.run('status', '--json')).running, true);
     assert.match(await own.run('stop'), /has stopped/);
   });
 

@@ -67,7 +67,7 @@ const COLUMNS: [&str; 14] = [
     "ended",
     "ran",
     "sent",
-    "received",
+    "delivered",
     "per s",
     "p50 ms",
     "p99 ms",
@@ -193,9 +193,9 @@ mod tests {
         quiet.user = "bartholomew".parse().unwrap();
         assert_eq!(
             text(|out| table(&[run(), quiet], 65_000_000, out)),
-            "user            ended    ran  sent  received  per s  p50 ms  p99 ms  +- ms  data  acks  proposals  decisions  sent again\n\
-             ann          60 s ago  2 min     2         3    2.0    0.31    1.25   0.04     4     5          1          4           2\n\
-             bartholomew  60 s ago  2 min     0         0    0.0       -       -      -     -     -          -          -           0\n"
+            "user            ended    ran  sent  delivered  per s  p50 ms  p99 ms  +- ms  data  acks  proposals  decisions  sent again\n\
+             ann          60 s ago  2 min     2          3    2.0    0.31    1.25   0.04     4     5          1          4           2\n\
+             bartholomew  60 s ago  2 min     0          0    0.0       -       -      -     -     -          -          -           0\n"
         );
         assert_eq!(text(|out| table(&[], 0, out)), "no reports yet\n");
     }

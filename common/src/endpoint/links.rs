@@ -50,7 +50,8 @@ impl fmt::Display for BadLink {
             BadLink::Narrow(user) => {
                 return write!(
                     f,
-                    "large datagrams do not reach {user}, although small ones do; the path needs an MTU of 1,280 bytes"
+                    "large datagrams to {user} were not confirmed in time, although small ones were; the path may be slow, \
+                     or have an MTU below 1,280 bytes"
                 );
             }
         };
@@ -128,6 +129,12 @@ impl Endpoint {
     #[doc(hidden)]
     pub fn loss(&self, node: Incarnation) -> Option<u8> {
         self.mesh.loss(self.now, node)
+    }
+
+    /// Whether messages for a node also go over a relay, because the usual way loses some.
+    #[doc(hidden)]
+    pub fn copies_to(&self, node: Incarnation) -> bool {
+        self.mesh.copies_to(self.now, node)
     }
 
     /// Returns the link to a node whose user is known.

@@ -53,6 +53,8 @@ use std::time::Duration;
 
 pub use known_messages::{Known, KnownSenders, latest};
 pub use probation::{Exclusion, KeptOut};
+#[doc(hidden)]
+pub use roster::PLACE_KEPT;
 pub use view::{View, listed};
 
 use crate::base::address::Addresses;

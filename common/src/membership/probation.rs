@@ -234,7 +234,12 @@ impl Membership {
         // Other members may lack this node's way through the tracker, and keep the peer out all the same.
         let well_since = if mesh.bypasses_poor_link(now, node) { None } else { mesh.well_since(node) };
         let exclusion = match well_since {
-            None => Exclusion::Lossy(mesh.loss(now, node).filter(|&loss| loss >= REPORTED_LOSS)?),
+            None => match mesh.relayed_loss(now, node) {
+                Some(loss) if loss >= REPORTED_LOSS => Exclusion::Lossy(loss),
+                // The losses may all be on the way there, which only the direct link's reports would show.
+                Some(_) => Exclusion::Unsteady(Some(wait).filter(|wait| !wait.is_zero())?),
+                None => Exclusion::Lossy(mesh.loss(now, node).filter(|&loss| loss >= REPORTED_LOSS)?),
+            },
             Some(since) if now < since + wait => Exclusion::Unsteady(wait),
             Some(_) => return None,
         };

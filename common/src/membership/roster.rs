@@ -19,7 +19,7 @@ const BEACON_HOLDS: Duration = Duration::from_secs(1);
 /// Time after which a join request expires unless it is repeated.
 const APPLICANT_KEPT: Duration = Duration::from_secs(2);
 /// How long a suspected member's place is reserved against joiners. The member may only be cut off.
-const PLACE_KEPT: Duration = Duration::from_secs(15);
+pub const PLACE_KEPT: Duration = Duration::from_secs(15);
 /// The first and the longest wait after a failed merge.
 const MERGE_WAIT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
 /// Time in one view, or in silence, after which a peer's failed merges are forgotten.

@@ -154,6 +154,15 @@ impl Mesh {
         Some(peer.inward_loss(now)?.max(peer.reports.theirs.loss.min(100)))
     }
 
+    /// Returns the percentage of a peer's recent heartbeats that relays have lost, if its direct link is not in use.
+    pub fn relayed_loss(&self, now: Instant, node: Incarnation) -> Option<u8> {
+        let peer = self.peers.get(&node).filter(|peer| !peer.link.is_heard(now, peer.lapse_memory()))?;
+        // As on a link that is down, each heartbeat's time counts as one while none arrives.
+        let silent_since = self.heard_at(node).filter(|_| !peer.is_in_touch());
+        let silence = silent_since.map_or(Duration::ZERO, |at| now.since(at));
+        Some(peer.relayed.as_ref()?.loss(silence.div_duration_f32(peer.timing.pace()) as u32))
+    }
+
     /// Returns the round trip to a peer if it is too long for the suspicion time at either end.
     pub fn slowness(&self, node: Incarnation) -> Option<Slowness> {
         let peer = self.peers.get(&node)?;

@@ -296,6 +296,11 @@ impl Mesh {
                 peer.test_link(now);
             }
         }
+        if peer.link.is_up() {
+            peer.relayed = None;
+        } else if arrival.address().is_none() {
+            peer.relayed.get_or_insert_default().handle_heartbeat(hello.number, report);
+        }
         let has_link_changed = peer.link.way() != way && peer.wanted;
         if peer.link.is_up()
             && let Some(interval) = peer.rest.keepalive.handle_return(now)

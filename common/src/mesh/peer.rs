@@ -10,7 +10,7 @@ use super::link::{Link, PROBE_LAST, is_news};
 use super::link_state::{LinkFlood, LinkState};
 use super::narrow_path::PathSize;
 use super::path_validation::PathValidation;
-use super::record::Reports;
+use super::record::{Reports, RouteRecord};
 use super::rtt::Rtt;
 use super::timing::Timing;
 use super::trips::{PauseFilter, Sent, SentLog};
@@ -93,6 +93,8 @@ pub(super) struct Peer {
     /// Whether this node receives from it directly.
     pub(super) link: Link,
     pub(super) reports: Reports,
+    /// The record of its heartbeats that relays have brought since its direct link was last up.
+    pub(super) relayed: Option<RouteRecord>,
     pub(super) copied: Copied,
     /// Number of direct heartbeats that it must still echo before a link that has come back needs no copies.
     pub(super) echoes_owed: u8,
@@ -195,6 +197,7 @@ impl Peer {
             was_heard: false,
             link: Link::default(),
             reports: Reports::default(),
+            relayed: None,
             copied: Copied::default(),
             echoes_owed: 0,
             well_since: None,

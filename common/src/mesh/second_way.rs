@@ -92,6 +92,11 @@ impl Mesh {
         (copied.bytes <= COPIED_MAX).then_some(hop)
     }
 
+    /// Whether new messages for a peer also take a second way.
+    pub(crate) fn copies_to(&self, now: Instant, node: Incarnation) -> bool {
+        self.second_way(now, node, Original::New).is_some()
+    }
+
     #[inline]
     pub(super) fn second_way(
         &self,

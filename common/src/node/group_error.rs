@@ -69,7 +69,9 @@ pub enum GroupError {
 
 fn explain(refusal: Refusal) -> &'static str {
     match refusal {
-        Refusal::Full => "it has ten members; try again when one has left",
+        Refusal::Full => {
+            "it has ten members, counting any that has vanished in the last 15 seconds; try again later"
+        }
         Refusal::NameTaken => "another member has its name; choose another one",
         Refusal::NotHere => "no member is in reach; try again",
     }

@@ -110,10 +110,28 @@ pub(super) fn run_without_user(args: &NodeArgs) -> Option<ExitCode> {
             Some(Err(error)) => Err(error.into()),
             Some(Ok(false)) | None => stop(args, None, args.data.as_deref()),
         },
-        TaskCommand::Status { json } => status(args, None, args.data.as_deref(), json),
+        TaskCommand::Status { json } => match remembered::home(args).filter(|home| welcome::is_running(home))
+        {
+            Some(home) => Ok(status_of_welcome(&home, json)),
+            None => status(args, None, args.data.as_deref(), json),
+        },
         _ => return None,
     };
     Some(conclude(args, done))
+}
+
+fn status_of_welcome(home: &Path, json: bool) -> Exit {
+    let line = if json {
+        let (pid, version) = (welcome::process(home), env!("CARGO_PKG_VERSION"));
+        let fields = serde_json::json!({
+            "running": true, "user": null, "pid": pid, "version": version, "conversations": [], "notices": [],
+        });
+        fields.to_string()
+    } else {
+        "decury is running, and waits for your name; decury open shows its page".to_owned()
+    };
+    _ = writeln!(io::stdout(), "{line}");
+    Exit::default()
 }
 
 /// Opens the page that asks who the user is.

@@ -60,9 +60,14 @@ pub(super) fn url(home: &Path) -> io::Result<String> {
     fs::read_to_string(home.join(DIRECTORY).join(ADDRESS))
 }
 
+/// Returns its number, if this system can tell it.
+pub(super) fn process(home: &Path) -> Option<u32> {
+    daemon::marked_by(&home.join(DIRECTORY).join(PROCESS_FILE))
+}
+
 /// Ends that process. Returns whether there was one that this system can end.
 pub(super) fn stop(home: &Path) -> io::Result<bool> {
-    let Some(process) = daemon::marked_by(&home.join(DIRECTORY).join(PROCESS_FILE)) else { return Ok(false) };
+    let Some(process) = process(home) else { return Ok(false) };
     daemon::end(process, daemon::Force::Ask).map(|()| true)
 }
 

@@ -29,7 +29,7 @@ pub(super) fn traffic(traffic: decury::Traffic) -> String {
 /// Formats the result of a run, and the reason for its end, in one line.
 pub(super) fn farewell(figures: &Figures, why: Option<&str>) -> String {
     let Tally { sent, received, latency, protocol, .. } = &figures.all;
-    let mut text = format!("bye: {sent} sent, {received} received");
+    let mut text = format!("bye: {sent} sent, {received} delivered");
     // Writing into a string cannot fail.
     if let Some(latency) = latency {
         let [p50, p99, error] = [latency.p50_us, latency.p99_us, latency.clock_error_us].map(millis);
@@ -55,7 +55,7 @@ fn block(name: &str, tally: &Tally) -> String {
     let Tally { sent, received, latency: measured, .. } = tally;
     let protocol = tally.protocol.unwrap_or_default();
     let rows = [
-        [("sent", count(*sent)), ("received", count(*received))],
+        [("sent", count(*sent)), ("delivered", count(*received))],
         [("total", count(tally.total())), ("sent again", count(tally.sent_again()))],
         [
             ("per second", rate(tally.messages_per_s())),
@@ -121,14 +121,14 @@ mod tests {
         assert_eq!(
             table(&figures()),
             "in all\n  \
-             sent            12  received        25\n  \
+             sent            12  delivered       25\n  \
              total           37  sent again       3\n  \
              per second     3.2  clocks +-ms   0.04\n  \
              p50 ms        0.31  p99 ms        1.25\n  \
              data            24  acks            26\n  \
              proposals       13  decisions       22\n\
              #lobby\n  \
-             sent            12  received         0\n  \
+             sent            12  delivered        0\n  \
              total           12  sent again       3\n  \
              per second     0.0  clocks +-ms      -\n  \
              p50 ms           -  p99 ms           -\n  \
@@ -163,10 +163,10 @@ mod tests {
     #[test]
     fn the_last_line_only_shows_what_was_measured() {
         let all = Tally { protocol: figures().all.protocol, ..Tally::default() };
-        assert_eq!(farewell(&Figures { all, ..Figures::default() }, None), "bye: 0 sent, 0 received");
+        assert_eq!(farewell(&Figures { all, ..Figures::default() }, None), "bye: 0 sent, 0 delivered");
         assert_eq!(
             farewell(&figures(), Some("ended by SIGTERM")),
-            "bye: 12 sent, 25 received; latency p50 0.31 ms, p99 1.25 ms (clocks +-0.04 ms); \
+            "bye: 12 sent, 25 delivered; latency p50 0.31 ms, p99 1.25 ms (clocks +-0.04 ms); \
              protocol: data 24, acks 26, proposals 13, decisions 22, sent again 3; ended by SIGTERM"
         );
     }

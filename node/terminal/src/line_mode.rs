@@ -52,7 +52,11 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// Formats a message's text. Further lines are indented, so that none looks like another message.
     fn text(&self, text: &Text) -> String {
         let is_styled = self.lines.settings.colours && markup::applies_to(text);
-        let text = text.safe();
+        let mut text = text.safe();
+        // A program gets the text as it was written.
+        if self.lines.settings.interactive {
+            text = self.model.read(|model| model.names().with_mentions(&text).into_owned()).into();
+        }
         if !is_styled {
             return text.replace('\n', "\n    ");
         }
@@ -141,7 +145,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
             Change::React(Some(emoji)) => format!("reacts with {emoji} to {quote}"),
             Change::React(None) => format!("no longer reacts to {quote}"),
             Change::Edit(text) => format!("(edits {quote}) {}", self.text(&Text::plain(text.clone()))),
-            Change::Unsend => "has withdrawn a message".to_owned(),
+            Change::Unsend => "has deleted a message".to_owned(),
         };
         format!("{} * {} {what}", self.place(chat), self.speaker(from))
     }

@@ -13,9 +13,14 @@ pub(super) fn groups_listed(groups: &[GroupSummary]) -> String {
         return "no groups yet; create one with !j lobby".to_owned();
     }
     let line = |group: &GroupSummary| {
-        let GroupSummary { name, order, members, limit, is_open } = group;
+        let GroupSummary { name, order, members, waiting, limit, is_open } = group;
+        let waiting = match waiting {
+            0 => String::new(),
+            1 => ", and 1 waits for room".to_owned(),
+            _ => format!(", and {waiting} wait for room"),
+        };
         format!(
-            "#{name} ({order}, {members} of {limit}), {}",
+            "#{name} ({order}, {members} of {limit}{waiting}), {}",
             if *is_open { "open" } else { "by invitation" }
         )
     };
@@ -43,6 +48,7 @@ pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model:
             Reached::Via(relay) => format!("via {}", model.short_name(relay)),
             Reached::Relay => "over the tracker".to_owned(),
         };
+        let how = if member.has_copies { format!("{how}, with copies over a relay") } else { how };
         let how = if member.has_multicast { format!("{how}, multicast") } else { how };
         let how = if member.is_verified { format!("verified, {how}") } else { how };
         let rtt = member.rtt.map(|rtt| format!(", {:.1} ms", rtt.as_secs_f64() * 1000.0));

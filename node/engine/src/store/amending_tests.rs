@@ -44,7 +44,7 @@ fn the_order_of_arrival_makes_no_difference() {
         let shown = Vec::from_iter(
             lines.iter().map(|line| (line.text.safe().into_owned(), line.text.reactions().len())),
         );
-        assert_eq!(shown, [("new".to_owned(), 1), ("(withdrawn)".to_owned(), 0)]);
+        assert_eq!(shown, [("new".to_owned(), 1), ("(deleted)".to_owned(), 0)]);
     }
 }
 

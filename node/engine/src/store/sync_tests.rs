@@ -214,7 +214,7 @@ fn an_unproven_edit_takes_effect_when_its_proof_arrives() {
 
 #[test]
 fn a_withdrawal_or_a_later_edit_erases_an_edit_that_waits_for_its_proof() {
-    for (change, shown) in [(Change::Unsend, "(withdrawn)"), (Change::Edit("last".into()), "last")] {
+    for (change, shown) in [(Change::Unsend, "(deleted)"), (Change::Edit("last".into()), "last")] {
         let mut database = store(PLENTY, [1]);
         let edit = |proven| amendment(2, Change::Edit("regretted".into()), proven);
         write(&mut database, [edit(false), amendment(3, change, true)]);

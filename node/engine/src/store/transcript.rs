@@ -88,7 +88,7 @@ impl<'a, W: Write> Transcript<'a, W> {
         let reactions: Vec<Value> =
             text.reactions().iter().map(|(from, emoji)| json!({ "from": from, "emoji": emoji })).collect();
         let mut object = json!({
-            "id": id.to_string(), "from": from, "text": text.safe(),
+            "id": id.to_string(), "from": from, "text": text.for_programs(),
             "display_name": self.request.names.get(from).filter(|name| !name.is_look_alike()),
             "at": at, "written_at": text.written_at, "caught_up": caught_up, "proven": (!proven).then_some(false),
             "reply_to": text.reply_to().map(|id| id.to_string()), "file": text.file(), "file_name": text.file_name(),

@@ -255,7 +255,7 @@ fn message(object: &mut Object<impl Write>, arrival: &Arrival) {
 
 /// Adds the fields of a message's content, which are the same in all events.
 fn content(object: &mut Object<impl Write>, text: &Text) {
-    object.field("text", text.safe()).optional("reply_to", text.reply_to().map(|id| id.to_string()));
+    object.field("text", text.for_programs()).optional("reply_to", text.reply_to().map(|id| id.to_string()));
     object.optional("file", text.file()).optional("file_name", text.file_name());
     object.optional("caption", Some(text.caption()).filter(|caption| !caption.is_empty()));
     object.optional("written_at", text.written_at).optional("display_name", text.display_name.as_ref());
@@ -297,6 +297,7 @@ fn file(object: &mut Object<impl Write>, file: &FileReport) {
 fn group(object: &mut Object<impl Write>, group: &GroupSummary) {
     object.field("name", group.name).field("order", group.order.as_str());
     object.field("members", group.members).field("limit", group.limit).field("open", group.is_open);
+    object.optional("waiting", Some(group.waiting).filter(|&count| count > 0));
 }
 
 fn member(object: &mut Object<impl Write>, member: &MemberSummary) {
@@ -313,6 +314,7 @@ fn member(object: &mut Object<impl Write>, member: &MemberSummary) {
     object.optional("why", member.obstacle.map(|obstacle| obstacle.to_string()));
     object
         .flag("multicast", member.has_multicast)
+        .flag("copies", member.has_copies)
         .flag("verified", member.is_verified)
         .optional("host", member.host);
 }

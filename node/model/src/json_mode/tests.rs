@@ -170,6 +170,7 @@ fn every_other_event_has_exactly_its_fields() {
     let summary = GroupSummary::open(group, Order::Fifo, 2);
     let reached = |name, reached, rtt| MemberSummary {
         has_multicast: false,
+        has_copies: false,
         name,
         reached,
         rtt,

@@ -76,7 +76,12 @@ impl Text {
     /// Creates what is left of a withdrawn message.
     pub fn withdrawn() -> Text {
         let revision = Some(Box::new(Revision { is_withdrawn: true, ..Revision::default() }));
-        Text { revision, ..Text::plain(Bytes::from_static(b"(withdrawn)")) }
+        Text { revision, ..Text::plain(Bytes::from_static(b"(deleted)")) }
+    }
+
+    /// Returns the text as JSON has it. Programs know a deleted message by another word than people do.
+    pub fn for_programs(&self) -> Cow<'_, str> {
+        if self.is_withdrawn() { "(withdrawn)".into() } else { self.safe() }
     }
 
     /// Sets the time of writing.

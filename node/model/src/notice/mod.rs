@@ -182,7 +182,7 @@ pub enum Notice {
         /// The version of Decury that the data looks like, if any.
         version: Option<OtherVersion>,
     },
-    /// The network drops large datagrams on the way to a user, so this node no longer sends that way.
+    /// Large datagrams to a user were late or lost, so this node no longer sends that way.
     NarrowPath {
         /// The user.
         user: UserName,

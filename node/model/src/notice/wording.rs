@@ -135,9 +135,9 @@ impl Notice {
                 plain(format!("ignoring data from {address}: it does not look like Decury's"))
             }
             Notice::NarrowPath { user } => plain(sentence!(
-                "the network drops large packets on the way to {user}, so you are connected only if someone \
-                 else can relay. If the connection is good otherwise, a VPN or tunnel is the usual cause: set its \
-                 MTU to 1280 or more"
+                "large packets to {user} were not confirmed in time, although small ones were, so you are \
+                 connected only if someone else can relay. The link may be slow. Or a VPN or tunnel drops large \
+                 packets: then set its MTU to 1280 or more"
             )),
             Notice::KeptOut { group, user, is_own, exclusion } => {
                 plain(kept_out(*group, *user, *is_own, *exclusion)).lasts(Standing)
@@ -170,7 +170,9 @@ impl Notice {
             }
             Notice::KeyChanged { user, candidates } => who_is(*user, candidates).lasts(Standing),
             Notice::KeySighted { user, candidates } => who_is(*user, candidates).lasts(Unseen),
-            Notice::VerifyCode { user, code, replaces: None, is_revocable: true } => second_thoughts(*user, code),
+            Notice::VerifyCode { user, code, replaces: None, is_revocable: true } => {
+                second_thoughts(*user, code)
+            }
             Notice::VerifyCode { user, code, replaces, .. } => comparison(*user, code, *replaces),
             Notice::Verified { user, former: None } => {
                 plain(sentence!("{user} is verified")).typing("!lm shows it")

@@ -85,7 +85,7 @@ impl Extra {
             Extra::Reply(to, text) => return Text::plain(text).answering(to),
             Extra::Withdrawn => return Text::withdrawn(),
             Extra::Amendment(Amendment { change: Change::React(_), .. }) => "(a reaction)",
-            Extra::Amendment(Amendment { change: Change::Unsend, .. }) => "(a withdrawal)",
+            Extra::Amendment(Amendment { change: Change::Unsend, .. }) => "(a deletion)",
             Extra::Amendment(_) | Extra::Void => "(an edit)",
             Extra::Title(..) => "(a title)",
             Extra::Departure => "(a departure)",

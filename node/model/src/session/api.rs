@@ -386,8 +386,10 @@ pub struct GroupSummary {
     pub name: GroupName,
     /// The group's order.
     pub order: Order,
-    /// The number of members.
+    /// The number of members, up to the limit.
     pub members: usize,
+    /// The number of further members, who wait for room.
+    pub waiting: usize,
     /// The largest number of members.
     pub limit: usize,
     /// Whether the group admits anyone, or only users with an invitation.
@@ -395,9 +397,11 @@ pub struct GroupSummary {
 }
 
 impl GroupSummary {
-    /// Describes an open group.
+    /// Describes an open group with so many connected members. Those beyond the limit are in views of their own.
     pub fn open(name: GroupName, order: Order, members: usize) -> GroupSummary {
-        GroupSummary { name, order, members, limit: decury::base::limits::MEMBERS_MAX, is_open: true }
+        let limit = decury::base::limits::MEMBERS_MAX;
+        let (members, waiting) = (members.min(limit), members.saturating_sub(limit));
+        GroupSummary { name, order, members, waiting, limit, is_open: true }
     }
 }
 
@@ -421,6 +425,8 @@ pub struct MemberSummary {
     pub reached: Reached,
     /// Whether the member gets this node's messages by IP multicast.
     pub has_multicast: bool,
+    /// Whether those messages also go over a relay, because the usual way loses some.
+    pub has_copies: bool,
     /// The smoothed round-trip time, once measured.
     pub rtt: Option<Duration>,
     /// The percentage of recent heartbeats that the direct link has lost, if it has lost any.
@@ -440,6 +446,7 @@ impl MemberSummary {
             name,
             reached,
             has_multicast: false,
+            has_copies: false,
             rtt: None,
             loss: None,
             obstacle: None,

@@ -165,6 +165,11 @@ impl Timeline {
         }
     }
 
+    /// Whether a group is full without the user.
+    pub fn waits_for_room(&self, group: GroupName) -> bool {
+        self.reported.notices.waits_for_room(group)
+    }
+
     /// Returns the notices that stand on the screens.
     pub fn standing(&self) -> impl Iterator<Item = &Notice> {
         self.reported.notices.iter()

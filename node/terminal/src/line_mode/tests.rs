@@ -408,6 +408,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
     let summary = GroupSummary::open(name("lobby"), Order::Fifo, 2);
     let member = |of, reached, rtt| MemberSummary {
         has_multicast: false,
+        has_copies: false,
         name: name(of),
         reached,
         rtt,
@@ -455,7 +456,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
          active faults, on incoming data (!fault clear removes them):\n  \
          from bob: delayed by 5s\n  from all senders: 10% lost\n\
          no active faults\n\
-         bye: 0 sent, 0 received\n"
+         bye: 0 sent, 0 delivered\n"
     );
 }
 

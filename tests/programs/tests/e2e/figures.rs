@@ -82,7 +82,7 @@ fn line_mode_shows_statistics_as_a_table_and_in_the_last_line() {
     assert!(table[1].starts_with("  sent ") && table[1].ends_with(" 3"), "{table:?}");
     ann.types("!q");
     let last = ann.ended().said.errors.pop().unwrap();
-    assert!(last.starts_with("bye: 3 sent, 3 received") && !last.contains("latency"), "{last}");
+    assert!(last.starts_with("bye: 3 sent, 3 delivered") && !last.contains("latency"), "{last}");
 }
 
 #[test]

@@ -189,7 +189,7 @@ fn ctrl_c_clears_a_line_and_quits_at_an_empty_one() {
     ann.until_line("lobby>");
     ann.press(CTRL_C);
     assert_eq!(bob.sees("lobby", &["bob"])["cause"], "leave");
-    ann.until_row("bye: 0 sent, 0 received");
+    ann.until_row("bye: 0 sent, 0 delivered");
     assert_eq!(ann.ended(), 0);
 }
 
@@ -219,7 +219,7 @@ fn a_signal_while_the_user_types_ends_the_node_and_restores_the_terminal() {
     let tracker = world.tracker();
     // A user who pressed Ctrl-C knows why the node ends.
     for (signal, last) in
-        [("TERM", "bye: 0 sent, 0 received; ended by SIGTERM"), ("INT", "bye: 0 sent, 0 received")]
+        [("TERM", "bye: 0 sent, 0 delivered; ended by SIGTERM"), ("INT", "bye: 0 sent, 0 delivered")]
     {
         let (mut ann, mut bob) = together(&world, &tracker, &[]);
         ann.press("half");

@@ -126,8 +126,8 @@ fn line_mode_over_pipes_has_messages_on_stdout_and_the_rest_on_stderr() {
         assert!(!ended.said.errors.concat().contains('\x1b'), "{:?}", ended.said.errors);
     }
     assert!(ann.said.errors.iter().any(|line| line.starts_with("line 2: unknown command !who")));
-    assert!(ann.said.errors.last().unwrap().starts_with("bye: 2 sent, 3 received"));
-    assert!(bob.said.errors.last().unwrap().starts_with("bye: 1 sent, 3 received"));
+    assert!(ann.said.errors.last().unwrap().starts_with("bye: 2 sent, 3 delivered"));
+    assert!(bob.said.errors.last().unwrap().starts_with("bye: 1 sent, 3 delivered"));
 }
 
 #[test]

@@ -331,7 +331,7 @@ impl Groups {
             membership::Refusal::Full if core.returns_to(group) => {
                 return self.enter_alone(core, group, JoinIntent { order: Some(order), ..intent });
             }
-            membership::Refusal::Full => full(group),
+            membership::Refusal::Full => full_or_reserved(group),
             membership::Refusal::NameTaken => {
                 let user = core.config.name;
                 let mut text = sentence!("{group} already has a member called {user}; group not joined");
@@ -429,6 +429,16 @@ pub(crate) fn node_contact(contact: &TrackerContact) -> NodeContact {
 
 fn full(group: GroupName) -> Refusal {
     let text = sentence!("{group} is full (limit: ten members at once); try again when one has disconnected");
+    (ErrorCode::GroupFull, text)
+}
+
+/// The members also refuse while they reserve a place, which lists don't count. Their refusal does not say which it is.
+fn full_or_reserved(group: GroupName) -> Refusal {
+    let seconds = decury::membership::PLACE_KEPT.as_secs();
+    let text = sentence!(
+        "{group} is full (limit: ten members at once). If one has just lost the connection, that place is reserved \
+         for {seconds} seconds; try again then, or when one has disconnected"
+    );
     (ErrorCode::GroupFull, text)
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
+use decury::base::limits::MEMBERS_MAX;
 use decury::endpoint::{KnownGroup, MemberStatus, Reached};
 use decury_model::{
     ErrorCode, GroupSummary, MemberSummary, Notice, Obstacle, Pattern, SessionEvent, UserSummary,
@@ -134,6 +135,7 @@ pub(crate) fn own_members(
         name,
         reached,
         has_multicast: by_multicast.contains(&name),
+        has_copies: core.endpoint.copies_to(id.incarnation),
         rtt,
         loss: core.endpoint.loss(id.incarnation).filter(|&percent| percent > 0),
         obstacle: None,
@@ -229,10 +231,10 @@ fn show_groups(core: &mut Core, re: Option<u64>, mut groups: Vec<GroupSummary>) 
     for group in core.secrets.names() {
         if let Some(view) = core.endpoint.view(group) {
             groups.retain(|other| other.name != group);
-            groups.push(GroupSummary {
-                is_open: false,
-                ..GroupSummary::open(group, view.order, view.members.len())
-            });
+            let ahead = if core.timeline.waits_for_room(group) { MEMBERS_MAX } else { 0 };
+            let here = BTreeSet::from_iter(view.names().chain(core.names_elsewhere(group))).len();
+            groups
+                .push(GroupSummary { is_open: false, ..GroupSummary::open(group, view.order, ahead + here) });
         }
     }
     groups.sort_by_key(|group| group.name);

@@ -96,14 +96,14 @@ fn is_private(message: MessageRef) -> Sentence {
 fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refusal> {
     let from = original.from;
     Some(match response {
-        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been withdrawn".into()),
+        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been deleted".into()),
         Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => (
             ErrorCode::NotAllowed,
-            sentence!("this message is from {from}; only its author can edit or withdraw it"),
+            sentence!("this message is from {from}; only its author can edit or delete it"),
         ),
         Response::Amend(Change::Edit(_)) if !original.is_text => (
             ErrorCode::NotAllowed,
-            Sentence::advising("the offer of a file cannot be edited", "!unsend withdraws it"),
+            Sentence::advising("the offer of a file cannot be edited", "!unsend deletes it"),
         ),
         Response::Amend(Change::Edit(text)) | Response::Reply(text) if text.len() > RESPONSE_MAX => (
             ErrorCode::TooLong,

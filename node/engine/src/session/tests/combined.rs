@@ -181,7 +181,7 @@ fn a_stalled_query_does_not_hold_up_the_next() {
     world.nodes[CID].disk = TestDisk::Stalled;
     let bob = come_back(&mut world, BOB, None);
     come_back(&mut world, ANN, None);
-    assert_eq!(stored(&mut world, bob, "@ann"), ["(withdrawn)"]);
+    assert_eq!(stored(&mut world, bob, "@ann"), ["(deleted)"]);
 }
 
 #[test]

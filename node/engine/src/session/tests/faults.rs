@@ -5,7 +5,7 @@ use std::time::Duration;
 use decury::endpoint::Cause;
 use decury::membership::Exclusion;
 use decury_model::in_group;
-use decury_model::{ErrorCode, MemberSummary, Obstacle, SessionEvent};
+use decury_model::{ErrorCode, MemberSummary, Notice, Obstacle, SessionEvent};
 
 use super::world::SessionWorld;
 use super::{SECOND, answered, code, is_notice};
@@ -65,6 +65,35 @@ fn the_list_of_members_has_the_loss_at_both_ends_of_a_link() {
         let losses = Vec::from_iter(members.iter().filter_map(|member| member.loss));
         assert!(matches!(losses[..], [5..=60]), "{members:?}");
     }
+}
+
+#[test]
+fn the_list_of_members_says_who_gets_copies() {
+    let mut world = before_cid_joins(false);
+    world.join(2, "!j lobby total");
+    world.answer(1, "!fault from=ann,loss=0.15");
+    world.pass(30 * SECOND);
+    let SessionEvent::Members { members, .. } = world.answer(0, "!lm") else { panic!() };
+    let copied = members.iter().filter(|member| member.has_copies).map(|member| member.name.to_string());
+    assert_eq!(Vec::from_iter(copied), ["bob"]);
+}
+
+#[test]
+fn a_relayed_member_is_not_given_the_loss_of_the_unused_direct_link() {
+    let mut world = before_cid_joins(false);
+    world.join(2, "!j lobby total");
+    for (node, line) in [(0, "!fault from=cid,cut"), (2, "!fault from=ann,cut")] {
+        world.answer(node, line);
+    }
+    world.pass(30 * SECOND);
+    world.answer(2, "!fault loss=0.75");
+    world.pass(120 * SECOND);
+    let reason = |event: &SessionEvent| match *event {
+        SessionEvent::Notice { notice: Notice::KeptOut { exclusion, .. }, .. } => Some(exclusion),
+        _ => None,
+    };
+    let reasons = Vec::from_iter(world.nodes[0].events.iter().filter_map(reason));
+    assert!(!reasons.is_empty() && !reasons.contains(&Exclusion::Lossy(100)), "{reasons:?}");
 }
 
 #[test]

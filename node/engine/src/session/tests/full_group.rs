@@ -97,6 +97,32 @@ fn a_member_waits_for_room_also_after_a_restart_and_gets_in() {
 
 #[test]
 #[ignore = "slow: .ci/run"]
+fn the_list_of_groups_has_ten_of_ten_and_one_who_waits() {
+    for (setting, is_member_told) in [(OPEN_AT_TRACKER, true), (SECRET_AMONG_PEERS, false)] {
+        let mut world = ten(setting);
+        let late = displaced(&mut world);
+        for (node, waiting) in [(0, usize::from(is_member_told)), (late, 1)] {
+            let SessionEvent::Groups { groups, .. } = world.answer(node, "!g") else { panic!() };
+            assert_eq!((groups[0].members, groups[0].waiting), (10, waiting), "{setting:?}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_newcomer_hears_that_a_crashed_members_place_is_reserved() {
+    let mut world = ten(OPEN_AT_TRACKER);
+    let dee = start(&mut world, "dee", None);
+    world.kill(9);
+    world.wait(0, |event| matches!(event, SessionEvent::View { left, .. } if !left.is_empty()));
+    let SessionEvent::Error { text, .. } = world.answer(dee, "!j camp") else { panic!() };
+    assert!(text.to_string().contains("reserved for 15 seconds"), "{text}");
+    world.pass(15 * SECOND);
+    world.join(dee, "!j camp");
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
 fn waiting_for_room_costs_little() {
     let mut world = ten(SECRET_AT_TRACKER);
     let late = displaced(&mut world);

@@ -166,6 +166,7 @@ fn a_group_that_one_is_not_in_is_known_or_not() {
     }
     let SessionEvent::Members { members, .. } = world.answer(1, "!lm lobby") else { panic!() };
     let ann = MemberSummary {
+        has_copies: false,
         has_multicast: false,
         name: "ann".parse().unwrap(),
         reached: Reached::No,

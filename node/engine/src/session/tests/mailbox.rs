@@ -180,8 +180,8 @@ fn a_letter_that_comes_with_its_withdrawal_is_not_shown() {
     quit(&mut world, 0);
     let bob = returns(&mut world, 1);
     world.pass(SECOND);
-    assert_eq!(super::stories::stored(&mut world, bob, "@ann"), ["(withdrawn)"]);
-    assert_eq!(received(&world, bob), [("(withdrawn)".to_owned(), true)]);
+    assert_eq!(super::stories::stored(&mut world, bob, "@ann"), ["(deleted)"]);
+    assert_eq!(received(&world, bob), [("(deleted)".to_owned(), true)]);
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn a_letter_from_another_user_with_a_known_name_has_a_conversation_of_its_own() 
     world.pass(5 * SECOND);
     assert_eq!(received(&world, bob), [("it is me".to_owned(), true)]);
     assert_eq!(count(&world, bob, |event| matches!(event, in_private!({ from, .. }) if from.is_marked())), 1);
-    assert_eq!(count(&world, bob, |event| is_notice(event, "key_changed")), 1);
+    assert_eq!(count(&world, bob, super::is_question_about_key), 1);
 }
 
 /// Posts junk to the second node's user: the first parts of a letter with two.

@@ -83,7 +83,7 @@ fn check_deletion_before_joining(store: u32) {
     stop(&mut world, cid);
     assert_eq!(stored(&mut world, dee, "#camp")[0], "regretted");
     restart(&mut world, ANN, store as usize, EPOCH);
-    assert_eq!(stored(&mut world, dee, "#camp")[..2], ["(withdrawn)", "2"]);
+    assert_eq!(stored(&mut world, dee, "#camp")[..2], ["(deleted)", "2"]);
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn a_newcomer_passes_on_a_deletion_of_a_message_that_she_has_never_had() {
     stop(&mut world, dee);
     restart(&mut world, dee, 3, EPOCH);
     let bob = come_back(&mut world, BOB, None);
-    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(withdrawn)", "1"]);
+    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(deleted)", "1"]);
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_member_who_has_left_gets_the_deletions_of_that_time_on_joining_again() {
     let bob = come_back(&mut world, BOB, None);
     accept(&mut world, bob, &invitation);
     world.pass(10 * SECOND);
-    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(withdrawn)", "2"]);
+    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(deleted)", "2"]);
 }
 
 #[test]
@@ -136,5 +136,5 @@ fn a_private_deletion_during_a_block_takes_effect_after_it() {
     run(&mut world, ANN, &format!("!unsend {id}"));
     run(&mut world, ANN, "!p bob unwanted");
     run(&mut world, BOB, "!unblock ann");
-    assert_eq!(stored(&mut world, BOB, "@ann"), ["(withdrawn)"]);
+    assert_eq!(stored(&mut world, BOB, "@ann"), ["(deleted)"]);
 }

@@ -308,7 +308,7 @@ fn a_private_text_that_is_withdrawn_on_its_way_is_shown_to_no_one() {
             come_back(&mut world, ANN, None);
         }
         let bob = come_back(&mut world, BOB, None);
-        assert_eq!(private_texts(&world, bob), ["first", "(withdrawn)", "last"]);
+        assert_eq!(private_texts(&world, bob), ["first", "(deleted)", "last"]);
     }
 }
 

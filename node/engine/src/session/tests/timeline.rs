@@ -300,7 +300,7 @@ fn unread_messages_count_until_they_are_withdrawn_or_watched() {
     let unread = open(&mut world, ANN, "#camp").conversations[0].unread;
     assert_eq!((unread.count, unread.mentions), (2, 1));
     let watched = show(&mut world, ANN, &[Request::Open(Some(end_of("#camp", 9))), Request::Watch(true)]);
-    assert_eq!(last_words(&watched), ["new", "bob: 1", "bob: (withdrawn)", "bob: ann?"]);
+    assert_eq!(last_words(&watched), ["new", "bob: 1", "bob: (deleted)", "bob: ann?"]);
     assert_eq!(show(&mut world, ANN, &[]).conversations[0].unread.count, 0);
 }
 

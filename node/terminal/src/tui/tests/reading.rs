@@ -262,6 +262,7 @@ fn a_visitor_is_shown_with_the_host() {
     let mut stage = Stage::after(0);
     let members = vec![decury_model::MemberSummary {
         has_multicast: false,
+        has_copies: false,
         name: user("cleo"),
         reached: decury::endpoint::Reached::Direct,
         rtt: None,

@@ -302,7 +302,7 @@ fn line_mode_keeps_stdout_for_messages() {
     assert!(lines.next().unwrap().unwrap().starts_with("you are ann, at 127.0.0.1:"));
     stdin.write_all(b"hello?\n!q\n").unwrap();
     assert!(lines.next().unwrap().unwrap().starts_with("line 1: no current group"));
-    assert_eq!(lines.next().unwrap().unwrap(), "bye: 0 sent, 0 received");
+    assert_eq!(lines.next().unwrap().unwrap(), "bye: 0 sent, 0 delivered");
     let output = child.wait_with_output().unwrap();
     assert_eq!((output.status.code(), &output.stdout[..]), (Some(0), &b""[..]));
 }
