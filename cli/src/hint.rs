@@ -1,6 +1,7 @@
 //! Explains common mistakes in a command line better than clap does.
 
 use std::ffi::OsString;
+use std::net::IpAddr;
 
 use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
@@ -27,4 +28,60 @@ pub(crate) fn switch_value(error: &clap::Error) -> Option<clap::Error> {
     let value = error.get(ContextKind::InvalidValue)?;
     let why = format!("unexpected value '{value}' for '{option}'; use true or false\n");
     Some(clap::Error::raw(ErrorKind::InvalidValue, why))
+}
+
+/// Names the option that an unknown one probably means. Clap would only suggest a similar word, or passing it as a value.
+pub(crate) fn guessed_option(
+    command: &Command,
+    arguments: &[OsString],
+    error: &clap::Error,
+) -> Option<clap::Error> {
+    // After a subcommand, the options are others.
+    if arguments.iter().skip(1).any(|word| command.find_subcommand(word).is_some()) {
+        return None;
+    }
+    let typed = error.get(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument)?;
+    let typed = typed.to_string();
+    let meant: &[&str] = match typed.split('=').next()? {
+        "--port" | "-p" | "--address" | "--addr" | "--ip" | "--bind" | "--listen" => &["bind", "listen"],
+        "--user" | "--username" | "--nick" | "--login" | "-u" | "-n" => &["name"],
+        "--server" | "--connect" => &["tracker"],
+        "--group" | "--room" | "--channel" => &["join"],
+        _ => &[],
+    };
+    let option = meant.iter().find(|&&name| command.get_arguments().any(|it| it.get_long() == Some(name)));
+    let advice = match *option? {
+        name @ ("bind" | "listen") => format!("the own address and port go in --{name} IP:PORT"),
+        name => format!("you may mean --{name}"),
+    };
+    Some(clap::Error::raw(ErrorKind::UnknownArgument, format!("unexpected argument '{typed}'; {advice}\n")))
+}
+
+/// Whether a word that stands by itself looks like an address or a port.
+pub fn is_address(word: &str) -> bool {
+    let is_port = |text: &str| text.parse::<u16>().is_ok();
+    let has_port = word.rsplit_once(':').is_some_and(|(_, port)| is_port(port));
+    word == "localhost" || word.parse::<IpAddr>().is_ok() || is_port(word) || has_port
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Arg;
+
+    use super::*;
+
+    #[test]
+    fn a_guessed_option_gets_the_one_that_this_program_has() {
+        let command =
+            Command::new("tracker").arg(Arg::new("listen").long("listen")).subcommand(Command::new("status"));
+        let hint = |words: &[&str]| {
+            let arguments = Vec::from_iter(["tracker"].iter().chain(words).map(OsString::from));
+            let error = command.clone().try_get_matches_from(&arguments).unwrap_err();
+            guessed_option(&command, &arguments, &error).map(|hint| hint.to_string())
+        };
+        for words in [&["--port", "5000"][..], &["--port=5000"], &["--bind", "::"]] {
+            assert!(hint(words).unwrap().contains("--listen IP:PORT"), "{words:?}");
+        }
+        assert_eq!([hint(&["--user", "ann"]), hint(&["status", "--port", "5000"])], [None, None]);
+    }
 }

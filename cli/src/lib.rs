@@ -13,7 +13,7 @@ mod arg_conflicts;
 pub mod autostart;
 pub mod file;
 pub mod given;
-mod hint;
+pub mod hint;
 pub mod platform;
 mod setting;
 pub mod status;
@@ -83,6 +83,7 @@ fn resolve<P: Parser>(
         lenient.clone().try_get_matches_from(&arguments).map_err(|error| match error.use_stderr() {
             true => hint::with_equals_sign(&defined, &arguments)
                 .or_else(|| hint::switch_value(&error))
+                .or_else(|| hint::guessed_option(&defined, &arguments, &error))
                 .unwrap_or(error),
             // Only the definition has the variables, which the help lists.
             false => P::command().try_get_matches_from(&arguments).err().unwrap_or(error),

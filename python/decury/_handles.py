@@ -96,7 +96,7 @@ class BaseNode(Generic[G]):
             rest_when_idle: Whether silence is free. A crash in a silent group then shows only within a minute.
             multicast: Whether to send by IP multicast to the members that have this option too, and receive it.
             tracker_token: The token of a closed tracker.
-            advertise: Where others reach the node, each as "IP" or "IP:PORT", in place of the machine's own addresses.
+            advertise: Where others reach the node, each as "HOST" or "HOST:PORT", in place of the machine's own addresses.
         """
         _news.start()
         _check("bind", bind, str, '"0.0.0.0:7401"')

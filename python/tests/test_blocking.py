@@ -122,5 +122,5 @@ def test_a_node_reports_its_links_and_counters(start):
 def test_advertised_addresses_replace_those_of_the_machine(start):
     node = start("ann", advertise=["192.0.2.1", "192.0.2.2:7"])
     assert node.addresses == [node.address.replace("127.0.0.1", "192.0.2.1"), "192.0.2.2:7"]
-    with pytest.raises(decury.InvalidArgument, match="not an IP address"):
-        start("bob", advertise=["nowhere"])
+    with pytest.raises(decury.InvalidArgument, match="cannot resolve"):
+        start("bob", advertise=["no where"])

@@ -291,6 +291,11 @@ impl Cli {
 }
 
 fn unknown(command: &str) -> clap::Error {
+    if decury_cli::hint::is_address(command) {
+        return refused(format_args!(
+            "unexpected argument '{command}': the address to listen on goes in --listen"
+        ));
+    }
     refused(format_args!(
         "unknown command `{command}`; the commands are reports, status, users, ban, unban, backup and forget"
     ))
@@ -380,6 +385,7 @@ mod tests {
             (&["--relay-rate", "65"], "1..=64"),
             (&["--etcd", "http://root:secret@10.0.0.1:2379"], "use --etcd-user"),
             (&["dance"], "unknown command `dance`"),
+            (&["127.0.0.1"], "goes in --listen"),
             (&["reports", "--tracker", "nonsense"], "HOST:PORT"),
             (&["reports", "ann"], "unexpected argument 'ann'"),
             (&["forget", "a/b"], "a name has 1 to 50"),

@@ -60,10 +60,10 @@ impl NodeBuilder {
         self
     }
 
-    /// Tells other nodes to reach this one at `IP` or `IP:PORT`, in place of the machine's own addresses.
+    /// Tells other nodes to reach this one at `HOST` or `HOST:PORT`, in place of the machine's own addresses.
     ///
-    /// Use it behind a forwarded port, or in a container. Without a port, the socket's counts. Repeat it for up to eight
-    /// addresses.
+    /// Use it behind a forwarded port, or in a container. Without a port, the socket's counts. A host name is looked up once, at
+    /// the start. Repeat it for up to eight addresses.
     #[must_use]
     pub fn advertise(mut self, address: &str) -> NodeBuilder {
         self.advertised.push(address.to_owned());
@@ -185,7 +185,7 @@ impl NodeBuilder {
         })))
     }
 
-    /// Parses the advertised addresses. Port 0 stands for the socket's.
+    /// Looks the advertised addresses up. Port 0 stands for the socket's.
     fn advertised_addresses(&self) -> Result<Vec<SocketAddr>, Error> {
         let mut addresses = Vec::new();
         for text in &self.advertised {
@@ -193,18 +193,26 @@ impl NodeBuilder {
                 let reason = io::Error::new(io::ErrorKind::InvalidInput, why);
                 Error::Address { address: text.clone(), reason }
             };
-            let without_port = || Some(SocketAddr::new(text.trim_matches(['[', ']']).parse().ok()?, 0));
-            let address = text.parse().ok().or_else(without_port);
-            let address = address.ok_or_else(|| refuse("not an IP address, with or without a port"))?;
-            if address.ip().is_unspecified() || address.ip().is_multicast() {
+            let found = self.look_up_advertised(text);
+            let found = found.map_err(|reason| Error::Address { address: text.clone(), reason })?;
+            if found.iter().any(|address| address.ip().is_unspecified() || address.ip().is_multicast()) {
                 return Err(refuse("no node can be reached there"));
             }
-            if addresses.len() == ADDRESSES_MAX {
+            let room = ADDRESSES_MAX - addresses.len();
+            if room == 0 {
                 return Err(refuse("a node advertises eight addresses at most"));
             }
-            addresses.push(canonical(address));
+            addresses.extend(found.into_iter().map(canonical).take(room));
         }
         Ok(addresses)
+    }
+
+    fn look_up_advertised(&self, text: &str) -> io::Result<Vec<SocketAddr>> {
+        if let Ok(ip) = text.trim_matches(['[', ']']).parse() {
+            return Ok(vec![SocketAddr::new(ip, 0)]);
+        }
+        let port = if text.contains(':') { "" } else { ":0" };
+        (self.look_up)(&format!("{text}{port}"))
     }
 
     /// Binds the socket to the first of the host's addresses that this machine has. Returns it, and the bound address.

@@ -22,7 +22,7 @@ pub enum Error {
         /// The rule for names.
         reason: BadName,
     },
-    /// An address does not parse, or the host name to bind to cannot be found.
+    /// An address does not parse, or a host name to bind to or to advertise cannot be found.
     #[error("cannot resolve {address:?} ({reason}); write it like 192.0.2.7:7401 or host.example:7401")]
     Address {
         /// The text.

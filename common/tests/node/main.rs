@@ -148,7 +148,12 @@ fn advertised_addresses_replace_those_of_the_machine() {
     let node = builder().advertise("192.0.2.1").advertise("[2001:db8::1]:7").start().unwrap();
     let expected = [format!("192.0.2.1:{}", node.address().port()), "[2001:db8::1]:7".to_owned()];
     assert_eq!(node.addresses(), expected.map(|address| address.parse().unwrap()));
-    for wrong in ["", "ann.example", "0.0.0.0", "224.0.0.1:7", "192.0.2.1:70000"] {
+    for (name, port) in [("localhost:7401", Some(7401)), ("localhost", None)] {
+        let node = builder().advertise(name).start().unwrap();
+        let expected = ([127, 0, 0, 1], port.unwrap_or(node.address().port())).into();
+        assert!(node.addresses().contains(&expected), "{:?}", node.addresses());
+    }
+    for wrong in ["", "no where", "0.0.0.0", "224.0.0.1:7", "192.0.2.1:70000"] {
         let refused = builder().advertise(wrong).start().unwrap_err();
         assert!(matches!(refused, Error::Address { address, .. } if address == wrong), "{wrong}");
     }

@@ -9,7 +9,7 @@ use decury::base::address::canonical;
 use decury::base::duration::parse_duration;
 use decury_cli::address::{look_up, split};
 use decury_model::DeviceCode;
-use decury_model::{HostName, Invitation, TRACKER_PORT};
+use decury_model::{BadInvitation, HostName, Invitation, TRACKER_PORT};
 use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
 
 /// The range of accepted suspicion times.
@@ -34,9 +34,18 @@ impl TypedValueParser for InvitationParser {
     ) -> Result<Invitation, clap::Error> {
         let text = value.to_string_lossy();
         let is_word = text.len() <= decury::base::limits::NAME_MAX && !text.contains(':');
-        text.parse().map_err(|bad| match is_word {
-            true => decury_cli::refused(format_args!("unexpected argument '{text}': {bad}")),
-            false => decury_cli::refused(bad),
+        text.parse().map_err(|bad| {
+            let advice = match bad {
+                BadInvitation::Other if decury_cli::hint::is_address(&text) => {
+                    "a tracker's address goes in --tracker, another user's in --peer, and your own in --bind"
+                }
+                BadInvitation::Other if is_word => {
+                    "your name goes in --name; to join a group, use --join GROUP, or give an invitation (decury:...)"
+                }
+                _ if is_word => return decury_cli::refused(format_args!("unexpected argument '{text}': {bad}")),
+                _ => return decury_cli::refused(bad),
+            };
+            decury_cli::refused(format_args!("unexpected argument '{text}': {advice}"))
         })
     }
 }

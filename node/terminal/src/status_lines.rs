@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
 use decury::endpoint::{Cause, Reached};
+use decury::order::Order;
 use decury_model::base::qr_code;
 use decury_model::groups::roster::AwayMember;
 use decury_model::messages::rows::GroupChange;
@@ -170,7 +171,9 @@ impl StatusLines {
                 sentence!("joining {group}; what you type is sent when you are in")
             }
             SessionEvent::Current { group: Some(group), .. } => talking_to(model, *group),
-            SessionEvent::Joined { group, current, is_open, .. } => joined(model, *group, *current, *is_open),
+            SessionEvent::Joined { group, view, current, is_open, .. } => {
+                joined(model, *group, view.order, *current, *is_open)
+            }
             SessionEvent::View { group, joined, left, cause, .. } => {
                 self.changes(model, *group, joined, left, *cause)?
             }
@@ -443,9 +446,10 @@ fn talking_to(model: &Model, group: GroupName) -> Sentence {
     }
 }
 
-/// Says where the user is, and who can come there.
-fn joined(model: &Model, group: GroupName, is_current: bool, is_open: bool) -> Sentence {
+/// Says where the user is, who can come there, and the order unless it is the default.
+fn joined(model: &Model, group: GroupName, order: Order, is_current: bool, is_open: bool) -> Sentence {
     let access = lines::change(group, GroupChange::Entered { is_open });
+    let access = if order == Order::default() { access } else { sentence!("{access}; its order is {order}") };
     match is_current {
         true => Sentence::list([access, talking_to(model, group)], "\n"),
         false if model.is_pending(group) => access,

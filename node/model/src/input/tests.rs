@@ -718,3 +718,25 @@ fn a_title_keeps_its_last_emoji_whole_and_names_the_same_group() {
         assert_eq!(join.destination(), parsed(&format!("!j {name} ❤")).destination());
     }
 }
+
+#[test]
+fn habits_from_elsewhere_found_no_group() {
+    for (line, hint) in [
+        ("!j vote isis", "called total"),
+        ("!j vote:ISIS", "called total"),
+        ("!j town vote abcast --secret", "called total"),
+        ("!j #vote vector", "called causal"),
+        ("!j #vote totl", "must be fifo, causal, total or safe"),
+        ("!j camp secret", "takes --secret"),
+        ("/join #foo,#bar", "one group at a time"),
+        ("/join #foo #bar", "one group at a time"),
+        ("/join #room hunter2", "no passwords"),
+        ("/join #room hunter2 total", "no passwords"),
+    ] {
+        let text = refused(line.as_bytes()).1.to_string();
+        assert!(text.contains(hint) && !text.contains("hunter2"), "{line}: {text}");
+    }
+    for line in ["!j isis", "!j \"vote isis\"", "!j summer camp", "!j #vote total --secret"] {
+        assert_eq!(parsed(line).refusal(), None, "{line}");
+    }
+}

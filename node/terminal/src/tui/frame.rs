@@ -241,7 +241,9 @@ impl App {
                             visitors => facts.push(format!("{visitors} visitors")),
                         }
                         facts.extend(state.join_links.contains(&name).then(|| "visitor code on".to_owned()));
-                        facts.extend(self.shows_order.then(|| group.order.to_string()));
+                        let is_worth_naming =
+                            self.shows_order || group.order != decury::order::Order::default();
+                        facts.extend(is_worth_naming.then(|| group.order.to_string()));
                     }
                 }
                 cut(&state.label(Chat::Group(name)), columns / 2)

@@ -50,8 +50,9 @@ function readersOf(chat) {
   const access = group.is_secret ? 'by invitation' : 'open to all';
   if (group.membership === 'invited') return `invitation pending · ${access}`;
   if (group.waits_for_room) return `waiting for room · ${access}`;
+  const order = group.order !== 'causal' && `${group.order} order`;
   const silent = scene.notices.flatMap((notice) => (notice.kind === 'peer_suspected' && notice.chat === chat ? notice.user ?? [] : []));
-  return listed([[...group.members].sort().map(named).join(', '), those(silent, 'not responding'), those(awayFrom(group), 'away'), access]);
+  return listed([[...group.members].sort().map(named).join(', '), those(silent, 'not responding'), those(awayFrom(group), 'away'), access, order]);
 }
 
 /** @type {(users: string[], state: string) => string | false} */
