@@ -5,7 +5,7 @@
 //! waits. Messages that pass are kept for other members. The set of known messages is updated by whole views as they
 //! pass, so that a [`Mark`](super::history) is exact.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use super::history::catch_up::{CatchUp, DueRequest, RecoveredHistory, Sources};
 use super::history::store::{History, Remembered};
@@ -43,6 +43,8 @@ pub(super) struct Deliveries {
     catch_up: Option<CatchUp>,
     /// Messages that this node knew when it joined, from an earlier stay in the group.
     former: Known,
+    /// The delivered messages that follow a missing one. Members send them again, and the store may have dropped them by then.
+    after_gaps: BTreeSet<MessageId>,
     /// Last messages of the view in which this node left.
     left: Vec<MessageId>,
     /// Whether the stay is over. Nothing is caught up after that.
@@ -71,6 +73,7 @@ impl Deliveries {
         Deliveries {
             group,
             former: Known::clone(history.known()),
+            after_gaps: BTreeSet::new(),
             history,
             has_unshared: false,
             is_newcomer: false,
@@ -367,9 +370,14 @@ impl Deliveries {
         }
         for entry in entries {
             self.history.push(now, entry.clone().into());
-            if self.former.get(&entry.id.sender).is_none_or(|&known| known < entry.id.count) {
+            let is_new = self.former.get(&entry.id.sender).is_none_or(|&known| known < entry.id.count);
+            if is_new && self.after_gaps.insert(entry.id) {
                 self.ready.push(Delivery::Batch(Batch::history(entry, self.group, view)));
             }
+        }
+        self.after_gaps.retain(|id| !self.history.known().covers(id.sender, id.count));
+        while self.after_gaps.len() > STORE_MESSAGES {
+            self.after_gaps.pop_first();
         }
         let news =
             self.history.known().by_age().iter().filter(|&&(sender, count)| !before.covers(sender, count));

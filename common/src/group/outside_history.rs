@@ -177,6 +177,18 @@ mod tests {
     }
 
     #[test]
+    fn a_message_after_a_missing_one_is_not_delivered_again_when_the_store_has_dropped_it() {
+        let view = ViewId { number: 1, coordinator: message(1, 1).id.sender };
+        let mut deliveries = deliveries();
+        deliveries.add_history(NOW, view, vec![message(1, 3)], &[]);
+        deliveries.add_history(NOW, view, (1..=300).map(|count| message(2, count)).collect(), &[]);
+        assert_eq!(delivered(&mut deliveries).0.len(), 301);
+        assert!(!deliveries.history.ids().contains(&message(1, 3).id));
+        deliveries.add_history(NOW, view, vec![message(1, 2), message(1, 3)], &[]);
+        assert_eq!(delivered(&mut deliveries).0, [(1, 2)]);
+    }
+
+    #[test]
     fn a_missing_message_of_another_sender_is_a_gap_too() {
         let view = ViewId { number: 1, coordinator: message(1, 1).id.sender };
         for (before, has_gap) in [((1, 1), false), ((2, 1), false), ((3, 1), true)] {
