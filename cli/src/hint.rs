@@ -40,8 +40,10 @@ pub(crate) fn guessed_option(
     if arguments.iter().skip(1).any(|word| command.find_subcommand(word).is_some()) {
         return None;
     }
-    let typed = error.get(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument)?;
-    let typed = typed.to_string();
+    if error.kind() != ErrorKind::UnknownArgument {
+        return None;
+    }
+    let typed = error.get(ContextKind::InvalidArg)?.to_string();
     let meant: &[&str] = match typed.split('=').next()? {
         "--port" | "-p" | "--address" | "--addr" | "--ip" | "--bind" | "--listen" => &["bind", "listen"],
         "--user" | "--username" | "--nick" | "--login" | "-u" | "-n" => &["name"],

@@ -56,10 +56,10 @@ pub(crate) fn complete_for(typed: &str, model: &Model, readers: Option<Readers>)
         }
         // Any word may be part of a message, so names are offered only once one has been started.
         (None, None) if word.is_empty() => Completion::Nothing,
-        (None, None) => {
-            let everyone = || model.known_users().map(|user| (user, None)).collect();
-            mention(typed, model, &readers.filter(|_| !typed.starts_with(">>")).unwrap_or_else(everyone))
-        }
+        (None, None) => match readers {
+            Some(readers) if !typed.starts_with(">>") => mention(typed, model, &readers),
+            _ => mention(typed, model, &model.known_users().map(|user| (user, None)).collect()),
+        },
     }
 }
 

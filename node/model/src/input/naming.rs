@@ -27,7 +27,9 @@ pub fn learn(names: &mut Names, event: &SessionEvent) {
         SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
             names.meet(view.names());
             for member in &view.members {
-                member.key.into_iter().for_each(|key| names.set_key(member.name, key));
+                if let Some(key) = member.key {
+                    names.set_key(member.name, key);
+                }
             }
         }
         SessionEvent::Nearby { users, .. } => names.meet(users.iter().copied()),

@@ -388,4 +388,12 @@ mod tests {
         assert!(of("192.0.2.1:7467", "192.0.2.2:7467").contains("firewall"));
         assert!(of("127.0.0.1:7000", "127.0.0.1:7467").contains("a node runs there"));
     }
+
+    #[test]
+    fn a_narrow_path_is_reported_as_measured_in_the_log_and_on_screens() {
+        let link = decury::endpoint::BadLink::Narrow("bob".parse().unwrap());
+        for text in [link.to_string(), Notice::from(link).to_string()] {
+            assert!(text.contains("were not confirmed in time") && text.contains("may be slow"), "{text}");
+        }
+    }
 }

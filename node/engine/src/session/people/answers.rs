@@ -54,9 +54,12 @@ impl People {
             return Ok(notice);
         }
         // The comparison with the person is the way to take a yes back.
-        let is_in_doubt = |key: &UserKey| self.is_former_key(user) && self.is_revocable(*key);
-        let former = self.key(user).filter(is_in_doubt).filter(|_| matches!(reply, Reply::Verify(None)));
-        let user = former.map_or(user, |key| self.person_of(user.into(), key));
+        let user = match (reply, self.key(user)) {
+            (Reply::Verify(None), Some(key)) if self.is_former_key(user) && self.is_revocable(key) => {
+                self.person_of(user.into(), key)
+            }
+            _ => user,
+        };
         let Some(key) = self.key(user).filter(|key| *key != self.me) else {
             let text = if user == self.name {
                 Sentence::advising(sentence!("you are {user}"), "!verify compares a code with another user")

@@ -33,10 +33,13 @@ impl People {
     /// Makes two persons of these keys again, each with the keys that statements link to it. Returns the one with a marked name.
     pub(super) fn part(&mut self, name: Login, old: UserKey, new: UserKey, latest: u64) -> Option<UserName> {
         let (one, other) = (self.keys.lineage(old), self.keys.lineage(new));
+        if one == other {
+            return None;
+        }
         let joins = |from, to| one.contains(&from) && other.contains(&to);
         let mut answers = Vec::from_iter(self.keys.acceptances().copied());
         answers.retain(|it| joins(it.old, it.new) || joins(it.new, it.old));
-        let first = *answers.iter().min_by_key(|it| it.cutoff).filter(|_| one != other)?;
+        let first = *answers.iter().min_by_key(|it| it.cutoff)?;
         // Their later keys must stay claims, so that the user is asked whose each one is.
         for key in [first.old, first.new] {
             self.set_flags(name, key, |known| known.is_distinct = true);

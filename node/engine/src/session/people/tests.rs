@@ -316,7 +316,9 @@ fn someone_else_parts_two_people_who_have_displaced_each_other() {
         people.answer(person, Reply::Trust(None), None, NOW + 9).unwrap();
     }
     let mut laptop = ann_with([]);
-    people.facts().into_iter().for_each(|fact| laptop.adopt(fact));
+    for fact in people.facts() {
+        laptop.adopt(fact);
+    }
     for computer in [&people, &laptop] {
         assert_eq!([bob(), second].map(|person| computer.key(person)), [3, 4].map(|n| Some(key(n))));
     }
