@@ -254,6 +254,7 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
             withdrawals(one, other, Chat::Group(setup.group), Chat::Group(setup.group))?;
         }
         causality(&duty, &stores, one)?;
+        diary.deletions.check_disk(setup, members, one.host, one.disk)?;
     }
     Ok(())
 }
@@ -262,7 +263,12 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
 fn same_group(duty: &Duty<'_>, one: &Store<'_>, other: &Store<'_>) -> Verdict {
     for (&id, &time) in one.times.iter().filter(|(id, time)| duty.covers(one, other, **id, **time)) {
         let Some(&theirs) = other.times.get(&id) else {
-            return Err(("same conversation", format!("{} lacks {id}, which {} has", other.host, one.host)));
+            let (deletions, chat) = (&duty.diary.deletions, Chat::Group(duty.setup.group));
+            if deletions.may_take(duty.setup, other.host, chat, id) {
+                continue;
+            }
+            let promise = deletions.promise(duty.setup, other.host, chat, "same conversation");
+            return Err((promise, format!("{} lacks {id}, which {} has", other.host, one.host)));
         };
         // Promised: "Messages from before you joined can stay in another order than the others have."
         let lower = time.min(theirs);
@@ -288,11 +294,12 @@ fn same_private(
         let is_amendment = duty.diary.users[one.host.0].private_amendments.contains(&id);
         is_removed && one.name == other.name && is_amendment && has_failed()
     };
+    let deletions = &duty.diary.deletions;
+    let is_deleted = |id| !theirs.contains_key(&id) && deletions.may_take(duty.setup, other.host, there, id);
     let differing =
-        own.iter().find(|(id, time)| theirs.get(id) != Some(time) && !is_recalled_amendment(**id));
-    require(differing.is_none(), "same private conversation", || {
-        format!("{} has {differing:?}, unlike {}", one.host, other.host)
-    })
+        own.iter().find(|&(&id, time)| theirs.get(&id) != Some(time) && !is_recalled_amendment(id) && !is_deleted(id));
+    let promise = deletions.promise(duty.setup, other.host, there, "same private conversation");
+    require(differing.is_none(), promise, || format!("{} has {differing:?}, unlike {}", one.host, other.host))
 }
 
 /// Checks that a text which its author has withdrawn is on no other disk.

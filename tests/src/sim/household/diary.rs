@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::time::Duration;
 
 use decury::base::id::{MessageId, UserName, ViewId};
 use decury::identity::UserKey;
@@ -14,6 +15,7 @@ use decury_model::{
     SessionEvent, Text,
 };
 
+use super::deletions::Deletions;
 use super::folders::is_whole;
 use super::meetings::{Meeting, Meetings};
 use super::notifications::Desktop;
@@ -53,6 +55,8 @@ pub(super) struct User {
     /// The evening on which the founder has let the user in.
     pub(super) joined: Option<u32>,
     pub(super) is_removed: bool,
+    /// How much further the clock is ahead in a run that begins now.
+    pub(super) ahead: Duration,
     /// It is empty while the computer is not in the group.
     pub(super) invitation: String,
     /// The answer to the last `!invite`.
@@ -160,6 +164,9 @@ pub(super) struct Diary {
     pub(super) all_had: BTreeMap<MessageId, BTreeSet<MessageId>>,
     /// The texts that their authors have deleted.
     pub(super) deleted: BTreeSet<u64>,
+    pub(super) deletions: Deletions,
+    /// The texts that were deleted before anyone but their writers had read them.
+    pub(super) recalled: BTreeSet<u64>,
     /// The file of each message that has one.
     pub(super) files: BTreeMap<MessageId, u64>,
     /// The users whose removal any computer has reported.
@@ -202,6 +209,7 @@ impl Diary {
 
     /// Lets the next run of a host begin with this data.
     pub(super) fn restore(&mut self, host: HostId, Backup { disk, meetings, texts }: Backup) {
+        self.deletions.note_restored(host);
         let user = &mut self.users[host.0];
         user.restored = Some(disk);
         user.meetings = meetings;
@@ -252,6 +260,7 @@ impl Diary {
     /// Checks that a text reaches no one whom its writer did not mean.
     fn check_audience(&self, setup: &Setup, host: HostId, text: &Text) -> Verdict {
         let Some(text) = serial(text) else { return Ok(()) };
+        self.check_recalled(host, text)?;
         if self.audiences.get(&text).is_some_and(|audience| !audience.contains(&setup.owner(host))) {
             return Err((
                 "audience",
@@ -285,6 +294,7 @@ impl Diary {
 
     pub(super) fn begin_run(&mut self, setup: &Setup, host: HostId, disk: NodeDisk, is_new: bool) {
         let restored = disk.restored();
+        self.deletions.note_restart(host);
         self.owners.entry(restored.user.key()).or_insert(setup.owner(host));
         let user = &mut self.users[host.0];
         user.knows_retirement = !restored.retirements.is_empty();
@@ -353,6 +363,9 @@ impl Diary {
                 if *group == setup.group =>
             {
                 user.admin = host_of(*admin);
+            }
+            SessionEvent::Notice { re: Some(_), notice: Notice::People(PeopleNotice::Erased(_)) } => {
+                self.deletions.note_answer(host);
             }
             SessionEvent::PrivateSent { id, .. } => {
                 user.last_private = Some(*id);

@@ -91,7 +91,7 @@ impl HouseholdRun<'_> {
         self.night();
 
         self.meet(&[writer])?;
-        if let Some(id) = self.id_of(writer, photo) {
+        if let Some(id) = self.id_of(writer, Chat::Group(self.setup.group), photo) {
             self.run_line(writer, format!("!unsend {id}"));
         }
         self.meet(&[carrier])?;

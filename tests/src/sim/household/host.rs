@@ -69,6 +69,7 @@ pub(super) fn start(
     }
     let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
     let epoch = Duration::from_secs((EPOCH + setup.clocks.get(host.0).unwrap_or(&0)).unsigned_abs());
+    let epoch = epoch + diary.borrow().users[host.0].ahead;
     let restored = disk.restart();
     // The user's key may have changed.
     let random = Rng::from_seed(boot.seed ^ boot.incarnation().0).bits().to_le_bytes().repeat(4);
@@ -129,7 +130,8 @@ impl Person for Member {
     }
 
     fn before_commit(&mut self, tasks: &[StoreTask], _: &mut HostContext<'_>) {
-        let user = &mut self.diary.borrow_mut().users[self.host.0];
+        let Diary { users, deletions, .. } = &mut *self.diary.borrow_mut();
+        let user = &mut users[self.host.0];
         // The program may be killed before it reports what the user has read.
         for task in tasks {
             match task {
@@ -137,7 +139,10 @@ impl Person for Member {
                 StoreTask::Append(JournalRecord::Line { group, line: SystemLine::Change(change) }) => {
                     user.lines.push(lines::change(*group, change.clone()).to_string());
                 }
-                StoreTask::Append(JournalRecord::Accepted(accepted)) => user.note_accepted(accepted),
+                StoreTask::Append(JournalRecord::Accepted(accepted)) => {
+                    user.note_accepted(accepted);
+                    deletions.note_accepted(accepted);
+                }
                 StoreTask::Append(JournalRecord::Moved(Chat::Group(_), moved)) => {
                     moved.iter().for_each(|moved| user.highest = user.highest.max(moved.sort_time));
                 }

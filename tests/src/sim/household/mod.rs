@@ -1,7 +1,7 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `strangers`, `lost_keys`, a `club` and other `endings`.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `deletions`, `strangers`, `lost_keys`, a `club` and other `endings`.
 //! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
@@ -9,6 +9,7 @@ mod answers;
 mod authors;
 mod checks;
 mod club;
+mod deletions;
 mod diary;
 mod endings;
 mod files;
@@ -67,13 +68,16 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 27] = [
+const STORIES: [&str; 31] = [
     "a Pi that joined first",
     "accomplices",
     "computers of a user who has left",
     "continuations",
+    "deleted lines that no one has",
+    "deletions after a wrong clock",
     "departures",
     "downloads",
+    "edits of deleted lines",
     "errands",
     "founders' new keys",
     "fresh starts",
@@ -87,6 +91,7 @@ const STORIES: [&str; 27] = [
     "namesakes' new keys",
     "old backups",
     "photos through a third member",
+    "recalled letters",
     "removals",
     "restored backups",
     "second computers",
@@ -202,7 +207,8 @@ impl HouseholdRun<'_> {
         let stranger = strangers.find(|host| self.setup.twin() != Some(*host));
         let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
         let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
-        match (rng.below(20), stranger, twin) {
+        let laptop = self.setup.twin().filter(|twin| self.members().contains(twin));
+        match (rng.below(23), stranger, twin) {
             (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
             (2, ..) if self.people().len() > 3 => Story::Removal,
             (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
@@ -212,10 +218,11 @@ impl HouseholdRun<'_> {
             (12, ..) => Story::Namesakes,
             (13, ..) if self.people().len() > 3 => Story::Departure,
             (14, ..) => Story::Stranger,
-            (15 | 16, ..) if self.setup.twin().is_some_and(|twin| self.members().contains(&twin)) => {
-                Story::Trip
-            }
+            (15 | 16, ..) if laptop.is_some() => Story::Trip,
             (17, ..) => Story::Photos,
+            (18, ..) => laptop.map_or(Story::LateEdit, Story::WrongClock),
+            (19, ..) => Story::LateEdit,
+            (20, ..) => Story::SecondThoughts,
             _ => Story::Evening,
         }
     }
@@ -244,6 +251,9 @@ impl HouseholdRun<'_> {
             Story::OldBackup => self.old_backup(),
             Story::Photos => self.photos(),
             Story::Club => self.club(),
+            Story::WrongClock(laptop) => self.wrong_clock(laptop),
+            Story::LateEdit => self.late_edit(),
+            Story::SecondThoughts => self.second_thoughts(),
         }
     }
 
@@ -341,7 +351,12 @@ impl HouseholdRun<'_> {
     /// Starts or wakes these computers, the tracker, and the member who is always on.
     fn morning(&mut self, hosts: &[HostId]) {
         let always_on = self.setup.always_on.filter(|host| self.has_joined(*host));
-        for &host in self.setup.tracker.iter().chain(&always_on).chain(hosts) {
+        self.morning_of(&Vec::from_iter(self.setup.tracker.iter().chain(&always_on).chain(hosts).copied()));
+    }
+
+    /// Starts or wakes only these.
+    fn morning_of(&mut self, hosts: &[HostId]) {
+        for &host in hosts {
             if self.world.is_paused(host) {
                 self.count("laptops opened");
                 self.world.pause(host, Duration::ZERO);
@@ -405,6 +420,11 @@ impl HouseholdRun<'_> {
                 let line = self.line(host);
                 self.type_line(host, line);
             }
+            if self.setup.has_deletions && !is_silent && self.rng.chance(1, 24) {
+                let other = self.pick(&self.members());
+                let chat = self.draw_conversation(other, 2);
+                self.erase(host, chat);
+            }
             let longest = Duration::from_millis(if self.rng.chance(1, 2) { 10 } else { 600 });
             self.world.run_for(self.rng.between(Duration::ZERO, longest));
         }
@@ -416,15 +436,19 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
+    /// Returns the private conversation with `other` in one of so many cases, and otherwise the group.
+    fn draw_conversation(&mut self, other: HostId, one_in: u64) -> Chat {
+        match self.rng.chance(1, one_in) {
+            true => Chat::User(self.setup.name(other)),
+            false => Chat::Group(self.setup.group),
+        }
+    }
+
     fn line(&mut self, host: HostId) -> String {
         self.serial += 1;
         let text = marker(self.serial) + &".".repeat(self.setup.size);
         let other = self.pick(&self.members());
-        let chat = if self.rng.chance(1, 4) {
-            Chat::User(self.setup.name(other))
-        } else {
-            Chat::Group(self.setup.group)
-        };
+        let chat = self.draw_conversation(other, 4);
         if self.setup.has_files && chat != Chat::User(self.setup.name(host)) {
             match (self.rng.below(16), self.download_line(host, |_| true)) {
                 (0, _) => return self.file_line(host, chat),

@@ -42,6 +42,9 @@ pub(super) struct Setup {
     /// Whether people send files. Years that are pinned without them stay as they are.
     #[serde(default)]
     pub(super) has_files: bool,
+    /// The same for conversations that people delete on ordinary evenings.
+    #[serde(default)]
+    pub(super) has_deletions: bool,
 }
 
 impl Setup {
@@ -66,6 +69,7 @@ impl Setup {
             size: if rng.chance(1, 8) { 9_000 } else { 0 },
             loss: rng.below(4) as u32,
             has_files: true,
+            has_deletions: true,
         }
     }
 

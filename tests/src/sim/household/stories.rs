@@ -128,15 +128,15 @@ impl HouseholdRun<'_> {
         self.night();
 
         self.morning(&[writer, carrier]);
-        let id = self.id_of(writer, line);
+        let id = self.id_of(writer, Chat::Group(self.setup.group), line);
         self.wait(|run, diary| checks::has_tick(&run.setup, diary, writer, id, reader))?;
         self.count("errands");
         self.night();
         Ok(())
     }
 
-    pub(super) fn id_of(&self, host: HostId, text: u64) -> Option<MessageId> {
-        let lines = self.diary.borrow().users[host.0].disk.as_ref()?.messages(Chat::Group(self.setup.group));
+    pub(super) fn id_of(&self, host: HostId, chat: Chat, text: u64) -> Option<MessageId> {
+        let lines = self.diary.borrow().users[host.0].disk.as_ref()?.messages(chat);
         lines.iter().find(|line| serial(&line.text) == Some(text)).map(|line| line.id)
     }
 

@@ -33,6 +33,9 @@ pub(super) enum Story {
     OldBackup,
     Photos,
     Club,
+    WrongClock(HostId),
+    LateEdit,
+    SecondThoughts,
 }
 
 /// All that decides a run.
