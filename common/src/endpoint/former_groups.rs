@@ -6,7 +6,7 @@ use crate::base::id::{GroupId, GroupName, MessageId};
 use crate::base::limits::GROUPS_MAX;
 use crate::base::logging;
 use crate::base::recent::Recent;
-use crate::group::{Counts, Group, Remembered};
+use crate::group::{Counts, Group, Remembered, StoredMessage};
 
 /// The state and the counters of the groups that this node has left last.
 #[derive(Clone, Debug)]
@@ -65,6 +65,12 @@ impl FormerGroups {
             self.states.get_mut(&group).into_iter().flat_map(|state| &mut state.former.messages);
         if let Some(message) = messages.find(|message| message.id == id) {
             (message.payload, message.proof) = (payload.clone(), None);
+        }
+    }
+
+    pub(super) fn remove(&mut self, group: GroupName, matches: &dyn Fn(&StoredMessage) -> bool) {
+        if let Some(state) = self.states.get_mut(&group) {
+            state.former.messages.retain(|message| !matches(message));
         }
     }
 

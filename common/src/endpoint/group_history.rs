@@ -109,4 +109,13 @@ impl Endpoint {
             None => self.former.replace(group, id, payload),
         }
     }
+
+    /// No longer passes on the delivered messages that match.
+    #[doc(hidden)]
+    pub fn remove_stored(&mut self, group: GroupName, matches: &dyn Fn(&StoredMessage) -> bool) {
+        match self.group_mut(group) {
+            Some(group) => group.remove_stored(matches),
+            None => self.former.remove(group, matches),
+        }
+    }
 }

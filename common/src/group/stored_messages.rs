@@ -26,6 +26,11 @@ impl Group {
         self.deliveries.history.replace(id, payload);
     }
 
+    /// No longer passes on the stored messages that match.
+    pub(crate) fn remove_stored(&mut self, matches: &dyn Fn(&StoredMessage) -> bool) {
+        self.deliveries.history.remove(matches);
+    }
+
     /// Passes on messages that the application has fetched itself.
     pub(crate) fn insert_stored(
         &mut self,

@@ -46,8 +46,12 @@ impl HistoryAnswers {
 
     /// Returns the ids in all answers.
     pub(super) fn ids(&self) -> BTreeSet<MessageId> {
-        let earlier = self.earlier.iter().flat_map(|answer| &answer.messages);
-        earlier.chain(&self.current).map(|message| message.id).collect()
+        self.ended().chain(&self.current).map(|message| message.id).collect()
+    }
+
+    /// Returns the messages in the answers that have ended.
+    pub(super) fn ended(&self) -> impl Iterator<Item = &StoredMessage> {
+        self.earlier.iter().flat_map(|answer| &answer.messages)
     }
 
     /// The answer that is still growing.
@@ -86,6 +90,18 @@ impl HistoryAnswers {
             self.truncate(0);
         } else {
             self.earlier.push(SourceAnswer { messages: std::mem::take(&mut self.current), is_finished });
+        }
+    }
+
+    /// Drops all answers but the longest finished one.
+    pub(super) fn keep_fullest(&mut self) {
+        debug_assert!(self.current.is_empty());
+        let finished = std::mem::take(self).earlier.into_iter().filter(|answer| answer.is_finished);
+        if let Some(fullest) = finished.min_by_key(|answer| Reverse(answer.messages.len())) {
+            for message in fullest.messages {
+                self.push(message);
+            }
+            self.end_current(true);
         }
     }
 

@@ -1,8 +1,10 @@
 //! Requests the messages that others delivered before a view.
 //!
-//! A newcomer asks the earlier members, one after the other, until one has sent the group's last messages. A member
-//! that continues an earlier stay asks for all that it has missed. After a merge, a member asks a member of each other
-//! side for all messages that it lacks. If the asked one did not store all messages that it knew of, the next is asked.
+//! A newcomer asks the earlier members, one after the other, until one has sent the group's last messages. If that one
+//! has deleted some of them, it asks on, and keeps the fullest answer.
+//!
+//! A member that continues an earlier stay asks for all that it has missed. After a merge, a member asks a member of each
+//! other side for all messages that it lacks. If the asked one did not store all that it knew of, the next is asked.
 //! Newcomers that were in the group before may have kept messages that this side never received: they are asked while a
 //! message is missing. So are the members of its own side, which may have read a message from a mailbox.
 //!
@@ -393,6 +395,9 @@ impl CatchUp {
         if self.scope != HistoryScope::Side && !self.silent.is_empty() {
             self.answers = HistoryAnswers::default();
         }
+        if self.scope == HistoryScope::Latest {
+            self.answers.keep_fullest();
+        }
         self.begin(now);
     }
 
@@ -404,7 +409,11 @@ impl CatchUp {
         let is_left = |side: &usize| !self.sides[*side].is_empty();
         self.asking = self.silent.iter().copied().find(is_left).or_else(|| {
             let left = (0..self.sides.len()).find(is_left)?;
-            (self.scope != HistoryScope::Latest && self.has_holes()).then_some(left)
+            let wants_more = match self.scope {
+                HistoryScope::Latest => self.has_too_few(),
+                HistoryScope::Missed | HistoryScope::Side => self.has_holes(),
+            };
+            wants_more.then_some(left)
         });
         if self.asking.is_none() && self.wanted.len() >= self.settings.bounds.digest {
             let newcomers = self.sides.len() - 2;
@@ -434,6 +443,14 @@ impl CatchUp {
         let mut reach = self.known.clone();
         reach.note_received(&self.answers.ids());
         reach
+    }
+
+    /// Whether a newcomer has got fewer messages than it would pass on itself, although its sources knew of more.
+    fn has_too_few(&self) -> bool {
+        let counted = self.answers.ended().filter(|message| (self.settings.is_counted)(&message.payload));
+        let reach = self.reach();
+        let lacks = |(&sender, &count): (&MemberId, &u64)| !reach.covers(sender, count);
+        counted.count() < self.settings.latest && self.claimed.iter().any(lacks)
     }
 
     /// Whether messages are missing that this member should have. A newcomer need not have any.

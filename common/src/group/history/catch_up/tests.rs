@@ -106,15 +106,20 @@ fn a_member_without_messages_of_its_earlier_stay_learns_of_a_gap_if_it_missed_mo
     }
 }
 
-#[test]
-fn a_newcomer_gets_the_last_messages_of_one_source_only() {
-    let (others, none) = (vec![VecDeque::from([SOURCE, MATE])], VecDeque::new());
-    let (known, members) = (Known::new(), BTreeMap::new());
-    let (newcomers, mates) = (none.clone(), none);
+/// Creates a newcomer that may ask two sources.
+fn newcomer() -> CatchUp {
+    let (others, known) = (vec![VecDeque::from([SOURCE, MATE])], Known::new());
+    let (newcomers, mates, members) = Default::default();
     let sources =
         Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
     let mut catch_up = start(sources, Known::new(), false);
     catch_up.is_asked = true;
+    catch_up
+}
+
+#[test]
+fn a_newcomer_gets_the_last_messages_of_one_source_only() {
+    let mut catch_up = newcomer();
     catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 5, &[3, 4], true));
     catch_up.next_source(NOW, false);
     catch_up.is_asked = true;
@@ -123,15 +128,40 @@ fn a_newcomer_gets_the_last_messages_of_one_source_only() {
 }
 
 #[test]
+fn a_newcomer_asks_no_second_source_if_the_first_has_sent_all_or_enough() {
+    for (first, last) in [(1, 5), (101, 100 + HISTORY_MAX as u64)] {
+        let (mut catch_up, counts) = (newcomer(), Vec::from_iter(first..=last));
+        for part in counts.chunks(HISTORY_MAX / 2) {
+            catch_up.is_asked = true;
+            let more = part.last() != Some(&last);
+            catch_up.handle_history_chunk(NOW, SOURCE, chunk(catch_up.part, last, part, more));
+        }
+        assert_eq!(answers(&mut catch_up), Some((counts, false)));
+    }
+}
+
+#[test]
+fn a_newcomer_whose_source_has_deleted_messages_takes_the_fullest_finished_answer() {
+    let cases: [(&[u64], bool, &[u64]); 3] =
+        [(&[2, 3, 4, 5], true, &[2, 3, 4, 5]), (&[5], true, &[4, 5]), (&[1, 2, 3], false, &[4, 5])];
+    for (second, is_finished, expected) in cases {
+        let mut catch_up = newcomer();
+        catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 5, &[4, 5], false));
+        assert_eq!(answers(&mut catch_up), None, "the next source is asked");
+        catch_up.is_asked = true;
+        catch_up.handle_history_chunk(NOW, MATE, chunk(catch_up.part, 5, second, !is_finished));
+        if !is_finished {
+            catch_up.give_up_source(NOW);
+        }
+        assert_eq!(answers(&mut catch_up), Some((expected.to_vec(), false)));
+    }
+}
+
+#[test]
 fn messages_of_a_source_that_disappeared_do_not_count() {
-    let (others, known) = (vec![VecDeque::from([SOURCE, MATE])], Known::new());
-    let (newcomers, mates, members) = Default::default();
-    let sources =
-        Sources { view: view(), is_new: true, others, newcomers, mates, known, members, check: check() };
-    let mut catch_up = start(sources, Known::new(), false);
+    let mut catch_up = newcomer();
     let (half, all) = (HISTORY_MAX as u64 / 2, HISTORY_MAX as u64);
     let counts: Vec<u64> = (1..=all).collect();
-    catch_up.is_asked = true;
     catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, all, &counts[..half as usize], true));
     catch_up.next_source(NOW, false);
     for part in counts.chunks(half as usize) {

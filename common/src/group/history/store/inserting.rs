@@ -33,7 +33,9 @@ impl History {
             if later >= INSERTED_WITHIN {
                 break;
             }
-            self.shift_marks(self.gone + (self.messages - later) as u64);
+            for position in self.positions_after(self.gone + (self.messages - later) as u64) {
+                position.end += 1;
+            }
             if let Some(label) = label {
                 self.labels.insert(message.id, label);
             }
@@ -43,15 +45,5 @@ impl History {
             later += 1;
         }
         self.trim(if self.marks.is_empty() { 1 } else { 2 });
-    }
-
-    /// Keeps the marks at their messages when another one is inserted behind so many.
-    fn shift_marks(&mut self, earlier: u64) {
-        for mark in &mut self.marks {
-            let positions = [Some(&mut mark.before), mark.after.as_mut()].into_iter().flatten();
-            for position in positions.filter(|position| position.end > earlier) {
-                position.end += 1;
-            }
-        }
     }
 }

@@ -12,6 +12,7 @@
 mod batch;
 mod inserting;
 mod labels;
+mod removing;
 mod serving;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -316,6 +317,12 @@ impl History {
         }
     }
 
+    /// Returns the positions of marks that move if a message is inserted or removed behind so many.
+    fn positions_after(&mut self, earlier: u64) -> impl Iterator<Item = &mut HistoryPosition> {
+        let positions = self.marks.iter_mut().flat_map(|mark| [Some(&mut mark.before), mark.after.as_mut()]);
+        positions.flatten().filter(move |position| position.end > earlier)
+    }
+
     fn place(&self) -> HistoryPosition {
         HistoryPosition { end: self.gone + self.messages as u64, known: Arc::clone(self.known.by_age()) }
     }
@@ -492,6 +499,17 @@ mod tests {
         let said: Vec<_> = said.map(|said| (said.id.count, said.is_label(), said.payload.len())).collect();
         assert_eq!(said, [(1, false, 10_000), (2, false, 4), (2, true, 7), (3, false, 10_000)]);
         assert_eq!((history.messages, history.bytes), (3, 20_004));
+    }
+
+    #[test]
+    fn removed_messages_are_not_passed_on_and_move_no_mark() {
+        let mut history = store(3, 100);
+        say(&mut history, NOW, 1..=5);
+        history.mark_before(NOW, &view());
+        say(&mut history, NOW, 6..=8);
+        history.remove(&|message| [1, 2, 4, 7].contains(&message.id.count));
+        assert_eq!(ask(&mut history, HistoryScope::Side, 0), (vec![3, 5], false));
+        assert_eq!((history.messages, history.bytes), (4, 40_000));
     }
 
     #[test]
