@@ -68,3 +68,24 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
   await Promise.all([bob.says(/"event":"unsent"/), page.getByText('This message was deleted.').waitFor()]);
   await leavesOnly(world.path(''), 'regret', [world.path('regret.jpg')]);
 });
+
+test('a photo that its sender deletes leaves the viewer, the results of a search and the choice to forward it', async () => {
+  const [[ann], [page, bob]] = await lobby('ann', 'bob');
+  await sees(bob, 'ann');
+  await attach(bob, { name: 'regret.jpg', buffer: photo('tagged.jpg') });
+  await page.locator('#search').fill('regret');
+  await page.locator('.picture img[src]').click();
+  await page.locator('#viewer[open]').waitFor();
+  await write(bob, '!unsend last');
+  await page.locator('#viewer[open]').waitFor({ state: 'hidden' });
+  await page.getByText('No messages found').waitFor();
+  assert.doesNotMatch(await page.locator('body').innerHTML(), /regret\.jpg|blob:/);
+
+  await attach(bob, { name: 'second.jpg', buffer: photo('tagged.jpg') });
+  await page.locator('.picture img[src]').click();
+  await page.locator('#forward-photo').click();
+  await page.getByText('Forward to').waitFor();
+  await write(bob, '!unsend last');
+  await page.getByText('Forward to').waitFor({ state: 'hidden' });
+  await ann.says(/"event":"unsent"/);
+});

@@ -255,6 +255,11 @@ impl FilePlace {
         Ok(FilePlace { file: OpenFile::at(real_path).map_err(unusable)?, log })
     }
 
+    /// Returns the real path of the file.
+    pub fn path(&self) -> &Path {
+        &self.file.real_path
+    }
+
     /// Fails with SQLite's own error for that case if the file or its log is gone. Call it between transactions.
     pub fn check(&self, connection: &Connection) -> Result<(), Error> {
         if self.log.is_gone() {

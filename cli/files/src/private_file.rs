@@ -55,13 +55,14 @@ pub fn repair(path: &Path) {
 }
 
 /// Returns the path of a file whose name has this text appended.
-pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+pub fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut longer = path.as_os_str().to_owned();
     longer.push(suffix);
     longer.into()
 }
 
-pub(crate) fn remove_if_there(path: &Path) -> io::Result<()> {
+/// Removes a file, if there is one.
+pub fn remove_if_there(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
         removed => removed,

@@ -59,7 +59,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(CAST_GMAC)
     .with(WITHDRAWN_LISTS)
     .with(LINK_REPORTS)
-    .with(KEYED_RECEIPTS);
+    .with(KEYED_RECEIPTS)
+    .with(ERASED_RUNS);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -97,6 +98,9 @@ pub(crate) const LINK_REPORTS: Capabilities = Capabilities::numbered(15);
 /// The capability of a program to read a receipt that names its user by a key, from another computer of its own user.
 #[doc(hidden)]
 pub const KEYED_RECEIPTS: Capabilities = Capabilities::numbered(16);
+/// The capability of a program to read a deletion that names messages, from another computer of its own user.
+#[doc(hidden)]
+pub const ERASED_RUNS: Capabilities = Capabilities::numbered(17);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -19,9 +19,7 @@ use decury_cli::status::{self, print_status};
 use decury_engine::session::{Ending, Session};
 use decury_engine::user_files::open_cache;
 use decury_model::records::journal_record::StoreTrouble;
-use decury_model::{
-    Change, Command, InputLine, KeyNotice, Notice, PeopleNotice, Program, SessionEvent, UpkeepNotice,
-};
+use decury_model::{Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
 use decury_terminal::threads::{InputThread, OutputEnd, OutputThread, Read};
 use decury_terminal::tui::threads::FullScreen;
 use decury_tracker::tcp::Streams;
@@ -459,19 +457,12 @@ impl Host {
                     settings.save(directory);
                 }
             }
-            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Erased(_)), .. } => {
-                if let Some((_, path)) = &self.recall {
-                    front_end::forget_typed(path);
-                }
-            }
-            SessionEvent::Amended { from, change: Change::Unsend, .. } => {
-                if let Some((me, path)) = &self.recall
-                    && me == from
-                {
-                    front_end::forget_typed(path);
-                }
-            }
             _ => {}
+        }
+        if let Some((me, path)) = &self.recall
+            && event.dropped().is_some_and(|texts| texts.may_be_typed_by(*me))
+        {
+            front_end::forget_typed(path);
         }
     }
 

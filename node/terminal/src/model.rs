@@ -29,6 +29,8 @@ pub struct Model {
     /// The groups whose invitations no member has answered.
     pending: BTreeSet<GroupName>,
     answered: u64,
+    /// The number of deletions that may concern a line which the user has typed.
+    deletions: u64,
     /// The latest line that has asked for another current group.
     chosen_by: Option<u64>,
 }
@@ -62,6 +64,9 @@ impl Model {
     /// Updates the model after an event.
     pub fn apply(&mut self, event: &SessionEvent) {
         naming::learn(&mut self.names, event);
+        if event.dropped().zip(self.me).is_some_and(|(texts, me)| texts.may_be_typed_by(me)) {
+            self.deletions += 1;
+        }
         match event {
             SessionEvent::Ready { user, tracker, .. } => {
                 (self.me, self.has_tracker) = (Some(*user), tracker.is_some());
@@ -226,6 +231,11 @@ impl Model {
         known.has_one_order = matches!(view.order, Order::Total | Order::Safe);
         known.silent.retain(|name| members.contains(name));
         known.former.remember(std::mem::replace(&mut known.members, members));
+    }
+
+    /// Returns the number of deletions so far that may concern a line which the user has typed.
+    pub fn deletions(&self) -> u64 {
+        self.deletions
     }
 
     fn answer(&mut self, re: Option<u64>) {

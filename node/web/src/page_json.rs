@@ -10,7 +10,7 @@ use decury_model::input::command_table;
 use decury_model::json_mode::JsonMode;
 use decury_model::messages::markup::{self, Style, StyledPart};
 use decury_model::messages::rows::Key;
-use decury_model::records::journal_record::{FoundMessage, HistoryEntry};
+use decury_model::records::journal_record::{ErasedOn, FoundMessage, HistoryEntry};
 use decury_model::session::mentions::Me;
 use decury_model::timeline::Update;
 use decury_model::{
@@ -126,6 +126,7 @@ pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
         Message(Arrival { chat: Chat::Group(_), message, .. }) => {
             Me::new(snapshot.me(), snapshot.names()).is_mentioned(message.from, &message.text)
         }
+        _ if event.dropped().is_some() => true,
         _ => matches!(event, Bye { .. } | Error { .. } | Left { .. } | Notice { .. } | Message(_)),
     }
 }
@@ -149,6 +150,9 @@ fn about_notice(snapshot: &Snapshot, notice: &Notice) -> PageFields {
         fields.insert("display_name".to_owned(), json!(name));
     }
     match notice {
+        Notice::People(PeopleNotice::Erased(_, ErasedOn::AnotherComputer)) => {
+            fields.insert("elsewhere".to_owned(), json!(true))
+        }
         Notice::Device(DeviceNotice::Code(code)) => fields.insert("code".to_owned(), json!(code.to_string())),
         Notice::Upkeep(UpkeepNotice::Digits(code)) | Notice::VerifyCode { code, .. } => {
             fields.insert("code".to_owned(), json!(code))

@@ -11,7 +11,7 @@ use crate::protocol::messages::{
 use crate::protocol::stream::StreamError;
 use crate::protocol::tracker_key::TrackerKey;
 use decury::base::address::Addresses;
-use decury::base::id::{GroupName, Incarnation, UserName};
+use decury::base::id::{GroupName, Incarnation, MemberId, UserName};
 use decury::base::list::List;
 use decury::identity::{Certificate, UserKey};
 use decury::order::Order;
@@ -112,6 +112,13 @@ pub enum TrackerQuestion {
         /// The mailbox's owner.
         to: UserName,
     },
+    /// Remove only some of them. Ask this only if the tracker can.
+    RecallFrom {
+        /// The mailbox's owner.
+        to: UserName,
+        /// The senders in the ids of those letters.
+        senders: List<MemberId, MAIL_PAGE_MAX>,
+    },
 }
 
 impl TrackerQuestion {
@@ -137,6 +144,9 @@ impl TrackerQuestion {
             TrackerQuestion::Users { after } => TrackerRequest::Users { after },
             TrackerQuestion::DeleteAccount => TrackerRequest::DeleteAccount,
             TrackerQuestion::Recall { to } => TrackerRequest::Recall { to },
+            TrackerQuestion::RecallFrom { to, ref senders } => {
+                TrackerRequest::RecallFrom { to, senders: senders.clone() }
+            }
             TrackerQuestion::Find { user } => TrackerRequest::Find { user },
         }
     }

@@ -5,7 +5,7 @@ use decury::identity::KeyChange;
 
 use super::TrackerClient;
 use crate::protocol::messages::TrackerRequest;
-use crate::protocol::stream::KEY_CHANGES;
+use crate::protocol::stream::{KEY_CHANGES, RECALL_BY_SENDER};
 
 /// The statements that lead to the user's present key.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +34,11 @@ impl TrackerClient {
     /// Whether the tracker that this node is signed in at can recall letters.
     pub fn can_recall(&self) -> bool {
         self.tracker().is_some() && self.has_key_changes()
+    }
+
+    /// Whether it can also recall only some of them.
+    pub fn can_recall_by_sender(&self) -> bool {
+        self.can_recall() && self.shared_capabilities().is_some_and(|shared| shared.has(RECALL_BY_SENDER))
     }
 
     fn has_key_changes(&self) -> bool {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use decury::base::id::UserName;
+use decury::base::id::{MessageId, UserName};
 
 use super::mailbox::{LetterHead, MailHead, MailSize, Mailbox};
 use super::{Directory, SessionId};
@@ -239,9 +239,20 @@ impl Directory {
 
     /// Returns the change that removes a signed-in user's letters from another one's mailbox.
     pub fn plan_recall(&self, session: SessionId, to: UserName) -> Option<StoreChange> {
+        self.plan_recall_of(session, to, |_| true)
+    }
+
+    /// Does the same for the letters whose ids match.
+    pub(crate) fn plan_recall_of(
+        &self,
+        session: SessionId,
+        to: UserName,
+        matches: impl Fn(MessageId) -> bool,
+    ) -> Option<StoreChange> {
         let key = self.key_of(session)?;
         let items = self.mailboxes.of.get(&to)?.items().iter();
-        let own = items.filter(|(_, head)| head.letter.is_some_and(|letter| letter.key == key));
+        let own =
+            items.filter(|(_, head)| head.letter.is_some_and(|letter| letter.key == key) && matches(head.id));
         removal(to, own.map(|(number, _)| *number))
     }
 

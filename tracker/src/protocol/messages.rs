@@ -17,7 +17,7 @@ use super::stream::{StreamError, decode};
 use super::token::TokenProof;
 use crate::limits::{LISTING_MAX, MAIL_PAGE_MAX, PATH_MAX, ROSTER_PAGE_MAX};
 use decury::base::address::Addresses;
-use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
+use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName};
 use decury::base::limits::{CONTACTS_MAX, DATAGRAM_MAX, GROUPS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
 use decury::base::member::NamedNode;
@@ -181,6 +181,14 @@ pub enum TrackerRequest {
     },
     /// Replaces [`TrackerRequest::Run`] with the capability [`PROTOCOL_COUNTS`](super::stream::PROTOCOL_COUNTS).
     CountedRun(Figures, RunCounts),
+    /// Removes some of the sender's letters from a mailbox. It needs the capability
+    /// [`RECALL_BY_SENDER`](super::stream::RECALL_BY_SENDER).
+    RecallFrom {
+        /// The mailbox's owner.
+        to: UserName,
+        /// The senders in the ids of those letters.
+        senders: List<MemberId, MAIL_PAGE_MAX>,
+    },
 }
 
 impl TrackerRequest {

@@ -17,13 +17,15 @@ pub const VERSION: u8 = 4;
 ///
 /// A request or frame that its receiver does not know closes the connection, so each new one needs a capability.
 pub const CAPABILITIES: Capabilities =
-    Capabilities::NEGOTIATION.with(ACCESS).with(KEY_CHANGES).with(PROTOCOL_COUNTS);
+    Capabilities::NEGOTIATION.with(ACCESS).with(KEY_CHANGES).with(PROTOCOL_COUNTS).with(RECALL_BY_SENDER);
 /// The program knows tokens and bans: the requests `Token`, `Roster`, `Ban` and `Unban`, and their answers and refusals.
 pub const ACCESS: Capabilities = Capabilities::numbered(1);
 /// The capability to move an account to a new key, and to recall letters.
 pub const KEY_CHANGES: Capabilities = Capabilities::numbered(2);
 /// The program knows the request `CountedRun` and the answer `CountedRuns`.
 pub const PROTOCOL_COUNTS: Capabilities = Capabilities::numbered(3);
+/// The program knows the request `RecallFrom`.
+pub const RECALL_BY_SENDER: Capabilities = Capabilities::numbered(4);
 
 /// Largest encrypted frame, in bytes.
 const SEALED_MAX: usize = FRAME_MAX + TAG;

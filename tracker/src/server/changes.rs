@@ -205,6 +205,9 @@ impl<S: DirectoryStore> Server<S> {
             }
             TrackerRequest::MoveAccount(change) => self.directory.plan_move(change),
             TrackerRequest::Recall { to } => self.directory.plan_recall(session(stream), *to),
+            TrackerRequest::RecallFrom { to, senders } => {
+                self.directory.plan_recall_of(session(stream), *to, |id| senders.contains(&id.sender))
+            }
             TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
             TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
             TrackerRequest::Ban { user } if self.is_operator(stream) => self.directory.plan_ban(*user, at_us),

@@ -391,7 +391,9 @@ impl<S: DirectoryStore> Server<S> {
                 connection.relayed.handle_read(read);
                 Ok(TrackerAnswer::Done)
             }
-            TrackerRequest::Heartbeat | TrackerRequest::Recall { .. } => Ok(TrackerAnswer::Done),
+            TrackerRequest::Heartbeat | TrackerRequest::Recall { .. } | TrackerRequest::RecallFrom { .. } => {
+                Ok(TrackerAnswer::Done)
+            }
             TrackerRequest::Groups { after } => Ok(self.directory.groups(after)),
             TrackerRequest::Members { group } => self.directory.members_of(group),
             TrackerRequest::Users { after } => Ok(self.directory.users(after)),

@@ -35,7 +35,7 @@
 //! | `keeper` | the messages that mailboxes lack |
 //! | `receipts` | who has the user's group messages |
 //! | `sync` | the exchange with other stores |
-//! | `queries` | open requests, and what the user has seen |
+//! | `queries` | open requests and deletions, and what the user has seen |
 //! | `router` | lines that wait |
 
 mod account;
@@ -99,6 +99,7 @@ use network::reachability::Reachability;
 use network::sleep::SleepDetector;
 use notifications::Notifications;
 use private::PrivateMessages;
+use queries::erasures::Erasures;
 use queries::history_query::HistoryQueries;
 use queries::list_requests::ListRequests;
 use queries::progress::Progress;
@@ -136,6 +137,7 @@ pub struct Session {
     sign_in: SignInStatus,
     history: HistoryQueries,
     responses: Responses,
+    erasures: Erasures,
     waiting: WaitingLines,
     addresses: OwnAddresses,
     address_book: AddressBook,
@@ -184,6 +186,7 @@ impl Session {
         files,
         history,
         responses,
+        erasures,
         facts,
         lists,
         deletion,
@@ -239,6 +242,7 @@ impl Session {
             nearby: Nearby::new(&core),
             facts: Facts::new(&mut core, &mut restored),
             responses: Responses::default(),
+            erasures: Erasures::default(),
             groups: Groups::new(core.config.name, &restored),
             keeper: Keeper::new(&core, &restored),
             notifications: Notifications::new(&core),
@@ -418,6 +422,7 @@ impl Session {
             && self.history.has_room()
             && self.progress.has_room()
             && self.responses.is_idle(&self.core)
+            && !self.erasures.awaits_inventory()
             && self.renewal.is_idle(&self.core);
         matches!(self.core.phase, SessionPhase::Running) && has_room
     }

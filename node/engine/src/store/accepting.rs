@@ -44,12 +44,15 @@ impl Batch<'_> {
                 let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) VALUES (?, ?, ?, ?, ?)";
                 self.execute(sql, params![incarnation, joined, count, user.as_str(), &message.payload[..]])
             }
-            Origin::Direct(_) | Origin::Stored => {
-                let row = params![user.as_str(), incarnation, joined, count, self.next_recency()?];
-                self.execute("INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)", row)
-            }
+            Origin::Direct(_) | Origin::Stored => self.note_heard(user, message.id),
             _ => Ok(()),
         }
+    }
+
+    pub(super) fn note_heard(&mut self, user: UserName, id: MessageId) -> Result<(), Error> {
+        let (incarnation, joined, count) = id_columns(id);
+        let row = params![user.as_str(), incarnation, joined, count, self.next_recency()?];
+        self.execute("INSERT OR REPLACE INTO heard VALUES (?, ?, ?, ?, ?)", row)
     }
 
     /// Reports new messages as they are after their amendments, and so leaves these out of the answers from `first` on.

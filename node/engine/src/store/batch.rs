@@ -1,6 +1,6 @@
 //! A transaction with a batch of tasks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::identity::{GroupKey, UserKey};
@@ -11,7 +11,7 @@ use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{Quote, SystemLine};
 use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::{Recantation, Retirement};
-use decury_model::records::journal_record::{KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
+use decury_model::records::journal_record::{ErasedOn, KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
@@ -19,6 +19,7 @@ use super::limit::PRIVATE_CHATS_MAX;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
 use super::search::Search;
+use super::sweeping::{Sweep, TRACES};
 use super::{comparing, offered_files, receipts, restoring, rows, serving};
 
 /// The number of conversations whose rows are cached.
@@ -63,6 +64,14 @@ impl StoredChat {
     }
 }
 
+/// What a batch has done.
+pub(super) struct Outcome {
+    /// The answers to its requests, and the effects of its records.
+    pub(super) answers: Vec<StoreReply>,
+    /// The conversations from which it has removed deleted messages.
+    pub(super) swept: BTreeSet<Chat>,
+}
+
 /// An open transaction.
 pub(super) struct Batch<'a> {
     transaction: &'a Transaction<'a>,
@@ -91,12 +100,14 @@ impl<'a> Batch<'a> {
         Ok(Batch { transaction, insert, me, history, cache, at: 0, answers: Vec::new() })
     }
 
-    /// Executes all tasks and returns the answers to the requests among them.
+    /// Executes all tasks. If deleted messages are still stored, it also goes through a slice of so many.
     pub(super) fn run<'t>(
         mut self,
         tasks: impl Iterator<Item = &'t (u64, StoreTask)>,
-    ) -> Result<Vec<StoreReply>, Error> {
+        slice: u64,
+    ) -> Result<Outcome, Error> {
         let db = self.transaction;
+        let mut swept = BTreeSet::from_iter(self.sweep(slice)?);
         for (at, task) in tasks {
             self.at = i64::try_from(*at).unwrap_or(i64::MAX);
             // An answer must not depend on whether the records before it are in the same batch.
@@ -106,6 +117,10 @@ impl<'a> Batch<'a> {
             let answer = match task {
                 StoreTask::Append(record) => {
                     self.append(record)?;
+                    // The requests that follow must not see a small conversation any more.
+                    if let JournalRecord::Erased(..) = record {
+                        swept.extend(self.sweep(slice)?);
+                    }
                     continue;
                 }
                 // An export follows the commit, since its file cannot be rolled back.
@@ -136,6 +151,10 @@ impl<'a> Batch<'a> {
                 &StoreTask::LastWords(group) => {
                     StoreReply::LastWords(group, self.created(Chat::Group(group))?.last_words(self.me)?)
                 }
+                &StoreTask::Inventory(chat, within) => {
+                    let inventory = self.talk(chat)?.map(|talk| talk.inventory(within)).transpose()?;
+                    StoreReply::Inventory(Ok(inventory.unwrap_or_default()))
+                }
                 StoreTask::Restore => StoreReply::Restored(Ok(Box::new(restoring::restored(db, self.me)?))),
                 StoreTask::Serve(serving) => {
                     let answer = serving::answer(self.talk(serving.chat)?, serving)?;
@@ -149,7 +168,20 @@ impl<'a> Batch<'a> {
             self.answers.push(answer);
         }
         self.settle()?;
-        Ok(self.answers)
+        Ok(Outcome { answers: self.answers, swept })
+    }
+
+    /// Goes through the next slice of a deletion, if there is one. Returns its conversation if that has lost a message.
+    fn sweep(&mut self, slice: u64) -> Result<Option<Chat>, Error> {
+        let Some(sweep) = Sweep::any(self.transaction)? else { return Ok(None) };
+        if !sweep.advance(slice)? {
+            return Ok(None);
+        }
+        let chat = sweep.talk.chat;
+        let cached = self.cache.rows.remove(&chat);
+        debug_assert!(cached.is_none_or(|stored| !stored.is_changed), "the batch has settled before");
+        self.set_fact(TRACES, Some(true))?;
+        Ok(Some(chat))
     }
 
     pub(super) fn execute(&self, sql: &str, params: impl Params) -> Result<(), Error> {
@@ -223,7 +255,9 @@ impl<'a> Batch<'a> {
             JournalRecord::Bound { port } => self.set_fact("port", Some(port)),
             JournalRecord::Accepted(accepted) => self.accept(accepted),
             JournalRecord::Moved(chat, moved) => self.created(*chat)?.set_times(moved),
-            &JournalRecord::Erased(chat, erasure) => self.erased(chat, erasure),
+            JournalRecord::Erased(chat, erasure, place) => self.erased(*chat, erasure, *place),
+            &JournalRecord::Heard(user, id) => self.note_heard(user, id),
+            &JournalRecord::Passed(chat, hash) => self.created(chat)?.pass(hash),
             &JournalRecord::Synced { group } => {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), Talk::close_gaps)
             }
@@ -342,12 +376,14 @@ impl<'a> Batch<'a> {
         self.execute(sql, [to.as_str(), from.as_str()])
     }
 
-    fn erased(&mut self, chat: Chat, erasure: Erasure) -> Result<(), Error> {
+    fn erased(&mut self, chat: Chat, erasure: &Erasure, place: ErasedOn) -> Result<(), Error> {
         self.settle()?;
-        let files = self.created(chat)?.erase(erasure)?;
+        let files = self.created(chat)?.erase(erasure, place)?;
         self.cache.rows.remove(&chat);
-        self.answers.push(StoreReply::Erased(files));
-        self.set_fact(super::erasing::TRACES, Some(true))
+        if !files.is_empty() {
+            self.answers.push(StoreReply::FilesErased(files));
+        }
+        Ok(())
     }
 
     fn retired(&self, retirement: &Retirement) -> Result<(), Error> {
@@ -471,7 +507,7 @@ impl<'a> Batch<'a> {
                 self.transaction.execute(sql, params![kind, name])?;
                 let sql = "SELECT number, last, bytes,
                            EXISTS (SELECT 1 FROM messages WHERE messages.number >> 40 = +talks.number AND amends > ''),
-                           (SELECT coalesce(max(sort_time), erased) FROM messages WHERE messages.number >> 40 = +talks.number),
+                           max(erased, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)),
                            (SELECT coalesce(max(sort_time), 0) FROM lines WHERE message >> 40 = +talks.number)
                            FROM talks WHERE kind = ? AND name = ?";
                 let stored = self.transaction.query_row(sql, params![kind, name], |row| {

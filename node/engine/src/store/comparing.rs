@@ -59,21 +59,25 @@ pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result
                     break;
                 }
                 let own = talk.map(|talk| talk.part(span, part.count)).transpose()?;
-                if own != Some(part) {
+                let is_passed = || talk.map_or(Ok(false), |talk| talk.has_passed(part.hash));
+                if own != Some(part) && !is_passed()? {
                     difference.parts.push(DifferingPart {
                         span,
+                        hash: part.hash,
                         theirs: part.count,
                         own: own.map_or(0, |own| own.count),
                     });
                 }
             }
         }
-        Theirs::List { listed, floor } => {
+        Theirs::List { listed, floor, is_own } => {
             for &theirs in listed {
                 match talk.map(|talk| talk.listed(theirs.id)).transpose()?.flatten() {
                     Some(own) => difference.moved.extend(own.moved_by(theirs, *floor)),
-                    None if theirs.sort_time >= difference.horizon => difference.wanted.push(theirs.id),
-                    None => {}
+                    None if theirs.sort_time < difference.horizon => {}
+                    // The user's other computer keeps only the withdrawals among those, and this one may have to pass them on.
+                    None if !is_own && talk.map_or(Ok(false), |talk| talk.is_erased(theirs.id))? => {}
+                    None => difference.wanted.push(theirs.id),
                 }
             }
         }

@@ -2,6 +2,7 @@
 //!
 //! A batch of tasks is one transaction.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,19 +11,22 @@ use decury::base::id::{MessageId, UserName};
 use decury::identity::UserSecret;
 use decury_files::database::{DatabaseError, FilePlace, explain};
 use decury_model::payload::sync::Listed;
-use decury_model::records::journal_record::{ExportFormat, ExportRequest};
+use decury_model::records::journal_record::{ExportFormat, ExportRequest, StoreTrouble};
+use decury_model::session::store_task::Swept;
 use decury_model::{Chat, JournalRecord, Restored, StoreReply, StoreTask};
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, Error, MAIN_DB, params};
 
-use super::batch::{Batch, StoredChats};
+use super::batch::{Batch, Outcome, StoredChats};
 use super::export::{Exportable, export};
 use super::format::FORMAT;
 use super::limit;
 use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
-use super::restoring::{list, restored, start, tidy};
-use super::row::{message_id, number, optional_number};
+use super::restoring::{restored, start, tidy};
+use super::row::{list, message_id, number, optional_number};
+use super::sweeping::{SLICES, Sweep};
+use super::trouble::trouble;
 
 /// The most bytes of one conversation's messages in memory, which is what one answer to `!h` can have.
 const MEMORY_HISTORY: u64 = 8 << 20;
@@ -38,13 +42,15 @@ pub(super) const NO_SPILLING: &str = "PRAGMA cache_spill = OFF; PRAGMA temp_stor
 pub struct Database {
     pub(super) connection: Connection,
     /// `None` in memory. It follows the connection, so that it is dropped later.
-    place: Option<FilePlace>,
+    pub(super) place: Option<FilePlace>,
     pub(super) me: UserName,
     /// The size limit in bytes of one conversation's messages.
     history: u64,
     cache: StoredChats,
     /// The number of this session's records that are committed or given up.
     pub(super) records: u64,
+    /// While deleted messages may still be stored: the conversations that have lost one so far.
+    swept: Option<BTreeSet<Chat>>,
 }
 
 impl Database {
@@ -56,12 +62,30 @@ impl Database {
         history: u64,
         fresh: &UserSecret,
     ) -> Result<(Database, Restored), DatabaseError> {
-        let (connection, restored) = FORMAT.open(path, |db| start(db, me, history, fresh))?;
+        let (connection, mut restored) = FORMAT.open(path, |db| start(db, me, history, fresh))?;
         let database = Database::new(connection, me, limit::in_force(history, restored.excess));
         let mut database = database.map_err(|error| explain(path, &error))?;
         database.place = Some(FilePlace::of(&database.connection, path)?);
-        database.resume_wiping();
+        database.remove_copy();
+        if database.resume_deleting().map_err(|error| explain(path, &error))? {
+            let excess = restored.excess;
+            restored = Restored { excess, ..database.restored().map_err(|error| explain(path, &error))? };
+        }
         Ok((database, restored))
+    }
+
+    /// Finishes the deletions of an earlier run, as far as the disk allows. Returns whether messages were left.
+    fn resume_deleting(&mut self) -> Result<bool, Error> {
+        if Sweep::any(&self.connection)?.is_none() {
+            self.wipe_conversations();
+            return Ok(false);
+        }
+        self.swept = Some(BTreeSet::new());
+        // The session's first batch tries again, and reports the trouble.
+        if let Err(error) = self.run(&[]) {
+            log::warn!("cannot finish the deletion of a conversation: {error}");
+        }
+        Ok(true)
     }
 
     /// Creates a database in memory, in which a conversation may take `history` bytes, but at most 8 MiB.
@@ -80,11 +104,20 @@ impl Database {
         // Otherwise SQLite compiles some statements anew for each value of their parameters.
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
         connection.set_prepared_statement_cache_capacity(STATEMENTS);
-        Ok(Database { connection, place: None, me, history, cache: StoredChats::default(), records: 0 })
+        Ok(Database {
+            connection,
+            place: None,
+            me,
+            history,
+            cache: StoredChats::default(),
+            records: 0,
+            swept: None,
+        })
     }
 
-    pub(super) fn is_in_memory(&self) -> bool {
-        self.place.is_none()
+    /// Whether each batch still has deleted messages to remove.
+    pub(super) fn is_sweeping(&self) -> bool {
+        self.swept.is_some()
     }
 
     /// Raises the limit of this run above all that is stored.
@@ -155,6 +188,9 @@ impl Database {
     /// Executes any tasks at once, and returns all replies for the session. Exports come last.
     pub fn run(&mut self, tasks: &[(u64, StoreTask)]) -> Result<Vec<StoreReply>, Error> {
         let mut replies = self.commit(tasks)?;
+        while self.is_sweeping() {
+            replies.append(&mut self.commit(&[])?);
+        }
         for (_, task) in tasks {
             if let StoreTask::Export(request) = task {
                 replies.push(self.export(request, &AtomicBool::new(false))?);
@@ -163,22 +199,35 @@ impl Database {
         Ok(replies)
     }
 
-    /// Does what [`Database::run`] does, except for exports.
+    /// Does what [`Database::run`] does, except for exports, and for all but one slice of a deletion.
     pub(super) fn commit(&mut self, tasks: &[(u64, StoreTask)]) -> Result<Vec<StoreReply>, Error> {
         let mut answers = self.write(tasks.iter())?;
         self.records += tasks.iter().filter(|(_, task)| matches!(task, StoreTask::Append(_))).count() as u64;
         // A session may end once its records are stored, so it must know their effects by then.
         let mut replies: Vec<_> = answers.extract_if(.., |answer| answer.is_about_records()).collect();
+        replies.extend(self.end_sweeping());
         replies.push(StoreReply::Stored(self.records));
         replies.append(&mut answers);
         Ok(replies)
+    }
+
+    /// Wipes the deleted messages and reports that, if the last of them has just been removed.
+    fn end_sweeping(&mut self) -> Option<StoreReply> {
+        // After an error, the next batch finds out again.
+        if !self.is_sweeping() || !matches!(Sweep::any(&self.connection), Ok(None)) {
+            return None;
+        }
+        let chats = self.swept.take()?;
+        Some(StoreReply::Swept(Swept { records: self.records, chats, traces: self.wipe_conversations() }))
     }
 
     /// Answers the requests among the tasks as if the records among them were stored, and changes nothing.
     pub(crate) fn preview(&mut self, tasks: &[(u64, StoreTask)]) -> Result<Vec<StoreReply>, Error> {
         let transaction = self.connection.transaction()?;
         let mut cache = StoredChats::default();
-        let mut answers = Batch::new(&transaction, self.me, self.history, &mut cache)?.run(tasks.iter())?;
+        let mut answers = Batch::new(&transaction, self.me, self.history, &mut cache)?
+            .run(tasks.iter(), SLICES[0])?
+            .answers;
         answers.retain(|answer| !answer.is_about_records());
         Ok(answers)
     }
@@ -188,25 +237,54 @@ impl Database {
     /// Returns the answers to the requests among them, in order. Exports are left to [`Database::export`].
     pub(crate) fn write<'a>(
         &mut self,
-        tasks: impl Iterator<Item = &'a (u64, StoreTask)>,
+        tasks: impl Iterator<Item = &'a (u64, StoreTask)> + Clone,
     ) -> Result<Vec<StoreReply>, Error> {
-        let mut forgets_file = false;
-        let tasks = tasks.inspect(|(_, task)| {
+        let (mut forgets_file, mut deletes) = (false, self.is_sweeping());
+        for (_, task) in tasks.clone() {
             forgets_file |= matches!(task, StoreTask::Append(JournalRecord::FileForgotten { .. }));
-        });
+            deletes |= matches!(task, StoreTask::Append(JournalRecord::Erased(..)));
+        }
         if let Some(place) = &self.place {
             place.check(&self.connection)?;
         }
+        let answers =
+            if deletes { self.write_with_slice(tasks)? } else { self.transact(tasks, SLICES[0])?.answers };
+        self.wipe_amended(&answers, forgets_file);
+        Ok(answers)
+    }
+
+    /// Writes a batch that removes deleted messages. It takes as many as the disk has room for.
+    fn write_with_slice<'a>(
+        &mut self,
+        tasks: impl Iterator<Item = &'a (u64, StoreTask)> + Clone,
+    ) -> Result<Vec<StoreReply>, Error> {
+        let [largest, smaller @ ..] = SLICES;
+        let mut done = self.transact(tasks.clone(), largest);
+        for slice in smaller {
+            if done.as_ref().is_err_and(|error| trouble(error) == StoreTrouble::Full) {
+                self.empty_log();
+                done = self.transact(tasks.clone(), slice);
+            }
+        }
+        self.empty_log();
+        let Outcome { answers, mut swept } = done?;
+        self.swept.get_or_insert_default().append(&mut swept);
+        Ok(answers)
+    }
+
+    fn transact<'a>(
+        &mut self,
+        tasks: impl Iterator<Item = &'a (u64, StoreTask)>,
+        slice: u64,
+    ) -> Result<Outcome, Error> {
         let transaction = self.connection.transaction()?;
         let done = Batch::new(&transaction, self.me, self.history, &mut self.cache)
-            .and_then(|batch| batch.run(tasks))
-            .and_then(|answers| transaction.commit().map(|()| answers));
+            .and_then(|batch| batch.run(tasks, slice))
+            .and_then(|outcome| transaction.commit().map(|()| outcome));
         if done.is_err() {
             self.cache = StoredChats::default();
         }
-        let mut answers = done?;
-        self.wipe_after(&mut answers, forgets_file);
-        Ok(answers)
+        done
     }
 
     /// Writes a conversation to a file as it reads it. Gives up once `is_closing` is set.

@@ -26,6 +26,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-19.sql"),
         include_str!("formats/to-20.sql"),
         include_str!("formats/to-21.sql"),
+        include_str!("formats/to-22.sql"),
     ],
 };
 
@@ -114,6 +115,8 @@ mod tests {
             DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
             DROP TABLE recantations; DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
+            DROP TABLE erased; DROP TABLE sweeps; DROP TABLE passed; ALTER TABLE talks DROP COLUMN dated;
+            ALTER TABLE talks DROP COLUMN dated_at; ALTER TABLE talks DROP COLUMN dated_heard;
             ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;
             ALTER TABLE talks DROP COLUMN erased_heard; ALTER TABLE people DROP COLUMN page_seen_at;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;

@@ -27,6 +27,11 @@ impl Talk<'_> {
 
     /// Deletes the lines of the gaps in which no message is known to be missing any more.
     pub(super) fn close_gaps(self) -> Result<(), Error> {
+        // No one fetches the messages that the user has deleted.
+        let sql = "UPDATE gaps SET first = max(first, 1 + iif(erased.joined = gaps.joined, erased.count, last)) FROM erased
+                   WHERE talk = ?1 AND erased.incarnation = gaps.incarnation AND erased.joined >= gaps.joined
+                   AND line IN (SELECT number FROM lines WHERE message >> 40 = ?1)";
+        self.execute(sql, [self.number])?;
         let sql = "DELETE FROM gaps WHERE NOT EXISTS (SELECT 1 FROM lines WHERE number = line)
                    OR last - first < (SELECT count(*) FROM messages WHERE number >> 40 = ? AND incarnation = gaps.incarnation
                                       AND joined = gaps.joined AND count BETWEEN first AND last)";

@@ -21,6 +21,8 @@ mod comparing;
 pub mod data_dir;
 mod database;
 mod erasing;
+#[cfg(test)]
+mod erasing_tests;
 mod export;
 mod format;
 mod gaps;
@@ -43,6 +45,7 @@ mod search_tests;
 mod serving;
 mod shiviz;
 pub mod snapshot;
+mod sweeping;
 #[cfg(test)]
 mod sync_tests;
 #[cfg(test)]
@@ -50,6 +53,7 @@ mod tests;
 mod thread;
 mod transcript;
 mod trimming;
+mod trouble;
 mod unsaved;
 mod wiping;
 mod worker;

@@ -9,7 +9,6 @@ use decury::identity::{GroupKey, UserKey, UserSecret};
 use decury_model::groups::conversation::Conversation;
 use decury_model::groups::group_facts::StoredFacts;
 use decury_model::groups::roster::{Roster, RosterEntry};
-use decury_model::messages::erasure::Erasure;
 use decury_model::messages::times::Times;
 use decury_model::people::choice::DatedChoice;
 use decury_model::people::person::KnownUser;
@@ -27,10 +26,10 @@ use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
 
 use super::reading::Talk;
 use super::row::{
-    BACKFILLED, ENTRY, bytes, chat, decoded, entry, message_id, number, optional_number, parsed,
+    BACKFILLED, ENTRY, bytes, chat, decoded, entry, list, message_id, number, optional_number, parsed,
     pending_invitation,
 };
-use super::{gaps, limit, offered_files};
+use super::{erasing, gaps, limit, offered_files};
 
 /// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
 const CHOICES_MAX: i64 = 16_384;
@@ -66,6 +65,14 @@ fn check_user(start: &Connection, user: &UserSecret) -> Result<(), Error> {
 pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error> {
     let user: [u8; 32] = db.query_row(FACT, ["user"], |row| row.get(0))?;
     let mut times = BTreeMap::new();
+    let (mut former, erasures) = (former(db, &mut times)?, erasing::all(db)?);
+    // A full disk may have kept a deletion from being carried out.
+    for (&group, former) in &mut former {
+        let chat = Chat::Group(group);
+        if let Some(erasure) = erasures.get(&chat) {
+            former.messages.retain(|message| !erasure.takes(chat, message.id, &message.payload));
+        }
+    }
     Ok(Restored {
         user: UserSecret::from_bytes(&user),
         trackers: list(db, "SELECT host, key FROM trackers", |row| {
@@ -95,7 +102,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             &format!("SELECT name, address FROM met ORDER BY number DESC LIMIT {KNOWN_PEERS_MAX}"),
             |row| Ok(PeerAddress { user: parsed(row, 0)?, address: parsed(row, 1)? }),
         )?,
-        former: former(db, &mut times)?,
+        former,
         unsent: unsent(db)?,
         senders: senders(db)?,
         outbox: list(
@@ -116,8 +123,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         facts: facts(db)?,
         times,
         highest: highest(db)?,
-        heard: heard(db)?,
-        erasures: erasures(db)?,
+        erasures,
         with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
@@ -151,22 +157,8 @@ fn known_users(db: &Connection) -> Result<Vec<KnownUser>, Error> {
 /// Deleted messages count too. A newcomer's history cutoff follows from this, and other members adopt the lowest one.
 fn highest(db: &Connection) -> Result<BTreeMap<Chat, u64>, Error> {
     let sql = "SELECT kind, name,
-        (SELECT coalesce(max(sort_time), erased) FROM messages WHERE messages.number >> 40 = +talks.number) FROM talks";
+        max(erased, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)) FROM talks";
     list(db, sql, |row| Ok((chat(row, 0)?, number(row, 2)?)))
-}
-
-fn heard(db: &Connection) -> Result<BTreeMap<Chat, MessageId>, Error> {
-    let sql = "SELECT incarnation, messages.joined, count, kind, name FROM talks JOIN messages ON messages.number =
-        (SELECT number FROM messages WHERE number >> 40 = +talks.number AND sender = name ORDER BY sort_time DESC LIMIT 1)
-        WHERE kind = 1";
-    list(db, sql, |row| Ok((chat(row, 3)?, message_id(row)?)))
-}
-
-fn erasures(db: &Connection) -> Result<BTreeMap<Chat, Erasure>, Error> {
-    list(db, "SELECT kind, name, erased, erased_at, erased_heard FROM talks WHERE erased > 0", |row| {
-        let heard = row.get::<_, Option<Vec<u8>>>(4)?.and_then(|id| MessageId::from_bytes(&id));
-        Ok((chat(row, 0)?, Erasure { sort_time: number(row, 2)?, at: number(row, 3)?, heard }))
-    })
 }
 
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
@@ -333,12 +325,4 @@ pub(super) fn tidy(connection: &Connection) -> Result<(), Error> {
         [CHOICES_MAX],
     )?;
     Ok(())
-}
-
-pub(super) fn list<T, C: FromIterator<T>>(
-    connection: &Connection,
-    sql: &str,
-    read: impl FnMut(&Row<'_>) -> Result<T, Error>,
-) -> Result<C, Error> {
-    connection.prepare(sql)?.query_map([], read)?.collect()
 }

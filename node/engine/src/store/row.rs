@@ -120,3 +120,12 @@ pub(super) fn decoded<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> Resu
     postcard::from_bytes(&bytes(row, column)?)
         .map_err(|error| Error::FromSqlConversionFailure(column, Type::Blob, error.into()))
 }
+
+/// Reads all rows of a query.
+pub(super) fn list<T, C: FromIterator<T>>(
+    connection: &rusqlite::Connection,
+    sql: &str,
+    read: impl FnMut(&Row<'_>) -> Result<T, Error>,
+) -> Result<C, Error> {
+    connection.prepare(sql)?.query_map([], read)?.collect()
+}

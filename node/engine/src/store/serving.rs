@@ -25,6 +25,9 @@ const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ? AND incarnation = 
 
 pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer, Error> {
     let Some(talk) = talk else { return Ok(Answer::Nothing) };
+    if talk.is_being_swept()? {
+        return Ok(Answer::Later);
+    }
     let source =
         Source { talk, floor: serving.floor, is_own: serving.is_own, first_row: talk.first_shared_row()? };
     match serving.query {

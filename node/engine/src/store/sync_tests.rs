@@ -105,7 +105,7 @@ fn a_full_store_drops_what_is_read_first_and_does_not_want_it_back() {
     let mut full = store(3 * 66, [7, 8, 9]);
     write(&mut full, [backfill([2, 3])]);
     assert_eq!(texts(&history(&mut full, chat(), 9)), ["7", "8", "9"]);
-    let theirs = Theirs::List { listed: listed(&mut store(PLENTY, 1..=5), 0), floor: 0 };
+    let theirs = Theirs::List { listed: listed(&mut store(PLENTY, 1..=5), 0), floor: 0, is_own: false };
     assert_eq!(compare(&mut full, theirs).wanted, [id(1, 0, 5), id(1, 0, 4)]);
 }
 
@@ -157,6 +157,8 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;
         CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
         DROP TABLE recantations; DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
+            DROP TABLE erased; DROP TABLE sweeps; DROP TABLE passed; ALTER TABLE talks DROP COLUMN dated;
+            ALTER TABLE talks DROP COLUMN dated_at; ALTER TABLE talks DROP COLUMN dated_heard;
             ALTER TABLE talks DROP COLUMN erased; ALTER TABLE talks DROP COLUMN erased_at;
             ALTER TABLE talks DROP COLUMN erased_heard; ALTER TABLE people DROP COLUMN page_seen_at;
         DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;

@@ -66,7 +66,6 @@ fn nothing_restored(user: UserSecret) -> Restored {
         people: Vec::new(),
         facts: BTreeMap::new(),
         times: BTreeMap::new(),
-        heard: BTreeMap::new(),
         erasures: Default::default(),
         highest: BTreeMap::new(),
         rosters: BTreeMap::new(),
@@ -303,7 +302,6 @@ fn all_that_was_kept_comes_back() {
             .zip(all)
             .map(|(at, (id, _))| (id, Times { written: None, sort_time: Some(at) }))
             .collect(),
-        heard: [(Chat::User(name("bob")), id(9, 2, 3))].into(),
         highest: [("#a", 8), ("#b", 0), ("#gone", 9), ("@bob", 17), ("@cid", 15)]
             .map(|(chat, time)| (chat.to_owned().try_into().unwrap(), time))
             .into(),

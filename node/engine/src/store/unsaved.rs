@@ -1,14 +1,13 @@
 //! Answers requests while records cannot be saved. Screens show only such answers, so they must include those records.
 
 use decury::identity::UserSecret;
-use decury_files::database::is_gone;
 use decury_model::messages::rows::SystemLine;
 use decury_model::records::journal_record::{LookedUp, StoreTrouble};
 use decury_model::session::row_query::Row;
 use decury_model::{StoreReply, StoreTask};
-use rusqlite::{Error, ErrorCode};
 
 use super::database::Database;
+use super::trouble::trouble;
 
 /// Takes the requests out of the waiting tasks, and returns their answers. Only the last one may be an export.
 pub(super) fn answer(database: &mut Database, waiting: &mut Vec<(u64, StoreTask)>) -> Vec<StoreReply> {
@@ -76,16 +75,6 @@ fn combine(saved: StoreReply, unsaved: Option<StoreReply>, why: StoreTrouble) ->
         (_, Some(found @ StoreReply::LookedUp(Ok(LookedUp::Found(..))))) => found,
         (_, Some(StoreReply::Quote(chat, quote))) if quote.said.is_some() => StoreReply::Quote(chat, quote),
         (saved, _) => saved,
-    }
-}
-
-/// Translates a database error into the trouble that the user is informed of.
-pub(super) fn trouble(error: &Error) -> StoreTrouble {
-    match error.sqlite_error_code() {
-        _ if is_gone(error) => StoreTrouble::Gone,
-        Some(ErrorCode::DiskFull) => StoreTrouble::Full,
-        Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => StoreTrouble::Damaged,
-        _ => StoreTrouble::Unusable,
     }
 }
 

@@ -3,28 +3,30 @@
 //! `secure_delete` overwrites a deleted row. But the log still has it, and SQLite can leave copies behind when it moves rows
 //! between pages. Only rebuilding the database reaches those.
 
+use std::path::Path;
+use std::{fs, io};
+
+use decury_files::platform::free_bytes;
+use decury_files::private_file::{self, remove_if_there, with_suffix};
 use decury_model::StoreReply;
-use rusqlite::Error;
+use decury_model::records::journal_record::StoreTrouble;
+use rusqlite::backup::{Backup, StepResult};
+use rusqlite::{Connection, Error, OpenFlags, ffi};
 
 use super::database::{Database, NO_SPILLING};
-use super::erasing::TRACES;
-use super::unsaved::trouble;
+use super::sweeping::TRACES;
+use super::trouble::trouble;
 
 /// The most pages in a database that is rebuilt after a withdrawal, which other users can cause at will.
 const WITHDRAWAL_PAGES_MAX: u32 = 2_048;
-/// The most pages that are rebuilt without a temporary file. That takes twice their size in memory.
-const IN_MEMORY_PAGES_MAX: u32 = 32_768;
+/// The name of the copy beside the store, behind the store's own.
+const COPY: &str = "-rebuilt";
+/// The room that a rebuild leaves for everything else.
+const SPARE_BYTES: u64 = 1 << 20;
 
 impl Database {
-    /// Wipes what a batch with these answers has deleted. Adds an answer if traces of a conversation remain.
-    pub(super) fn wipe_after(&self, answers: &mut Vec<StoreReply>, forgets_file: bool) {
-        if answers.iter().any(|answer| matches!(answer, StoreReply::Erased(_))) {
-            if let Err(error) = self.wipe_conversations() {
-                log::warn!("cannot wipe a deleted conversation: {error}");
-                answers.push(StoreReply::TracesRemain(trouble(&error)));
-            }
-            return;
-        }
+    /// Wipes what the withdrawals and edits in a batch with these answers have deleted.
+    pub(super) fn wipe_amended(&mut self, answers: &[StoreReply], forgets_file: bool) {
         let mut erases = forgets_file;
         let mut withdraws = false;
         for answer in answers {
@@ -36,110 +38,98 @@ impl Database {
         if withdraws && let Err(error) = self.rebuild_if_small() {
             log::warn!("a copy of a deleted text may stay in the store's free space: {error}");
         }
-        if erases && let Err(error) = self.empty_log() {
+        if erases {
+            self.empty_log();
+        }
+    }
+
+    /// Wipes the conversations that this run or an earlier one has deleted. Returns why traces remain, if they do.
+    pub(super) fn wipe_conversations(&mut self) -> Option<StoreTrouble> {
+        let error = self.rebuild_if_due().err()?;
+        log::warn!("cannot wipe a deleted conversation: {error}");
+        Some(trouble(&error))
+    }
+
+    /// Removes the copy of a rebuild that a crash has ended.
+    pub(super) fn remove_copy(&self) {
+        let Some(place) = &self.place else { return };
+        let copy = with_suffix(place.path(), COPY);
+        for file in [with_suffix(&copy, "-journal"), copy] {
+            if let Err(error) = remove_if_there(&file) {
+                log::warn!("cannot remove {}: {error}", file.display());
+            }
+        }
+    }
+
+    /// Merges the log into the file, and gives its room back.
+    pub(super) fn empty_log(&self) {
+        if let Err(error) = self.checkpoint() {
             log::warn!("a deleted text stays in the store's log for now: {error}");
         }
     }
 
-    /// Wipes what an earlier run has only deleted.
-    pub(super) fn resume_wiping(&self) {
-        if let Err(error) = self.wipe_conversations() {
-            log::warn!("cannot wipe a deleted conversation: {error}");
+    fn rebuild_if_due(&mut self) -> Result<(), Error> {
+        if self.connection.prepare("SELECT 1 FROM facts WHERE name = ?")?.exists([TRACES])? {
+            self.rebuild()?;
+            self.connection.execute("DELETE FROM facts WHERE name = ?", [TRACES])?;
         }
-    }
-
-    fn wipe_conversations(&self) -> Result<(), Error> {
-        if !self.connection.prepare("SELECT 1 FROM facts WHERE name = ?")?.exists([TRACES])? {
-            return Ok(());
-        }
-        let rebuilt = self.rebuild();
-        // After a failure, this gives the disk its room back.
-        self.empty_log()?;
-        rebuilt?;
-        self.connection.execute("DELETE FROM facts WHERE name = ?", [TRACES])?;
         Ok(())
     }
 
-    fn rebuild_if_small(&self) -> Result<(), Error> {
-        if self.pages()? <= WITHDRAWAL_PAGES_MAX { self.rebuild() } else { Ok(()) }
+    fn rebuild_if_small(&mut self) -> Result<(), Error> {
+        if self.pragma("page_count")? <= WITHDRAWAL_PAGES_MAX { self.rebuild() } else { Ok(()) }
     }
 
-    fn rebuild(&self) -> Result<(), Error> {
-        if self.is_in_memory() || self.pages()? <= IN_MEMORY_PAGES_MAX {
-            return self.connection.execute_batch("VACUUM");
+    /// `VACUUM` would keep its copy in memory or in the system's temporary directory, which may be on a disk that is not
+    /// encrypted. So this takes the same two steps with a copy beside the store.
+    fn rebuild(&mut self) -> Result<(), Error> {
+        let Some(place) = &self.place else { return self.connection.execute_batch("VACUUM") };
+        let copy = with_suffix(place.path(), COPY);
+        let rebuilt = self.rebuild_through(&copy);
+        // Also after a failure, the disk gets its room back.
+        self.remove_copy();
+        let restored = self.connection.execute_batch(NO_SPILLING);
+        let merged = self.checkpoint();
+        rebuilt.and(restored).and(merged)
+    }
+
+    fn rebuild_through(&mut self, copy: &Path) -> Result<(), Error> {
+        self.checkpoint()?;
+        let file = private_file::create_new(copy).map_err(|error| failure(&error))?;
+        if !self.has_room_to_rebuild(&file)? {
+            return Err(failure(&io::ErrorKind::StorageFull.into()));
         }
-        let rebuilt =
-            self.connection.execute_batch("PRAGMA cache_spill = ON; PRAGMA temp_store = FILE; VACUUM");
-        self.connection.execute_batch(NO_SPILLING)?;
-        rebuilt
+        drop(file);
+        // Otherwise all pages of both steps would wait in memory for their commits.
+        self.connection.execute_batch("PRAGMA cache_spill = ON")?;
+        // The path is bound as bytes, because it may not be UTF-8.
+        self.connection.execute("VACUUM INTO CAST(? AS TEXT)", [copy.as_os_str().as_encoded_bytes()])?;
+        let rebuilt = Connection::open_with_flags(copy, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+        // One step is one transaction, so a crash leaves the store as it was.
+        match Backup::new(&rebuilt, &mut self.connection)?.step(-1)? {
+            StepResult::Done => Ok(()),
+            _ => Err(failure(&io::ErrorKind::ResourceBusy.into())),
+        }
     }
 
-    fn empty_log(&self) -> Result<(), Error> {
+    /// The copy and the log each need as much as the store has in use. Some systems do not say how much is free.
+    fn has_room_to_rebuild(&self, copy: &fs::File) -> Result<bool, Error> {
+        let pages = self.pragma("page_count")? - self.pragma("freelist_count")?;
+        let used = u64::from(pages) * u64::from(self.pragma("page_size")?);
+        Ok(free_bytes(copy).is_none_or(|free| free >= 2 * used + SPARE_BYTES))
+    }
+
+    fn checkpoint(&self) -> Result<(), Error> {
         self.connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
     }
 
-    fn pages(&self) -> Result<u32, Error> {
-        self.connection.query_row("PRAGMA page_count", [], |row| row.get(0))
+    fn pragma(&self, name: &str) -> Result<u32, Error> {
+        self.connection.pragma_query_value(None, name, |row| row.get(0))
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use decury_model::messages::erasure::Erasure;
-    use decury_model::{Chat, JournalRecord, StoreTask};
-
-    use super::*;
-    use crate::store::tests::{PLENTY, StoreDir, name};
-
-    /// Leaves a text in the free space of the file.
-    fn leave_trace(database: &Database) {
-        let sql = "PRAGMA secure_delete = OFF;
-            INSERT INTO facts VALUES ('text', replace(hex(zeroblob(10000)), '0', 'regret'));
-            PRAGMA wal_checkpoint; DELETE FROM facts WHERE name = 'text'; PRAGMA secure_delete = ON";
-        database.connection.execute_batch(sql).unwrap();
-    }
-
-    fn has_trace(dir: &StoreDir) -> bool {
-        let files =
-            ["node.db", "node.db-wal"].map(|file| std::fs::read(dir.0.join(file)).unwrap_or_default());
-        files.iter().any(|bytes| String::from_utf8_lossy(bytes).contains("regret"))
-    }
-
-    /// Deletes a conversation, and returns whether traces are reported.
-    fn erase(database: &mut Database) -> bool {
-        let record = JournalRecord::Erased(Chat::User(name("bob")), Erasure::default());
-        let replies = database.run(&[(1, StoreTask::Append(record))]).unwrap();
-        replies.iter().any(|reply| matches!(reply, StoreReply::TracesRemain(_)))
-    }
-
-    #[test]
-    fn a_failed_wipe_is_reported_and_the_next_run_completes_it() {
-        let dir = StoreDir::new();
-        let mut database = dir.open(PLENTY);
-        leave_trace(&database);
-        // A rebuild cannot create this table again.
-        let obstacle = "CREATE TABLE obstacle (x); PRAGMA writable_schema = ON;
-            UPDATE sqlite_schema SET sql = 'CREATE TABLE obstacle (x COLLATE none)' WHERE name = 'obstacle'";
-        database.connection.execute_batch(obstacle).unwrap();
-        assert!(erase(&mut database));
-        database.connection.execute_batch("DROP TABLE obstacle").unwrap();
-        drop(database);
-        assert!(has_trace(&dir));
-        drop(dir.open(PLENTY));
-        assert!(!has_trace(&dir));
-    }
-
-    #[test]
-    #[ignore = "long: scripts/release-check"]
-    fn a_large_store_is_wiped_too() {
-        let dir = StoreDir::new();
-        let mut database = dir.open(PLENTY);
-        let sql = "CREATE TABLE ballast AS WITH RECURSIVE pages (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM pages LIMIT ?)
-            SELECT zeroblob(4000) FROM pages";
-        database.connection.execute(sql, [IN_MEMORY_PAGES_MAX]).unwrap();
-        leave_trace(&database);
-        assert!(has_trace(&dir));
-        assert!(!erase(&mut database));
-        assert!(!has_trace(&dir));
-    }
+/// Returns an error of the file system as one of SQLite.
+fn failure(error: &io::Error) -> Error {
+    let code = if error.kind() == io::ErrorKind::StorageFull { ffi::SQLITE_FULL } else { ffi::SQLITE_IOERR };
+    Error::SqliteFailure(ffi::Error::new(code), Some(error.to_string()))
 }

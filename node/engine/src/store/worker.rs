@@ -4,6 +4,8 @@
 //!
 //! A search gets one slice after each batch, and all the time in which the thread would otherwise wait. Only while writing
 //! fails does it run at once, because the unsaved records exist just for the length of one transaction.
+//!
+//! Each batch also removes a slice of a deleted conversation. Until that is done, the batches follow each other without a pause.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,7 +19,8 @@ use decury_model::{Chat, JournalRecord, StoreReply, StoreTask};
 
 use super::database::Database;
 use super::search::Search;
-use super::unsaved::{self, is_request, trouble};
+use super::trouble::trouble;
+use super::unsaved::{self, is_request};
 
 /// Largest number of tasks in one transaction.
 const BATCH: usize = 4_096;
@@ -76,7 +79,7 @@ impl Worker {
             }
             self.loop_waker.wake();
             self.advance_search();
-            if self.is_drained {
+            if self.is_drained && !self.is_sweeping() {
                 self.pause();
             }
         }
@@ -92,6 +95,11 @@ impl Worker {
             self.advance_search();
         }
         _ = self.hurried.recv_deadline(until);
+    }
+
+    /// The next run finishes a deletion that this one leaves.
+    fn is_sweeping(&self) -> bool {
+        self.database.is_sweeping() && !self.is_closing.load(Ordering::Relaxed)
     }
 
     fn is_searching(&self) -> bool {
@@ -115,10 +123,11 @@ impl Worker {
 
     /// Collects the tasks that have arrived, or waits for one. Returns false at the end.
     fn gather(&mut self) -> bool {
-        while self.is_searching() && self.tasks.is_empty() {
+        while self.is_searching() && !self.is_sweeping() && self.tasks.is_empty() {
             self.advance_search();
         }
         let first = match &self.failed {
+            None if self.is_sweeping() => self.tasks.recv_timeout(Duration::ZERO),
             None => self.tasks.recv().map_err(|_| RecvTimeoutError::Disconnected),
             Some(failed) => self.tasks.recv_deadline(failed.retry_at),
         };

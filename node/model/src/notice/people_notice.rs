@@ -9,7 +9,7 @@ use super::presentation::Lifetime::{InDetails, Kept, Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, quiet, warning};
 use crate::base::short_text::DisplayName;
 use crate::groups::charter::ROSTER_MAX;
-use crate::records::journal_record::StoreTrouble;
+use crate::records::journal_record::{ErasedOn, StoreTrouble};
 use crate::{Chat, Sentence, sentence};
 
 /// A notice about a person.
@@ -21,7 +21,7 @@ pub enum PeopleNotice {
     /// This user is blocked, or no longer.
     Blocked(UserName, bool),
     /// The user has deleted a conversation, here or on another computer.
-    Erased(Chat),
+    Erased(Chat, ErasedOn),
     /// Parts of a deleted conversation may remain in the store's free space.
     TracesRemain(StoreTrouble),
     /// Another user has been removed from a group.
@@ -89,7 +89,7 @@ impl PeopleNotice {
         };
         match *self {
             Nick(..) | PageAddress(_) | FilesDeleted(_) | TracesRemain(_) => (None, None),
-            Erased(chat) => (chat.group(), chat.user()),
+            Erased(chat, _) => (chat.group(), chat.user()),
             Blocked(user, _) | KeysFull(user) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) | NotCarriedOver(group) => {
                 (Some(group), None)
@@ -129,11 +129,18 @@ impl PeopleNotice {
                     .typing(sentence!("!unblock {user:#} ends that"))
             }
             PeopleNotice::Blocked(user, false) => plain(sentence!("{user} is no longer blocked")),
-            PeopleNotice::Erased(Chat::User(user)) => {
-                plain(sentence!("you have deleted your conversation with {user}"))
+            PeopleNotice::Erased(Chat::User(user), ErasedOn::ThisComputer) => {
+                plain(sentence!("you have deleted your conversation with {user}, who keeps what has arrived"))
             }
-            PeopleNotice::Erased(Chat::Group(group)) => {
-                plain(sentence!("you have deleted your copy of the messages in {group}"))
+            PeopleNotice::Erased(Chat::Group(group), ErasedOn::ThisComputer) => plain(sentence!(
+                "you have deleted your copy of the messages in {group}; those that other members or their mailboxes have \
+                 stay there"
+            )),
+            PeopleNotice::Erased(Chat::User(user), ErasedOn::AnotherComputer) => {
+                plain(sentence!("you have deleted your conversation with {user} on another computer; later messages stay"))
+            }
+            PeopleNotice::Erased(Chat::Group(group), ErasedOn::AnotherComputer) => {
+                plain(sentence!("you have deleted the messages in {group} on another computer; later ones stay"))
             }
             PeopleNotice::TracesRemain(trouble) => warning(format!(
                 "traces of the deleted messages may remain on this computer: {trouble}; each start tries again to remove them"

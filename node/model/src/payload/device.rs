@@ -14,7 +14,7 @@ use super::kind::DEVICE;
 use super::{decode_kind, encode_kind};
 use crate::groups::conversation::{Conversation, GroupIdentity};
 use crate::groups::subscription::{SUBSCRIPTIONS_MAX, Subscription};
-use crate::messages::erasure::Erasure;
+use crate::messages::erasure::{ErasedRun, ErasureDates};
 use crate::messages::rows::MessageRange;
 use crate::people::choice::DatedChoice;
 use crate::people::person::PersonFact;
@@ -24,6 +24,8 @@ use crate::{Login, PairingSecret};
 pub const CHOICES_MAX: usize = 128;
 /// The number of facts about people in one note.
 pub const FACTS_MAX: usize = 128;
+/// The number of runs in one note about a deletion.
+pub const ERASED_MAX: usize = 1_024;
 const TRACKERS_MAX: usize = 8;
 /// Begins the name of a node that only asks for a key.
 pub const REQUEST_PREFIX: &str = "new-computer-";
@@ -56,14 +58,25 @@ pub enum DeviceNote {
     Group(Box<GroupChoice>),
     /// What the sender knows about people. Release 0.4.0 has only the choices.
     People(List<PersonFact, FACTS_MAX>),
-    /// The user has deleted the messages of this group.
-    ErasedGroup(Box<GroupIdentity>, Erasure),
-    /// The user has deleted the conversation with this person.
-    ErasedPrivate(Login, UserKey, Erasure),
+    /// The user has deleted the messages of this group, as release 0.6.0 says it.
+    ErasedGroup(Box<GroupIdentity>, ErasureDates),
+    /// The same for the conversation with this person.
+    ErasedPrivate(Login, UserKey, ErasureDates),
     /// The sender lacks the receiver's status. It may have given the receiver up for a while, which that has not noticed.
     StatusWanted,
     /// This member of a group has these messages, which were written on the receiver.
     DeliveredTo(GroupId, Login, UserKey, MessageRange),
+    /// The user has deleted these messages of a conversation.
+    Erased(SharedChat, ErasureDates, List<ErasedRun, ERASED_MAX>),
+}
+
+/// A conversation as all computers of a user know it. Their handles differ.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SharedChat {
+    /// The one in a group.
+    Group(Box<GroupIdentity>),
+    /// The one with a person.
+    Private(Login, UserKey),
 }
 
 /// The user has joined a group, or has left it.

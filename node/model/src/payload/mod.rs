@@ -12,6 +12,7 @@
 //! | 6 | | the user's other computers |
 
 pub mod device;
+pub mod erased;
 pub mod extra;
 pub mod group_codec;
 pub mod holding;

@@ -206,8 +206,11 @@ pub struct Part {
     /// The number of messages.
     pub count: u32,
     /// A hash that differs if the messages do.
-    pub hash: [u8; 16],
+    pub hash: PartDigest,
 }
+
+/// The hash of a [`Part`].
+pub type PartDigest = [u8; 16];
 
 /// A message without its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

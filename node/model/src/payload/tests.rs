@@ -16,7 +16,7 @@ use crate::groups::conversation::{Continuation, GroupIdentity};
 use crate::groups::handover::Handover;
 use crate::groups::presence::Presence;
 use crate::groups::roster::RosterEntry;
-use crate::messages::erasure::Erasure;
+use crate::messages::erasure::{ErasedRun, ErasureDates};
 use crate::messages::rows::MessageRange;
 use crate::people::choice::{Choice, DatedChoice};
 use crate::people::person::{KnownUser, Person, PersonFact};
@@ -157,11 +157,19 @@ fn notes_between_computers_survive_and_hide_their_secrets_from_logs() {
         DeviceNote::ErasedPrivate(
             "bob".parse().unwrap(),
             UserKey([2; 32]),
-            Erasure { sort_time: 1, at: u64::MAX, heard: MessageId::from_bytes(&[2; MessageId::BYTES]) },
+            ErasureDates { sort_time: 1, at: u64::MAX, heard: MessageId::from_bytes(&[2; MessageId::BYTES]) },
+        ),
+        DeviceNote::Erased(
+            super::device::SharedChat::Private("bob".parse().unwrap(), UserKey([3; 32])),
+            ErasureDates::default(),
+            MessageId::from_bytes(&[2; MessageId::BYTES])
+                .map(|last| ErasedRun { last, rank: 9 })
+                .into_iter()
+                .collect(),
         ),
         DeviceNote::ErasedGroup(
             Box::new(GroupIdentity::new("camp".parse().unwrap(), None)),
-            Erasure::default(),
+            ErasureDates::default(),
         ),
         DeviceNote::Welcome(Box::new(welcome)),
         DeviceNote::Status(Status { started: 1, groups }),

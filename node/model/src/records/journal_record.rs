@@ -34,7 +34,7 @@ use crate::messages::rows::{MessageRange, Receipt, SystemLine};
 use crate::messages::text::Text;
 use crate::messages::times::Times;
 use crate::payload::parcel::{Parcel, ParcelId};
-use crate::payload::sync::Listed;
+use crate::payload::sync::{Listed, PartDigest};
 use crate::people::choice::DatedChoice;
 use crate::people::person::{KnownUser, Person, PersonFact};
 use crate::people::retirement::{Recantation, Retirement};
@@ -157,8 +157,12 @@ pub enum JournalRecord {
     Accepted(Accepted),
     /// Sync has found other times for these stored messages.
     Moved(Chat, Vec<Listed>),
-    /// The user has deleted a conversation, here or on another computer.
-    Erased(Chat, Erasure),
+    /// The user has deleted messages. [`StoreReply::Swept`](crate::StoreReply::Swept) follows once they are all gone.
+    Erased(Chat, Box<Erasure>, ErasedOn),
+    /// This private message has come, and is not stored. Later letters may name it.
+    Heard(UserName, MessageId),
+    /// The part of another store with this hash has nothing that is wanted here.
+    Passed(Chat, PartDigest),
     /// This node has all that another member of a group could give.
     Synced {
         /// The group.
@@ -266,6 +270,15 @@ pub enum JournalRecord {
         /// The message's id.
         id: MessageId,
     },
+}
+
+/// Where the user has deleted a conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErasedOn {
+    /// Here. All of its system lines and files go too.
+    ThisComputer,
+    /// Elsewhere, so some of those may be later than the deletion.
+    AnotherComputer,
 }
 
 /// The messages that a user has written while being taken for another one.
@@ -543,8 +556,6 @@ pub struct Restored {
     pub times: BTreeMap<MessageId, Times>,
     /// The highest sort time in each conversation.
     pub highest: BTreeMap<Chat, u64>,
-    /// The other person's last message in each private one.
-    pub heard: BTreeMap<Chat, MessageId>,
     /// What the user has deleted of each conversation.
     pub erasures: BTreeMap<Chat, Erasure>,
     /// The groups whose histories have gaps.

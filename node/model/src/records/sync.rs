@@ -3,7 +3,7 @@
 use decury::base::id::{Incarnation, MessageId, UserName};
 
 use crate::base::chat::Chat;
-use crate::payload::sync::{Listed, Part, Query, Span};
+use crate::payload::sync::{Listed, Part, PartDigest, Query, Span};
 
 /// The most messages that a node names to ask whether they are withdrawn. With more, it asks for a list.
 pub const NAMED_MAX: usize = 256;
@@ -52,6 +52,8 @@ pub enum Theirs {
         listed: Vec<Listed>,
         /// The floor of the other store's user.
         floor: u64,
+        /// Whether that is this user, on another computer.
+        is_own: bool,
     },
     /// Perhaps proofs for messages that are unproven here.
     Proofs,
@@ -84,6 +86,8 @@ pub struct Difference {
 pub struct DifferingPart {
     /// The span.
     pub span: Span,
+    /// Its hash in the other store.
+    pub hash: PartDigest,
     /// The number of messages in the other store.
     pub theirs: u32,
     /// The number of messages in this one.

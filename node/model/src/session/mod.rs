@@ -3,9 +3,10 @@
 pub(crate) mod answer;
 pub(crate) mod api;
 pub(crate) mod command;
+pub mod dropped;
 pub(crate) mod front_end;
 pub mod mentions;
 pub mod row_query;
 #[doc(hidden)]
 pub mod sample;
-pub(crate) mod store_task;
+pub mod store_task;

@@ -1,12 +1,13 @@
 //! The tasks that a session gives its store, and the answers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 
 use super::row_query::{RowAnswer, RowQuery};
 use crate::base::chat::Chat;
+use crate::messages::erasure::{ErasureDates, Inventory};
 use crate::messages::origin::Origin;
 use crate::messages::rows::{ByAuthor, Quote, Receipt};
 use crate::messages::times::Times;
@@ -51,6 +52,8 @@ pub enum StoreTask {
     Compare(Box<Comparison>),
     /// Read the user's latest messages in a group, as far as no other member is known to have them.
     LastWords(GroupName),
+    /// Find the messages of a conversation, or those that a deletion of release 0.6.0 covers. [`StoreReply::Inventory`] follows.
+    Inventory(Chat, Option<ErasureDates>),
     /// Read the state that a session would start with now.
     Restore,
 }
@@ -86,6 +89,7 @@ impl StoreTask {
             StoreTask::Unread(chat, ..) => StoreReply::Unread(chat, Vec::new(), None),
             StoreTask::Backlog(group, user, _) => StoreReply::Backlog(group, user, Err(trouble)),
             StoreTask::LastWords(group) => StoreReply::LastWords(group, Vec::new()),
+            StoreTask::Inventory(..) => StoreReply::Inventory(Err(trouble)),
             StoreTask::Restore => StoreReply::Restored(Err(trouble)),
             StoreTask::Serve(ref serving) => {
                 StoreReply::Served(serving.node, serving.number, Box::new(Answer::Later))
@@ -137,10 +141,12 @@ pub enum StoreReply {
     Repeated(Chat, MessageId),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
-    /// A conversation has been deleted, together with the files that have these numbers.
-    Erased(Vec<u32>),
-    /// Parts of it may remain in the store's free space. The next run tries again.
-    TracesRemain(StoreTrouble),
+    /// The answer to the oldest [`StoreTask::Inventory`].
+    Inventory(Result<Inventory, StoreTrouble>),
+    /// The files with these numbers are forgotten, because their conversation is deleted.
+    FilesErased(Vec<u32>),
+    /// No deleted message is stored any more.
+    Swept(Swept),
     /// The store cannot save records at the moment. It tries again.
     Trouble(StoreTrouble),
     /// The store saves records again.
@@ -148,6 +154,17 @@ pub enum StoreReply {
         /// The number of messages that were delivered meanwhile and not saved.
         lost: u64,
     },
+}
+
+/// The end of the work on deletions.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Swept {
+    /// The number of records, counted from the first, whose deletions are carried out.
+    pub records: u64,
+    /// The conversations that have lost a message.
+    pub chats: BTreeSet<Chat>,
+    /// Why traces may remain in the store's free space. The next run tries again.
+    pub traces: Option<StoreTrouble>,
 }
 
 /// The messages for one letter.
@@ -167,8 +184,8 @@ impl StoreReply {
             StoreReply::Reviewed(_)
                 | StoreReply::Added(..)
                 | StoreReply::Repeated(..)
-                | StoreReply::Erased(_)
-                | StoreReply::TracesRemain(_)
+                | StoreReply::FilesErased(_)
+                | StoreReply::Swept(_)
         )
     }
 }

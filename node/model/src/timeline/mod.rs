@@ -209,16 +209,21 @@ impl Timeline {
         if matches!(record, JournalRecord::Accepted(_)) {
             self.arrivals += 1;
         }
-        if let JournalRecord::Erased(chat, _) = *record {
-            self.is_stale = true;
-            // An answer of the store only adds to the list of conversations, so all must be read again.
-            self.reader = None;
+        if let JournalRecord::Erased(chat, ..) = *record {
             self.reported.forget_removed(chat);
+            self.note_deletion();
         }
         if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
             self.is_stale = true;
             self.changed.insert(chat);
         }
+    }
+
+    /// Notes that the store has fewer messages.
+    pub fn note_deletion(&mut self) {
+        self.is_stale = true;
+        // An answer of the store only adds to the list of conversations, so all must be read again.
+        self.reader = None;
     }
 
     /// Whether any screen is open.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use decury::io::SystemClock;
 use decury_cli::platform::{signals, terminal};
 use decury_model::input::suggest::{advice, meant};
-use decury_model::{Chat, Command, ErrorCode, InputLine};
+use decury_model::{Change, Chat, Command, ErrorCode, InputLine, PeopleCommand, Response};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
 use rustyline::error::ReadlineError;
@@ -51,6 +51,8 @@ pub struct LineEditor {
     screen: Arc<Screen>,
     model: Arc<SharedModel>,
     line_history: LineHistory,
+    /// The number of deletions after which the editor has forgotten its lines.
+    deletions: u64,
     line_start: Arc<LineStart>,
     /// The entry that waits for the answer to a question.
     asked: Option<(String, Question)>,
@@ -100,7 +102,16 @@ impl LineEditor {
             clock: SystemClock::start(),
         };
         editor.bind_sequence(Event::Any, EventHandler::Conditional(Box::new(keys)));
-        Ok(LineEditor { editor, screen, model, line_history, line_start, asked: None, lines: 0 })
+        Ok(LineEditor {
+            editor,
+            screen,
+            model,
+            line_history,
+            deletions: 0,
+            line_start,
+            asked: None,
+            lines: 0,
+        })
     }
 
     /// Returns the means to interrupt the editor when there is something to draw.
@@ -122,6 +133,7 @@ impl LineEditor {
         };
         self.model.wait(START_WITHIN, |model| model.me().is_some() && is_there(model));
         while self.screen.begin() {
+            self.forget_deleted();
             let prompt = match &self.asked {
                 Some((_, question)) => question.prompt(),
                 None => prompt(self.model.read(addressee)),
@@ -163,6 +175,14 @@ impl LineEditor {
             if !continues {
                 return;
             }
+        }
+    }
+
+    /// Forgets the lines to recall if one of them may be a deleted text. The node empties their file.
+    fn forget_deleted(&mut self) {
+        let deletions = self.model.read(Model::deletions);
+        if std::mem::replace(&mut self.deletions, deletions) != deletions {
+            _ = self.editor.clear_history();
         }
     }
 
@@ -227,7 +247,8 @@ impl LineEditor {
 
     /// Passes commands on, and remembers their lines. Returns whether more lines are wanted.
     fn pass_on(&mut self, commands: Vec<(String, Command)>, requests: &Requests) -> bool {
-        let mut awaited = None;
+        self.forget_deleted();
+        let (mut awaited, mut deleting) = (None, None);
         for (line, command) in commands {
             if !line.is_empty() {
                 _ = self.editor.add_history_entry(&line);
@@ -243,6 +264,9 @@ impl LineEditor {
             if command.changes_group() || matches!(command, Command::Leave { .. }) {
                 awaited = re;
             }
+            if deletes(&command) {
+                deleting = re;
+            }
             let is_last = command == Command::Quit;
             if !requests.send(InputLine { re, command }) || is_last {
                 return false;
@@ -251,8 +275,21 @@ impl LineEditor {
         if let Some(line) = awaited {
             self.model.wait(ANSWER_WITHIN, |model| model.answered() >= line);
         }
+        // The lines to recall cannot change while the next prompt is open.
+        if let Some(line) = deleting {
+            self.model
+                .wait(ANSWER_WITHIN, |model| model.deletions() > self.deletions || model.answered() >= line);
+        }
         true
     }
+}
+
+fn deletes(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Erase(_)
+            | Command::People(PeopleCommand::Respond { response: Response::Amend(Change::Unsend), .. })
+    )
 }
 
 impl Drop for LineEditor {

@@ -288,6 +288,7 @@ impl App {
             self.draft.replace(&line);
             self.draft.is_pasted = is_pasted;
             self.purpose = purpose;
+            self.returned = Some(line);
         }
     }
 

@@ -3,7 +3,7 @@
 use decury::base::id::UserName;
 use decury_model::session::mentions::rings;
 use decury_model::{
-    Arrival, Change, Chat, DeviceNotice, ErrorCode, FileState, Lifetime, Notice, PeopleNotice, Sentence,
+    Arrival, Chat, DeviceNotice, ErrorCode, FileState, Lifetime, Notice, PeopleNotice, Sentence,
     SessionEvent, UpkeepNotice, sentence,
 };
 
@@ -30,6 +30,9 @@ impl App {
         let is_notice = matches!(event, SessionEvent::Notice { .. });
         let asked = event.re().and_then(|re| self.requests.answer(re, is_notice));
         self.react_to(event);
+        if let Some(texts) = event.dropped() {
+            self.drop_texts(texts);
+        }
         // The header and the details say who is here.
         let is_presence = matches!(event, SessionEvent::View { .. }) && !is_about_key;
         if !is_presence && !asked.is_some_and(|asked| self.take_answer(asked, event)) {
@@ -72,11 +75,6 @@ impl App {
                 self.switch(Chat::User(user))
             }
             SessionEvent::PrivateSent { to, id, .. } => self.receivers.insert(id, to),
-            SessionEvent::Amended { from, change: Change::Unsend, .. }
-                if self.state.model.me() == Some(from) =>
-            {
-                self.draft.forget()
-            }
             _ => {}
         }
     }
@@ -125,6 +123,11 @@ impl App {
     /// Shows the words for an event: an answer above the input or in an overlay, and news in the banner.
     fn tell(&mut self, event: &SessionEvent, words: Option<Sentence>) {
         let is_answer = event.re().is_some();
+        if let (SessionEvent::Stored { .. } | SessionEvent::Error { id: Some(_), .. }, Some(words)) =
+            (event, &words)
+        {
+            self.notices.note_quote(words.clone());
+        }
         match (event, words) {
             (SessionEvent::Found { messages, .. }, None) => {
                 let mut menu = Menu::new(Kind::Answer, "Found", "", Vec::new());

@@ -14,6 +14,7 @@ pub mod attached;
 mod details;
 pub mod display;
 mod draft;
+mod dropping;
 mod events;
 mod frame;
 pub mod keyboard;
@@ -114,6 +115,8 @@ pub struct App {
     outputs: VecDeque<Output>,
     draft: Draft,
     purpose: Option<Purpose>,
+    /// The last line that has come back into the input, because it was not sent.
+    returned: Option<String>,
     /// The drafts of the other conversations.
     drafts: BTreeMap<Option<Chat>, (String, Option<Purpose>)>,
     notices: Notices,
@@ -162,6 +165,7 @@ impl App {
             outputs: [Output::Timeline(Request::Next)].into(),
             draft: Draft::new(typed),
             purpose: None,
+            returned: None,
             drafts: BTreeMap::new(),
             notices: Notices::default(),
             receivers: Recent::new(RECEIVERS_MAX),

@@ -26,6 +26,8 @@ pub(super) struct Notices {
     unseen: usize,
     /// The news that a group waits for a member, until the group goes on.
     waits: Vec<(GroupName, Sentence)>,
+    /// The latest words that quote a message of the user. They may be among the news.
+    quotes: Vec<Sentence>,
     /// The numbers of the standing notices that the user has hidden.
     hidden: BTreeSet<u64>,
 }
@@ -42,6 +44,18 @@ impl Notices {
         if let Some(index) = self.news.iter().position(|(_, news)| news == text) {
             self.news.remove(index);
             self.unseen -= usize::from(index < self.unseen);
+        }
+    }
+
+    pub(super) fn note_quote(&mut self, text: Sentence) {
+        self.quotes.retain(|quote| self.news.iter().any(|(_, news)| news == quote));
+        self.quotes.push(text);
+    }
+
+    /// Removes the news that may quote a deleted text.
+    pub(super) fn drop_quotes(&mut self) {
+        for text in std::mem::take(&mut self.quotes) {
+            self.remove(&text);
         }
     }
 

@@ -5,6 +5,9 @@ import { newId, tell } from './link.js';
 import { recall, remember } from './memory.js';
 import { open } from './view.js';
 
+/** @type {Map<string, Notification>} The notifications of a page without a worker, by tag. */
+const shown = new Map();
+
 worker?.then((registration) => {
   if (registration) navigator.serviceWorker.onmessage = ({ data }) => clicked(data);
 });
@@ -45,22 +48,35 @@ export async function switchNotifications() {
 
 /**
  * Shows a notification, unless the user is here. It replaces the last one with its key, and still sounds.
- * @param {{ title: string, body: string, key: string }} message `key` names its conversation.
+ * @param {{ title: string, body: string, key: string, id?: string }} message `key` names its conversation, and `id` the message that it quotes.
  * @returns {Promise<string | undefined>} Why that has failed.
  */
-export async function notify({ title, body, key }) {
+export async function notify({ title, body, key, id }) {
   if (!isNotifying()) offerNotifications();
   if (isAttended() || !isNotifying()) return undefined;
-  const options = { body, tag: key, renotify: true, icon: 'icon.png' };
+  const options = { body, tag: key, data: id, renotify: true, icon: 'icon.png' };
   try {
     const registration = await worker;
     if (registration) await registration.showNotification(title, options);
-    else new Notification(title, options).onclick = () => clicked(key);
+    else shown.set(key, Object.assign(new Notification(title, options), { onclick: () => clicked(key) }));
     return undefined;
   } catch {
     // Without a worker, phones grant the permission, and still refuse.
     remember('notifies', false);
     offerNotifications();
     return 'This browser shows no notifications, so they are off again.';
+  }
+}
+
+/**
+ * Takes a conversation's notification off the desktop.
+ * @param {string} key
+ * @param {string} [id] It stays unless it quotes this message.
+ */
+export async function closeNotification(key, id) {
+  if (!isNotifying()) return;
+  const all = await (await worker)?.getNotifications({ tag: key }) ?? [shown.get(key)];
+  for (const notification of all) {
+    if (!id || notification?.data === id) notification?.close();
   }
 }

@@ -7,7 +7,7 @@ import { isSmall, kindOf, load, typeOf, unload } from './media.js';
 import { me } from './scene.js';
 import { report } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
-import { changed } from './view.js';
+import { changed, view } from './view.js';
 
 /** @import { File } from 'timeline' */
 /** @import { Failure } from './link.js' */
@@ -15,6 +15,7 @@ import { changed } from './view.js';
 /**
  * What this page does with an offered file.
  * @typedef {object} Copy
+ * @property {string} chat
  * @property {File} file
  * @property {number} number
  * @property {boolean} [isChecked] Whether `isGone` was asked for since the last change.
@@ -44,7 +45,7 @@ export function keepUpload(number, file) {
 
 /** @type {(key: string, file: File, number: number) => Copy} */
 export function copyOf(key, file, number) {
-  const copy = copies.get(key) ?? { file, number };
+  const copy = copies.get(key) ?? { chat: view.chat, file, number };
   copies.set(key, copy);
   if (copy.file !== file) Object.assign(copy, { file, number, isChecked: false });
   return copy;
@@ -181,6 +182,21 @@ function release(copy) {
   copy.reading?.stop.abort();
   if (copy.element) unload(copy.element);
   copy.element = copy.content = undefined;
+}
+
+/**
+ * Frees the files of deleted messages, and stops them if they play.
+ * @param {string} chat
+ * @param {string} [key] One message, or else all of them. Those that stay are read again.
+ */
+export function dropCopies(chat, key) {
+  for (const [its, copy] of copies) {
+    if (key ? its !== key : copy.chat !== chat) continue;
+    copies.delete(its);
+    uploads.delete(copy.number);
+    release(copy);
+  }
+  changed();
 }
 
 function releaseUnseen() {

@@ -1,10 +1,15 @@
-// Deletes a conversation for the user alone, and then what this browser has kept of it.
+// Deletes a conversation for the user alone. Also drops what this browser has kept of it, or of a message that is deleted.
 
 import { setAttachments } from './attachments.js';
-import { dropDraft } from './drafts.js';
+import { closeNotification } from './attention.js';
+import { dropCopies } from './copies.js';
+import { draftOf, dropDraft, setContext } from './drafts.js';
+import { stopForwarding } from './forwarding.js';
 import { recall, remember } from './memory.js';
 import { titled } from './names.js';
+import { discardAll } from './outbox.js';
 import { conversationOf, forgetWindow, isFormer, isGroup, me } from './scene.js';
+import { searchAgain } from './search.js';
 import { confirmFirst, run } from './sheet.js';
 import { showList, shut, view } from './view.js';
 
@@ -19,11 +24,39 @@ export function askToErase(chat) {
   const where = me.host ? 'for you' : 'on all your computers';
   const others = isGroup(chat) ? 'The members keep their copies' : `${titled(chat)} keeps a copy`;
   const text = `All its messages are deleted ${where}, even those that have not been sent yet. ${others}${goesOn(chat) ? ', and you stay in the group' : ''}. Files that no one has downloaded yet are no longer offered.`;
-  confirmFirst({ title: 'Delete this conversation?', text, yes: 'Delete' }, () => run(`!erase ${chat}`));
+  confirmFirst({ title: 'Delete this conversation?', text, yes: 'Delete' }, () => {
+    discardAll(chat);
+    run(`!erase ${chat}`);
+  });
 }
 
-/** @param {string} chat The user has deleted it, on any screen. */
-export function erased(chat) {
+/** @type {(event: { group?: string, user?: string, with?: string }) => string} */
+const chatOf = ({ group, user, with: other }) => (group ? `#${group}` : `@${other ?? user}`);
+
+/**
+ * Drops the copies of texts that the scene does not have. The viewer follows the scene.
+ * @param {string} chat
+ * @param {string} [key] One message, or else all of them.
+ */
+function dropTexts(chat, key) {
+  if (chat !== view.chat) forgetWindow(chat);
+  const { edits } = draftOf(chat);
+  if (edits && edits.key === (key ?? edits.key)) setContext({}, chat);
+  dropCopies(chat, key);
+  stopForwarding(chat, key);
+  searchAgain();
+  closeNotification(chat, key);
+}
+
+/** @param {{ id: string, group?: string, with?: string }} event Its author has deleted a message for everyone. */
+export const unsent = (event) => dropTexts(chatOf(event), event.id);
+
+/** @param {{ group?: string, user?: string, elsewhere?: boolean }} event The user has deleted a conversation, on any screen. */
+export function erased(event) {
+  const chat = chatOf(event);
+  dropTexts(chat);
+  // Another computer may have done that long ago. What the user has got or begun to write since then stays.
+  if (event.elsewhere) return;
   dropDraft(chat);
   setAttachments(chat, []);
   if (chat === view.chat && goesOn(chat)) return;

@@ -2,15 +2,19 @@
 
 import { attach } from './attachments.js';
 import { copies } from './copies.js';
-import { make } from './dom.js';
+import { $, make } from './dom.js';
 import { draftOf, setContext, setDraft } from './drafts.js';
 import { faceOf, titleOf } from './names.js';
 import { isFormer } from './scene.js';
-import { afterClosing, showSheet } from './sheet.js';
+import { afterClosing, closeSheet, showSheet } from './sheet.js';
 import { byTime, otherPeople } from './sidebar.js';
-import { open } from './view.js';
+import { open, view } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
+
+const TITLE = 'Forward to';
+/** The message for which the user has last chosen a conversation. */
+let latest = { chat: '', key: '' };
 
 /** @param {KeyedMessage} message A file must be in the browser, as a photo or a recording is. */
 export function canForward({ key, file, invitation }) {
@@ -20,6 +24,7 @@ export function canForward({ key, file, invitation }) {
 
 /** @param {KeyedMessage} message */
 export async function forward({ key, text, file }) {
+  latest = { chat: view.chat, key };
   const content = await copies.get(key)?.content;
   /** @param {string} chat */
   const to = (chat) => {
@@ -33,5 +38,14 @@ export async function forward({ key, text, file }) {
   /** @param {string} chat */
   const target = (chat) => make('button', { class: 'entry', onclick: afterClosing(() => to(chat)) }, faceOf(chat), make('bdi', {}, titleOf(chat)));
   const chats = [...byTime().map(({ chat }) => chat), ...otherPeople().map(({ user }) => `@${user}`)];
-  showSheet('Forward to', () => chats.filter((chat) => !isFormer(chat)).map((chat) => [chat, () => target(chat)]));
+  showSheet(TITLE, () => chats.filter((chat) => !isFormer(chat)).map((chat) => [chat, () => target(chat)]));
+}
+
+/**
+ * Ends the choice for a message that is deleted.
+ * @param {string} chat
+ * @param {string} [key] One message, or else all of them.
+ */
+export function stopForwarding(chat, key = latest.key) {
+  if (latest.chat === chat && latest.key === key && $('#sheet-title').textContent === TITLE) closeSheet();
 }

@@ -4,6 +4,7 @@ import { drawAttachments, loadAttachments } from './attachments.js';
 import { offerNotifications } from './attention.js';
 import { complain, hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefused } from './door.js';
 import { drawDraft, typedElsewhere } from './drafts.js';
+import { unsent } from './erasing.js';
 import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import { followVersion } from './installation.js';
@@ -25,6 +26,7 @@ import { applyTheme } from './settings.js';
 import { drawSheet, report } from './sheet.js';
 import { byTime, drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
+import { drawViewer } from './viewer.js';
 import { showDigits, showWelcome } from './welcome.js';
 import { answered, refused, understood } from './writing.js';
 
@@ -82,6 +84,7 @@ const INSIDE = {
   },
   notification: announce,
   private: askAboutInvitation,
+  unsent,
   notice(event) {
     noteKnock(event);
     showPassing(event);
@@ -180,6 +183,7 @@ addEventListener('draw', () => {
   drawHeader();
   drawDraft();
   drawAttachments();
+  drawViewer();
   // The log comes last, because it gets the room that is left.
   drawLog();
 });

@@ -64,7 +64,7 @@ export function showPassing(event) {
   // A visitor's session sets the name from the door by itself.
   if (!re && (standing || logged || kind === 'nick')) return;
   if (kind === 'pairing_digits') return showPairingDigits(event.code ?? '');
-  if (kind === 'erased') return erased(group ? `#${group}` : `@${user}`);
+  if (kind === 'erased') return erased(event);
   // The choice shows where it was made.
   if (kind === 'notify') return;
   if (kind === 'blocked' || kind === 'unblocked') notice({ kind: 'block', user, ...advise(event) });
@@ -72,9 +72,9 @@ export function showPassing(event) {
   else notice({ ...event, ...advise(event) });
 }
 
-/** @param {{ chat: string, title: string, body: string }} event */
-export function announce({ chat, title, body }) {
-  notify({ title, body, key: chat }).then(explain);
+/** @param {{ chat: string, title: string, body: string, id?: string }} event */
+export function announce({ chat, title, body, id }) {
+  notify({ title, body, key: chat, id }).then(explain);
 }
 
 /**

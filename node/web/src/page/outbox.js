@@ -115,6 +115,12 @@ export function discard(id) {
   advance();
 }
 
+/** @param {string} chat Gives up all that waits for this conversation. */
+export function discardAll(chat) {
+  for (const entry of entries.filter((it) => it.chat === chat && it.state !== 'sending')) remove(entry);
+  advance();
+}
+
 /**
  * Sends an entry whose fate is unknown once more.
  * @param {string} id

@@ -42,6 +42,12 @@ export function endSearch() {
   scope = '';
 }
 
+/** Drops the results, because some of them may be deleted. */
+export function searchAgain() {
+  found = NOTHING;
+  draw();
+}
+
 export function drawSearch() {
   $('#scope').hidden = !scope;
   $('#scope span').textContent = scope && `Search in ${titled(scope)}`;

@@ -2,7 +2,7 @@
 
 import { $, make } from './dom.js';
 import { forward } from './forwarding.js';
-import { findMessage } from './scene.js';
+import { findMessage, shown } from './scene.js';
 import { direction } from './words.js';
 import { followGestures, resetZoom, zoomByKey } from './zoom.js';
 
@@ -10,6 +10,8 @@ import { followGestures, resetZoom, zoomByKey } from './zoom.js';
 const viewer = $('#viewer');
 /** @type {HTMLImageElement | undefined} The photo in the conversation. */
 let current;
+/** The key of its message. */
+let currentKey = '';
 
 /** @param {number} step */
 function neighbour(step) {
@@ -21,6 +23,7 @@ function neighbour(step) {
 export function showPhoto(image) {
   if (!image?.src) return;
   current = image;
+  currentKey = image.closest('.msg')?.getAttribute('data-key') ?? '';
   const caption = image.closest('#log > *')?.querySelector('.caption')?.textContent ?? '';
   $('h2', viewer).textContent = image.alt;
   $('#stage').replaceChildren(make('img', { src: image.src, alt: image.alt, draggable: 'false' }));
@@ -33,11 +36,21 @@ export function showPhoto(image) {
   if (!viewer.contains(document.activeElement) || document.activeElement?.matches('[hidden], #forward-photo')) $('.cancel', viewer).focus();
 }
 
+/** Closes the viewer if its photo is deleted. New messages may only have moved it out of the window. */
+export function drawViewer() {
+  const message = findMessage(currentKey);
+  const isDeleted = message ? !message.file : (shown()?.window.has_start ?? true);
+  if (!current || !isDeleted) return;
+  current = undefined;
+  viewer.close();
+  for (const part of ['#stage', 'h2', 'figcaption']) $(part, viewer).replaceChildren();
+}
+
 $('#earlier-photo').onclick = () => showPhoto(neighbour(-1));
 $('#later-photo').onclick = () => showPhoto(neighbour(1));
 $('#save-photo').onclick = () => make('a', { href: current?.src, download: current?.alt }).click();
 $('#forward-photo').onclick = () => {
-  const message = findMessage(current?.closest('.msg')?.getAttribute('data-key'));
+  const message = findMessage(currentKey);
   viewer.close();
   if (message) forward(message);
 };

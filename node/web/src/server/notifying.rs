@@ -20,9 +20,10 @@ impl PageServer {
     }
 
     pub(crate) fn handle_notification(&mut self, seat: SeatId, notification: &Notification) {
-        let Notification { chat, title, body, .. } = notification;
+        let Notification { chat, title, body, messages } = notification;
+        let latest = messages.last().map(ToString::to_string);
         let line = page_json::line_of(
-            &json!({ "event": "notification", "chat": chat, "title": title, "body": body }),
+            &json!({ "event": "notification", "chat": chat, "title": title, "body": body, "id": latest }),
         );
         let pages = self.connections.values_mut().filter_map(Connection::as_page);
         let mut pages: Vec<_> = pages.filter(|page| page.seat == seat).collect();

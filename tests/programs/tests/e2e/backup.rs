@@ -20,6 +20,8 @@ fn a_backup_of_a_busy_node_brings_back_key_messages_and_files() {
     let tail = ann.begins(&["tail", "-f", "-n", "5000", "--json", "lobby"]);
     bob.counts(1..=5_000);
     tail.messages("lobby", 100);
+    // A message is shown before it is saved. The history has it afterwards.
+    assert_eq!(ann.texts("lobby", 100).len(), 100);
     ann.runs(&["backup", "saved"], 0);
     assert!(ann.fails(&["backup", "saved"], 1).contains("exists already"));
     assert!(ann.fails(&["restore", "saved"], 1).contains("ann is running"));

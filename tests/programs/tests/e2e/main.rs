@@ -16,6 +16,7 @@ mod daemon;
 mod demo;
 mod devices;
 mod ends;
+mod erasing;
 mod examples;
 mod fault_option;
 mod figures;

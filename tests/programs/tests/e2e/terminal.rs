@@ -118,6 +118,21 @@ fn a_flood_of_messages_arrives_in_order_while_the_user_types() {
 }
 
 #[test]
+fn up_recalls_no_deleted_line() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let (mut ann, bob) = together(&world, &tracker, &[]);
+    ann.press("regret\r");
+    bob.hears("lobby", "ann", "regret");
+    ann.press("!erase lobby\r");
+    ann.until("the answer", |above, _| above.iter().any(|row| row.contains("you have deleted")));
+    ann.press("later\r");
+    bob.hears("lobby", "ann", "later");
+    ann.press(&format!("{UP}{UP}{UP} again\r"));
+    bob.hears("lobby", "ann", "later again");
+}
+
+#[test]
 fn tab_completes_names_and_up_recalls_earlier_lines() {
     let world = TestWorld::new();
     let tracker = world.tracker();

@@ -296,8 +296,9 @@ fn same_private(
     };
     let deletions = &duty.diary.deletions;
     let is_deleted = |id| !theirs.contains_key(&id) && deletions.may_take(duty.setup, other.host, there, id);
-    let differing =
-        own.iter().find(|&(&id, time)| theirs.get(&id) != Some(time) && !is_recalled_amendment(id) && !is_deleted(id));
+    let differing = own
+        .iter()
+        .find(|&(&id, time)| theirs.get(&id) != Some(time) && !is_recalled_amendment(id) && !is_deleted(id));
     let promise = deletions.promise(duty.setup, other.host, there, "same private conversation");
     require(differing.is_none(), promise, || format!("{} has {differing:?}, unlike {}", one.host, other.host))
 }

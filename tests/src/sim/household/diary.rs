@@ -364,7 +364,7 @@ impl Diary {
             {
                 user.admin = host_of(*admin);
             }
-            SessionEvent::Notice { re: Some(_), notice: Notice::People(PeopleNotice::Erased(_)) } => {
+            SessionEvent::Notice { re: Some(_), notice: Notice::People(PeopleNotice::Erased(..)) } => {
                 self.deletions.note_answer(host);
             }
             SessionEvent::PrivateSent { id, .. } => {

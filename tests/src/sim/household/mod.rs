@@ -1,7 +1,7 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `deletions`, `strangers`, `lost_keys`, a `club` and other `endings`.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `regrets`, `strangers`, `lost_keys`, a `club` and other `endings`.
 //! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
@@ -18,6 +18,7 @@ mod host;
 mod lost_keys;
 mod meetings;
 mod notifications;
+mod regrets;
 mod setup;
 mod stories;
 mod strangers;

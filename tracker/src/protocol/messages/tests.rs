@@ -128,6 +128,14 @@ fn the_largest_frames_fit_and_survive() {
         TrackerRequest::Unban { user: longest() },
         TrackerRequest::MoveAccount(Box::new(KeyChange::signed(name, &user, &user, u64::MAX))),
         TrackerRequest::Recall { to: longest() },
+        TrackerRequest::RecallFrom {
+            to: longest(),
+            senders: std::iter::repeat_n(
+                MemberId { incarnation: Incarnation(u64::MAX), join: u32::MAX },
+                MAIL_PAGE_MAX,
+            )
+            .collect(),
+        },
         TrackerRequest::Relay { to: Incarnation(u64::MAX), datagram: largest_datagram() },
     ] {
         let asked = TrackerRequestFrame { request: u32::MAX, body };

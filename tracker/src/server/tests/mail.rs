@@ -367,3 +367,23 @@ fn a_new_owner_of_the_receivers_name_gets_no_letter() {
         assert_eq!(world.mail(3), []);
     }
 }
+
+#[test]
+fn a_recall_by_sender_leaves_the_other_letters_of_its_user() {
+    let mut world = with_absent_bob();
+    let other = MemberId { join: 77, ..id(1).sender };
+    let part = LetterPart {
+        id: MessageId { sender: other, count: 1 },
+        part: 0,
+        parts: 1,
+        sealed: [7].into_iter().collect(),
+    };
+    let to = "bob".parse().unwrap();
+    for request in [post(1, 0, 1, 10), post(2, 0, 1, 10), TrackerRequest::Post { to, part }] {
+        world.ask(1, request).unwrap();
+    }
+    let recall = TrackerRequest::RecallFrom { to, senders: [id(1).sender].into_iter().collect() };
+    assert_eq!(world.ask(1, recall), Ok(TrackerAnswer::Done));
+    world.restart();
+    assert_eq!(world.returns(3, "bob", 2), Some(1));
+}

@@ -75,20 +75,34 @@ fn node_of(core: &Core, key: UserKey) -> Option<Correspondent> {
     (core.is_capable(node.incarnation) && core.host_tag(node.incarnation).is_none()).then_some(node)
 }
 
-fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Option<Parcel> {
-    let encoded = content.encode();
+fn parcel_id(core: &Core, to: UserKey, content: &ParcelContent) -> ParcelId {
     // A message keeps its parcel's id when its text is withdrawn, and a report replaces the earlier one.
     let subject = match content {
         ParcelContent::Message { id, .. } => &id.to_bytes()[..],
         ParcelContent::Holding(holding) => holding.group.as_str().as_bytes(),
-        ParcelContent::Receipt(_) | ParcelContent::Removed(_) | ParcelContent::Note(_) => &encoded,
+        ParcelContent::Receipt(_) | ParcelContent::Removed(_) | ParcelContent::Note(_) => &content.encode(),
     };
-    let mut id = core.letters.user().derive("parcel", &[&to.0, subject].concat());
+    let derived = core.letters.user().derive("parcel", &[&to.0, subject].concat());
+    let mut id = ParcelId::default();
+    id.copy_from_slice(&derived[..size_of::<ParcelId>()]);
     if let ParcelContent::Note(_) = content {
         id[..ANNOUNCEMENT.len()].copy_from_slice(&ANNOUNCEMENT);
     }
-    let mut sealed = core.letters.seal(core.config.name, user, to, &encoded)?;
-    sealed.extend(&id[..size_of::<ParcelId>()]);
+    id
+}
+
+fn seal(core: &Core, user: UserName, to: UserKey, content: &ParcelContent) -> Option<Parcel> {
+    seal_as(core, (user, to), content, parcel_id(core, to, content))
+}
+
+fn seal_as(
+    core: &Core,
+    (user, to): (UserName, UserKey),
+    content: &ParcelContent,
+    id: ParcelId,
+) -> Option<Parcel> {
+    let mut sealed = core.letters.seal(core.config.name, user, to, &content.encode())?;
+    sealed.extend(id);
     Some(Parcel { from: core.me, name: core.config.name.into(), to, sealed: sealed.into() })
 }
 
@@ -120,7 +134,17 @@ impl Carrier {
         key: UserKey,
         content: &ParcelContent,
     ) {
-        let Some(parcel) = seal(core, user, key, content) else {
+        self.dispatch_as(core, (user, key), content, parcel_id(core, key, content));
+    }
+
+    fn dispatch_as(
+        &mut self,
+        core: &mut Core,
+        (user, key): (UserName, UserKey),
+        content: &ParcelContent,
+        id: ParcelId,
+    ) {
+        let Some(parcel) = seal_as(core, (user, key), content, id) else {
             return log::warn!("cannot seal a parcel for {user}: the key is invalid");
         };
         for contact in self.contacts.values_mut() {

@@ -213,6 +213,9 @@ impl Core {
 
     fn rename_history(&mut self, from: GroupName, to: GroupName) {
         self.sort_times.rename(Chat::Group(from), Chat::Group(to));
+        if let Some(erasure) = self.intake.erasures.remove(&Chat::Group(from)) {
+            self.intake.erasures.insert(Chat::Group(to), erasure);
+        }
         if let Some(title) = self.titles.remove(&from) {
             self.titles.insert(to, title);
         }

@@ -3,17 +3,18 @@
 //! [`Core::accept`] yields one record and one event. The parts of the session follow the record (`router/records.rs`), and the
 //! front ends follow the event. Sync also brings messages that are here already, so its events wait for the store's answer.
 //!
-//! A feature that hooks into the routes one by one misses some. Besides the store, only two transmit buffers have a text, and a
-//! withdrawal patches both: the endpoint's history, and the queue of private messages.
+//! A feature that hooks into the routes one by one misses some. So this is also the only place that keeps deleted messages out.
+//! `router/dropping.rs` removes those that are inside.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
 use decury_model::groups::invitation_line;
-use decury_model::messages::erasure::Erasure;
+use decury_model::messages::erasure::{Erasure, ErasureDates};
 use decury_model::messages::times::Times;
+use decury_model::payload::erased::deciding_ids;
 use decury_model::payload::{self, group_codec, private_codec};
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{Accepted, Arrival, Chat, JournalRecord, Origin, Restored, SessionEvent};
@@ -26,13 +27,31 @@ use super::duplicates::DuplicateFilter;
 pub(crate) struct Intake {
     /// The private messages that have come.
     pub(crate) private: DuplicateFilter,
+    /// What the user has deleted of each conversation.
+    pub(crate) erasures: BTreeMap<Chat, Erasure>,
     /// The groups in whose current view a screen shows no message yet.
     unopened: BTreeSet<GroupName>,
 }
 
 impl Intake {
     pub(super) fn new(restored: &Restored) -> Intake {
-        Intake { private: DuplicateFilter::new(&restored.last_private), unopened: BTreeSet::new() }
+        Intake {
+            private: DuplicateFilter::new(&restored.last_private),
+            erasures: restored.erasures.clone(),
+            unopened: BTreeSet::new(),
+        }
+    }
+
+    /// Whether a message that comes in is one that the user has deleted, or amends one.
+    fn is_erased(&self, chat: Chat, (message, times): &(StoredMessage, Times)) -> bool {
+        let Some(erasure) = self.erasures.get(&chat) else { return false };
+        let &StoredMessage { id, from, ref payload, .. } = message;
+        let is_dated = |dates: ErasureDates| {
+            // An edit has the author of its message, whose sort time is unknown.
+            let sort_time = |its| if its == id { times.sort_time } else { None };
+            deciding_ids(chat, id, payload).any(|its| dates.covers(chat, from, its, sort_time(its)))
+        };
+        erasure.takes(chat, id, payload) || erasure.by_dates.is_some_and(is_dated)
     }
 
     pub(super) fn begin_view(&mut self, group: GroupName) {
@@ -62,16 +81,18 @@ impl Core {
         if !self.people.retired().is_empty() {
             messages.retain_mut(|(message, times)| self.is_in_time(chat, message, *times));
         }
-        if let Some(erasure) = self.sort_times.erasure(chat) {
-            messages.retain(|(message, times)| !is_erased(erasure, origin, message.id, *times));
+        // What the user writes here is new, and the outbox needs it.
+        if origin != Origin::Written {
+            let erased =
+                Vec::from_iter(messages.extract_if(.., |message| self.intake.is_erased(chat, message)));
+            for (message, _) in erased {
+                self.pass_over(chat, origin, message.id);
+            }
         }
         if messages.is_empty() {
             return false;
         }
         for (message, _) in &messages {
-            if chat == Chat::User(message.from) {
-                self.sort_times.note_heard(chat, message.id);
-            }
             if let Chat::Group(group) = chat {
                 self.note_delivered(group, message.id);
                 if let Origin::Live(delivery) = &mut origin {
@@ -92,7 +113,19 @@ impl Core {
         true
     }
 
-    /// Does the same for a private message from this user.
+    /// Lets a deleted message count as come, without keeping it.
+    fn pass_over(&mut self, chat: Chat, origin: Origin, id: MessageId) {
+        match chat {
+            _ if origin.is_synced() => {}
+            Chat::Group(group) => {
+                self.note_delivered(group, id);
+                self.endpoint.remove_stored(group, &|stored| stored.id == id);
+            }
+            Chat::User(user) => self.append(JournalRecord::Heard(user, id)),
+        }
+    }
+
+    /// Does what [`Core::accept`] does for a private message from this user.
     pub(crate) fn accept_private(
         &mut self,
         origin: Origin,
@@ -219,18 +252,5 @@ impl Core {
                 arrival.message.text = private_codec::text(erased, content.clone());
             }
         }
-    }
-}
-
-/// Whether a message that comes in now is one that the user has deleted.
-fn is_erased(erasure: Erasure, origin: Origin, id: MessageId, times: Times) -> bool {
-    match origin {
-        Origin::CaughtUp | Origin::Synced { .. } => {
-            times.sort_time.is_some_and(|time| time <= erasure.sort_time)
-        }
-        Origin::Direct(_) | Origin::Stored => {
-            erasure.heard.is_some_and(|last| id.sender == last.sender && id.count <= last.count)
-        }
-        Origin::Live(_) | Origin::Written => false,
     }
 }

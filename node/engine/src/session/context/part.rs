@@ -121,6 +121,8 @@ pub(crate) enum Effect {
     Recanted(Box<Recantation>),
     /// The user with the first handle has turned out to be the person with the second.
     Renamed(UserName, UserName),
+    /// The user with this name and key must get a farewell that ends with this message.
+    LastWords(Login, UserKey, Box<Note>, MessageId),
     /// What waits for the user with this name and key must not arrive.
     Recall(UserName, UserKey, Recall),
     /// The user with this login name and key must learn of being removed from the group that had this id.

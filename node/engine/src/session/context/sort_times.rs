@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupName, UserName};
 use decury::base::limits::UNDELIVERED_MAX;
 use decury::endpoint::StoredMessage;
-use decury_model::messages::erasure::{self, Erasure};
 use decury_model::messages::times;
 use decury_model::{Chat, Restored};
 
@@ -29,9 +28,6 @@ struct ChatTimes {
     past: u64,
     /// By their places in a vector clock. A member's handle can change within a view, when the user accepts a key.
     members: BTreeMap<usize, MemberTimes>,
-    /// The other person's last private message.
-    heard: Option<MessageId>,
-    erasure: Option<Erasure>,
 }
 
 /// A member's messages in the current view.
@@ -72,10 +68,7 @@ impl SortTimes {
     pub(super) fn new(restored: &Restored) -> SortTimes {
         let mut chats = BTreeMap::new();
         for (&chat, &highest) in &restored.highest {
-            let erasure = restored.erasures.get(&chat).copied();
-            let heard = restored.heard.get(&chat).copied();
-            chats
-                .insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new(), heard, erasure });
+            chats.insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new() });
         }
         SortTimes { chats, unsure: BTreeMap::new(), caught_up: BTreeMap::new() }
     }
@@ -95,32 +88,6 @@ impl SortTimes {
     /// Returns the highest sort time in a conversation, deleted messages included, or 0.
     pub(crate) fn highest_in(&self, chat: Chat) -> u64 {
         self.chats.get(&chat).map_or(0, |times| times.highest)
-    }
-
-    pub(crate) fn erasure(&self, chat: Chat) -> Option<Erasure> {
-        self.chats.get(&chat)?.erasure
-    }
-
-    pub(crate) fn erasures(&self) -> impl Iterator<Item = (Chat, Erasure)> {
-        self.chats.iter().filter_map(|(&chat, times)| Some((chat, times.erasure?)))
-    }
-
-    /// Returns the deletion of all that a conversation has at this time of day.
-    pub(crate) fn erasure_at(&self, chat: Chat, at: u64) -> Erasure {
-        let Some(times) = self.chats.get(&chat) else { return Erasure { at, ..Erasure::default() } };
-        Erasure { sort_time: times.highest, at, heard: times.heard }
-    }
-
-    /// Notes a private message of the other person.
-    pub(super) fn note_heard(&mut self, chat: Chat, id: MessageId) {
-        let times = self.chats.entry(chat).or_default();
-        times.heard = erasure::later(times.heard, Some(id));
-    }
-
-    /// Notes a deletion. All new messages sort after it, whatever their authors' clocks say.
-    pub(crate) fn note_erasure(&mut self, chat: Chat, erasure: Erasure) {
-        self.note_past(chat, erasure.sort_time);
-        self.chats.entry(chat).or_default().erasure = Some(erasure);
     }
 
     pub(super) fn rename(&mut self, from: Chat, to: Chat) {

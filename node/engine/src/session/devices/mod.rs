@@ -4,6 +4,7 @@
 //! for each name, so the computer that has started first takes the user's place, and each other one stays in a view alone.
 
 mod choices;
+mod erasures;
 mod introductions;
 mod pairing;
 mod request;
@@ -17,7 +18,6 @@ use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
 use decury_model::groups::subscription::SUBSCRIPTIONS_MAX;
-use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::device::{CHOICES_MAX, DeviceNote, FACTS_MAX, GroupChoice, Status};
 use decury_model::people::choice::{Choice, DatedChoice};
@@ -25,6 +25,7 @@ use decury_model::{Chat, DeviceNotice, JournalRecord, Login, Restored};
 
 use crate::session::context::{Core, Effect, OwnNode, Part};
 use choices::Choices;
+use erasures::erasure_notes;
 pub(crate) use introductions::{INTRODUCTION, Introductions};
 pub(crate) use pairing::Pairing;
 pub use request::{KeyRequest, KeyRequestFailure, KeyRequestStep};
@@ -71,7 +72,8 @@ impl Link {
         let kinds = facts.chunk_by(|one, next| discriminant(one) == discriminant(next));
         let chunks = kinds.flat_map(|kind| kind.chunks(FACTS_MAX));
         let people = chunks.map(|some| DeviceNote::People(some.iter().cloned().collect()));
-        let erasures = core.sort_times.erasures().filter_map(|(chat, it)| erasure_note(core, node, chat, it));
+        let erasures =
+            core.intake.erasures.iter().flat_map(|(&chat, it)| erasure_notes(core, node, chat, it));
         let question = core.reads_all_device_notes(node).then_some(DeviceNote::StatusWanted);
         let unsent =
             question.into_iter().chain(people).chain(notes(core, node, choices.all())).chain(erasures);
@@ -122,21 +124,6 @@ fn notes<'a>(
     let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
     // A join asks for mail unless the user has decided against it, so that must be known before.
     others.chunks(CHOICES_MAX).map(note).chain(groups).collect()
-}
-
-/// Returns the note that tells a node of a deleted conversation. Handles differ between computers, so it has none.
-fn erasure_note(core: &Core, node: Incarnation, chat: Chat, erasure: Erasure) -> Option<DeviceNote> {
-    if !core.reads_all_device_notes(node) {
-        return None;
-    }
-    match chat {
-        Chat::Group(group) => {
-            Some(DeviceNote::ErasedGroup(Box::new(core.history_of(group)?.clone()), erasure))
-        }
-        // The key was a stranger's when this was deleted, and would now mean a known person's whole conversation.
-        Chat::User(user) if core.people.current_name(user) != user => None,
-        Chat::User(user) => Some(DeviceNote::ErasedPrivate(user.into(), core.people.key(user)?, erasure)),
-    }
 }
 
 /// Returns the other users in this node's view of a group.
@@ -248,9 +235,9 @@ impl Devices {
             JournalRecord::Chosen(ref dated) => {
                 self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
             }
-            JournalRecord::Erased(chat, erasure) => {
+            JournalRecord::Erased(chat, ref erasure, _) => {
                 for (&node, link) in &mut self.links {
-                    link.unsent.extend(erasure_note(core, node, chat, erasure));
+                    link.unsent.extend(erasure_notes(core, node, chat, erasure));
                 }
                 self.send(core);
             }
@@ -330,9 +317,9 @@ impl Devices {
         for &(id, _) in status.groups.iter() {
             if own.company(id).is_none()
                 && let Some(chat) = core.groups.with_id(id).map(Chat::Group)
-                && let Some(erasure) = core.sort_times.erasure(chat)
+                && let Some(erasure) = core.intake.erasures.get(&chat)
             {
-                link.unsent.extend(erasure_note(core, node, chat, erasure));
+                link.unsent.extend(erasure_notes(core, node, chat, erasure));
             }
         }
     }

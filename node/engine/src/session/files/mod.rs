@@ -145,6 +145,7 @@ impl Files {
             && message.id.sender.incarnation != core.endpoint.incarnation()
             && let Some(offer) = message.text.offer()
             && !self.withdrawn.contains(&(chat, message.id))
+            && !core.intake.erasures.get(&chat).is_some_and(|erasure| erasure.has(message.id))
         {
             self.handle_offer(
                 core,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
@@ -93,7 +94,7 @@ impl Departures {
         let presence = id.map(|id| Box::new(Presence::signed(core.letters.user(), *id, left_at, false)));
         let mut is_whole = true;
         for (key, entry) in readers {
-            let mut encoded = Vec::new();
+            let (mut encoded, mut last) = (Vec::new(), None);
             for (message, times) in
                 words.iter().filter(|(_, times)| entry.floor.is_some() && entry.floor <= times.sort_time)
             {
@@ -103,12 +104,14 @@ impl Departures {
                     break;
                 }
                 encoded.splice(..0, bytes);
+                last.get_or_insert(message.id);
             }
-            core.push(Effect::Announce(
-                entry.name,
-                key,
-                Box::new(Note::Farewell(ids.clone(), encoded.into(), presence.clone())),
-            ));
+            let farewell = |words| Box::new(Note::Farewell(ids.clone(), words, presence.clone()));
+            if let Some(last) = last {
+                core.push(Effect::LastWords(entry.name, key, farewell(encoded.into()), last));
+            }
+            // This one stays if the user deletes the words.
+            core.push(Effect::Announce(entry.name, key, farewell(Bytes::new())));
         }
         if !absent.is_empty() && !core.config.is_guest {
             core.report_change(None, MembershipNotice::Farewell(group, absent, is_whole));

@@ -383,15 +383,23 @@ impl PrivateMessages {
         lines
     }
 
-    /// Gives up the unconfirmed messages of a deleted conversation. Withdrawals have no text, and continue to wait.
-    pub(crate) fn erase(&mut self, core: &mut Core, to: UserName, erasure: Erasure) {
-        let is_erased = |message: &PrivateMessage| {
-            let is_early = private_codec::written_at(message.id).is_none_or(|time| time <= erasure.sort_time);
-            is_early && message.status != KnownStatus::Nothing && !is_withdrawal(&message.text)
-        };
-        for message in self.queues.take(to, is_erased) {
-            core.give_up_private(to, message.id);
+    /// Gives up the unconfirmed messages that the user has deleted. Returns their ids, each with whether it is a line.
+    pub(crate) fn erase(
+        &mut self,
+        core: &mut Core,
+        to: UserName,
+        erasure: &Erasure,
+    ) -> Vec<(MessageId, bool)> {
+        let chat = Chat::User(to);
+        // A message without a status is not stored yet, so it is a later one.
+        let is_erased =
+            |it: &PrivateMessage| it.status != KnownStatus::Nothing && erasure.takes(chat, it.id, &it.text);
+        let mut erased = Vec::new();
+        for PrivateMessage { id, text, .. } in self.queues.take(to, is_erased) {
+            core.append(JournalRecord::Settled { id });
+            erased.push((id, payload::hidden(chat, &text).is_none()));
         }
+        erased
     }
 
     /// Stores the withdrawal of a message without sending it.

@@ -12,11 +12,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use decury::base::id::{MemberId, MessageId, UserName};
 use decury::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
+use decury::base::list::List;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_model::Login;
 use decury_model::records::journal_record;
-use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
+use decury_tracker::limits::{MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES};
 
 /// The number of users with unsent messages, and so of pending requests to the tracker.
 const UNSENT_USERS_MAX: usize = 32;
@@ -279,6 +280,18 @@ impl PrivateQueues {
     /// Returns the first message to a user that the tracker does not have.
     pub(super) fn unposted(&self, to: UserName) -> Option<&PrivateMessage> {
         self.queues.get(&to)?.messages.iter().find(|message| message.status != KnownStatus::Stored)
+    }
+
+    /// Returns the senders in the ids of the messages to a user, unless they are too many for one question to the tracker.
+    pub(crate) fn senders(&self, to: UserName) -> Option<List<MemberId, MAIL_PAGE_MAX>> {
+        let messages = self.queues.get(&to).into_iter().flat_map(|queue| &queue.messages);
+        let senders = BTreeSet::from_iter(messages.map(|message| message.id.sender));
+        (senders.len() <= MAIL_PAGE_MAX).then(|| senders.into_iter().collect())
+    }
+
+    /// Whether the messages to a user are on their way to that user's node.
+    pub(crate) fn is_in_flight(&self, to: UserName) -> bool {
+        self.stage(to) == Some(QueueStage::InFlight)
     }
 
     /// Returns the unconfirmed message right before this one.

@@ -110,6 +110,7 @@ impl Session {
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
             Command::Export { chat, format, path } => self.export(re, chat, format, path),
             Command::SendFile { chats, path, note } => self.files.prepare(core, re, &chats, path, note),
+            Command::Files if self.erasures.owes_answer() => self.postpone(re, Command::Files),
             Command::Files => self.files.list(core, re),
             Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
             Command::CancelFile { number } => self.files.cancel(core, re, number),
@@ -283,7 +284,7 @@ impl Session {
     /// Like a request for the history, this waits for what the user typed before.
     fn search(&mut self, re: Option<u64>, chat: Option<Chat>, words: Vec<String>) {
         let is_behind = self.core.groups.joined().any(|group| self.is_history_behind(Chat::Group(group)));
-        if is_behind || !self.history.has_room() {
+        if is_behind || self.erasures.owes_answer() || !self.history.has_room() {
             return self.postpone(re, Command::Find { chat, words });
         }
         let query = SearchQuery { chat, words, last: SEARCH_MAX, hidden: self.core.people.blocked() };
@@ -313,8 +314,11 @@ impl Session {
         self.history.ask(&mut self.core, re, StoreTask::Export(request));
     }
 
-    /// Whether a message that the user typed for this conversation is not in its history yet.
+    /// Whether a message that the user typed for this conversation is not in its history yet, or a deleted one may still be.
     pub(super) fn is_history_behind(&self, chat: Chat) -> bool {
+        if self.erasures.owes_answer() {
+            return true;
+        }
         let is_sending = match chat {
             Chat::Group(group) if !self.core.groups.is_member(group) => return false,
             Chat::Group(group) => self.core.awaits_delivery(group),

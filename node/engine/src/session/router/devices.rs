@@ -7,8 +7,9 @@ use decury::identity::GroupKey;
 use decury::order::Order;
 use decury_model::Chat;
 use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{MessageRange, Receipt};
-use decury_model::payload::device::{DeviceNote, GroupChoice};
+use decury_model::payload::device::{DeviceNote, GroupChoice, SharedChat};
 use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
@@ -71,15 +72,14 @@ impl Session {
                     Some(_) => {}
                 }
             }
-            DeviceNote::ErasedGroup(identity, erasure) => {
-                if let Some(group) = core.find_history(&identity) {
-                    self.follow_erasure(Chat::Group(group), erasure);
-                }
+            DeviceNote::Erased(chat, dates, runs) => {
+                self.follow_erasure(&chat, &Erasure::new(runs, dates, None))
             }
-            DeviceNote::ErasedPrivate(name, key, erasure) => {
-                core.update_people(|people| people.know(name, key));
-                let user = core.people.name_of(name, key);
-                self.follow_erasure(Chat::User(user), erasure);
+            DeviceNote::ErasedGroup(identity, dates) => {
+                self.follow_dated_erasure(&SharedChat::Group(identity), dates)
+            }
+            DeviceNote::ErasedPrivate(name, key, dates) => {
+                self.follow_dated_erasure(&SharedChat::Private(name, key), dates);
             }
             DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
         }

@@ -7,7 +7,7 @@ use decury::base::time::Instant;
 use decury::machine::{Machine, Transmit, Wakeup};
 use decury_model::payload::holding::HOLDING;
 use decury_model::payload::note::Note;
-use decury_model::{Notice, PeopleNotice, StoreReply, StoreTask};
+use decury_model::{Notice, StoreReply, StoreTask};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 
 use crate::session::Session;
@@ -139,14 +139,19 @@ impl Session {
                 self.departures.handle_last_words(core, group, &words, self.devices.choices.date_of(group));
             }
             StoreReply::Restored(restored) => self.handle_restored(restored),
-            StoreReply::Erased(files) => self.files.erase(&mut self.core, &files),
-            StoreReply::TracesRemain(trouble) => {
-                core.notice(None, Notice::People(PeopleNotice::TracesRemain(trouble)))
-            }
+            StoreReply::Inventory(inventory) => self.handle_inventory(inventory),
+            StoreReply::FilesErased(files) => self.files.erase(core, &files),
+            StoreReply::Swept(swept) => self.erasures.handle_swept(core, swept),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
-            StoreReply::Trouble(trouble) => core.notice(None, Notice::StoreTrouble { trouble }),
-            StoreReply::Working { lost } => core.notice(None, Notice::StoreBack { lost }),
+            StoreReply::Trouble(trouble) => {
+                core.notice(None, Notice::StoreTrouble { trouble });
+                self.erasures.handle_trouble(core, Some(trouble));
+            }
+            StoreReply::Working { lost } => {
+                core.notice(None, Notice::StoreBack { lost });
+                self.erasures.handle_trouble(core, None);
+            }
         }
         self.core.push(Effect::RetryLines);
         self.settle();

@@ -90,6 +90,9 @@ impl Session {
                 }
             }
             Effect::Announce(name, key, note) => self.carrier.announce_to(core, name, key, &note),
+            Effect::LastWords(name, key, note, last) => {
+                self.carrier.announce_last_words(core, (name, key), &note, last)
+            }
             Effect::Post(name, key, note) => {
                 let has_mailbox = People::owns_name(name)
                     && core.people.key(name) == Some(key)

@@ -10,7 +10,7 @@ use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored};
 use decury_tracker::client::TrackerQuestion;
 
-use crate::session::context::{Asker, Core, Effect, Part as _, Recall};
+use crate::session::context::{Asker, Core, Effect, Part as _};
 use crate::session::keys::KeyNews;
 use crate::session::people::{People, Reply};
 use crate::session::{Session, keys};
@@ -159,32 +159,6 @@ impl Session {
         core.push(Effect::ShareFacts);
     }
 
-    /// Takes back what waits for a user, here, with carriers and in the mailbox.
-    pub(super) fn recall(&mut self, user: UserName, key: UserKey, why: Recall) {
-        let core = &mut self.core;
-        // Another admin's decision ends neither this user's conversations nor other groups.
-        if why == Recall::RemovedByOther && core.rosters.lists(key) {
-            return;
-        }
-        self.carrier.recall(core, key);
-        let deleted =
-            if why == Recall::RemovedByOther { Vec::new() } else { self.private.recall(core, user) };
-        for &id in &deleted {
-            // This takes the place of the parcel with the message, at each carrier that this node meets.
-            let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
-            self.carrier.dispatch(core, user, key, &content);
-        }
-        if why == Recall::Blocked && deleted.is_empty() {
-            return;
-        }
-        if core.tracker.can_recall() && People::owns_name(user) {
-            core.ask(Asker::Recall(user, deleted.len()), TrackerQuestion::Recall { to: user });
-            self.private.queues.forget_copies(user);
-        } else {
-            report_recall(core, user, deleted.len(), !core.config.trackers.is_empty());
-        }
-    }
-
     /// Replaces the user's key, once the groups have delivered what was written with the present one.
     pub(super) fn renew_key(&mut self, re: Option<u64>) {
         if self.core.undelivered().next().is_some() || !self.renewal.is_idle(&self.core) {
@@ -232,24 +206,11 @@ impl Session {
         self.progress = former.progress;
         self.history = former.history;
         self.responses = former.responses;
+        self.erasures = former.erasures;
         self.notifications = former.notifications;
         self.sign_in = former.sign_in;
         if let Some(bytes) = former.receive_buffer {
             self.set_receive_buffer(bytes);
         }
     }
-}
-
-/// Tells the user what has become of the messages that waited, if there were any.
-pub(super) fn report_recall(core: &mut Core, user: UserName, count: usize, in_mailbox: bool) {
-    if count == 0 {
-        return;
-    }
-    let mut carriers = Vec::new();
-    for key in core.rosters.expected().into_iter().filter(|key| core.capable_nodes(*key).is_empty()) {
-        carriers.extend(
-            core.rosters.name_of(key).map(|name| core.people.name_of(name, key)).filter(|name| *name != user),
-        );
-    }
-    core.notice(None, KeyNotice::Recalled { user, count, carriers, in_mailbox });
 }

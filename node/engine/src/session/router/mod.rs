@@ -7,6 +7,7 @@
 mod commands;
 mod devices;
 mod driver;
+mod dropping;
 mod effects;
 mod erasing;
 mod events;

@@ -11,6 +11,7 @@ use decury_model::{
 };
 use decury_model::{Sentence, sentence};
 
+use super::dropping::Dropped;
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
 use crate::session::context::{DAY, Effect, Part as _, Recall};
@@ -205,19 +206,14 @@ impl Session {
 
     /// Reports what the store has made of an amendment, and erases the same text from what waits to be sent or shown.
     pub(super) fn handle_review(&mut self, Review { original, quote, changes, erased, file, .. }: Review) {
-        let (core, chat, id) = (&mut self.core, original.chat, original.id);
+        let (chat, id) = (original.chat, original.id);
         for (id, content) in &erased {
-            match chat {
-                Chat::Group(group) => core.endpoint.replace_stored(group, *id, content),
-                Chat::User(user) if user == original.from => core.replace_unshown(chat, *id, content),
-                Chat::User(user) => {
-                    if self.private.replace(user, *id, content) {
-                        self.carrier.renew(core, user);
-                    }
-                }
-            }
+            self.drop_texts(chat, Dropped::Replaced(*id, content));
         }
-        file.into_iter().for_each(|hash| self.files.withdraw(core, &original, hash));
+        let core = &mut self.core;
+        if let Some(hash) = file {
+            self.files.withdraw(core, &original, hash);
+        }
         for (from, change) in changes {
             if !core.people.is_blocked(from, None) && !core.people.is_blocked(original.from, None) {
                 core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });

@@ -103,7 +103,7 @@ impl Session {
             Asker::Outbox => self.outbox.handle_answer(core, answer),
             Asker::Inbox => self.inbox.handle_answer(core, answer),
             Asker::Recall(user, count) => {
-                super::keys::report_recall(core, user, count, answer.result.is_err())
+                super::dropping::report_recall(core, user, count, answer.result.is_err())
             }
             Asker::Deletion => self.deletion.handle_answer(core, answer.result),
         }

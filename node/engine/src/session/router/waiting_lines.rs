@@ -141,6 +141,23 @@ impl WaitingLines {
         }
     }
 
+    /// Gives up the messages that wait for a conversation, because the user deletes it.
+    pub(super) fn drop_messages(&mut self, core: &mut Core, chat: Chat) {
+        for line in self.take() {
+            match line.group_message() {
+                Some((group, _)) if chat == Chat::Group(group) => {
+                    // A line from a former run has had its answer.
+                    if line.re().is_some() {
+                        let text =
+                            sentence!("a message to {group} was not sent, because you have deleted it");
+                        core.error(line.re(), ErrorCode::Abandoned, text);
+                    }
+                }
+                _ => self.lines.push_back(line),
+            }
+        }
+    }
+
     /// Removes all lines, for another attempt.
     pub(crate) fn take(&mut self) -> VecDeque<WaitingLine> {
         std::mem::take(&mut self.lines)

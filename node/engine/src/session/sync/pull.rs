@@ -9,6 +9,9 @@
 //! 3. `Parts` fetches hashes over ranges of 4,096 messages, the latest first. A range that differs is split into 16.
 //! 4. `List` fetches the ids and times in a range that is small enough.
 //! 5. `Messages` fetches the missing messages, along with the others under the same signature.
+//!
+//! The source still has the messages that the user has deleted, so their ranges differ for ever. Those times get a `Parts` of
+//! their own, which keeps the ranges the same at each meeting. The store remembers the hash of one that has had nothing wanted.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,7 +22,8 @@ use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
 use decury::wire::WITHDRAWN_LISTS;
 use decury_model::payload::sync::{
-    ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, Query, Scope, Span, SyncNote, Wish,
+    ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, PartDigest, Query, Scope, Span,
+    SyncNote, Wish,
 };
 use decury_model::records::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use decury_model::{Chat, JournalRecord, StoreTask};
@@ -91,6 +95,8 @@ enum Step {
     Roster,
     Parts(Span, u32),
     List(Span),
+    /// All steps for the part with this hash are over.
+    Pass(PartDigest),
     Proofs,
     Withdrawals,
     Withdrawn(Span),
@@ -132,6 +138,10 @@ pub(super) struct Pull {
     /// The floor that the user has at the source, once its roster has come.
     floor: u64,
     pub(super) news: News,
+    /// The sort time above all messages that the user has deleted.
+    erased_to: u64,
+    /// Whether the steps since the last [`Step::Pass`] may have left a wanted message at the source.
+    has_left_some: bool,
     stage: Stage,
     /// The next one last.
     steps: Vec<Step>,
@@ -169,8 +179,12 @@ impl Pull {
         let parted_at = if scope == Scope::Private { core.people.parted_at(key) } else { 0 };
         let span = Span { from: news.from.max(parted_at), to: u64::MAX };
         let is_whole_group = chat.group().is_some() && news.from == 0;
+        let erased_to = core.intake.erasures.get(&chat).map_or(0, |it| it.dates.sort_time.saturating_add(1));
+        let border = if news.is_live { span.from } else { span.from.max(erased_to) };
+        let (erased, span) = (Span { to: border, ..span }, Span { from: border, ..span });
         let steps = [
             is_whole_group.then_some(Step::Proofs),
+            (!erased.is_empty()).then_some(Step::Parts(erased, PART_SIZE_MAX)),
             (!span.is_empty()).then_some(if news.is_live {
                 Step::List(span)
             } else {
@@ -189,6 +203,8 @@ impl Pull {
             lists_withdrawn: capabilities.is_some_and(|shared| shared.has(WITHDRAWN_LISTS)),
             floor: 0,
             news,
+            erased_to,
+            has_left_some: false,
             stage: Stage::Ready,
             steps: steps.into_iter().flatten().collect(),
             wanted: Vec::new(),
@@ -280,6 +296,12 @@ impl Pull {
             Some(step @ Step::Withdrawals) => {
                 return self.compare(core, number, step, None, Theirs::Withdrawals { floor: self.floor });
             }
+            Some(Step::Pass(hash)) => {
+                if !std::mem::take(&mut self.has_left_some) {
+                    core.append(JournalRecord::Passed(self.chat, hash));
+                }
+                return;
+            }
             Some(Step::Proofs) => return self.compare(core, number, Step::Proofs, None, Theirs::Proofs),
             None => {
                 let count = ASKED_MAX.min((self.bytes / MESSAGE_BYTES) as usize);
@@ -343,7 +365,10 @@ impl Pull {
     ) -> Result<(), PullError> {
         match (query, answer) {
             (_, Answer::Later) => return Err(PullError::Later),
-            (_, Answer::Nothing) => self.wanted.clear(),
+            (_, Answer::Nothing) => {
+                self.wanted.clear();
+                self.has_left_some = true;
+            }
             (Query::Read, Answer::Read(0)) => {}
             (Query::Read, Answer::Read(sort_time)) => {
                 core.append(JournalRecord::ReadElsewhere { chat: self.chat, sort_time });
@@ -377,7 +402,7 @@ impl Pull {
                     number,
                     Step::List(span),
                     rest,
-                    Theirs::List { listed: listed.to_vec(), floor },
+                    Theirs::List { listed: listed.to_vec(), floor, is_own: self.key == core.me },
                 );
             }
             (Query::Withdrawn { span, .. }, Answer::List { listed, has_more }) => {
@@ -411,6 +436,7 @@ impl Pull {
             return self.fail(PullError::Unreadable);
         };
         self.stage = Stage::Ready;
+        self.has_left_some |= !wanted.is_empty();
         self.wanted = wanted;
         self.wish = match step {
             Step::Proofs => Wish::Proofs,
@@ -431,15 +457,21 @@ impl Pull {
                 self.steps.extend(wanted_rest.map(|rest| Step::Parts(rest, size)));
                 self.narrow_down(parts, size);
             }
-            Step::Read | Step::Roster | Step::Proofs | Step::Withdrawals => {}
+            Step::Read | Step::Roster | Step::Pass(_) | Step::Proofs | Step::Withdrawals => {}
         }
     }
 
     /// Adds a step for each differing part, which had this size at most.
     fn narrow_down(&mut self, parts: Vec<DifferingPart>, size: u32) {
-        for DifferingPart { span, theirs, own } in parts.into_iter().rev() {
-            if size == PART_SIZE_MAX {
-                self.expected = self.expected.saturating_add(theirs.saturating_sub(own));
+        for DifferingPart { span, hash, theirs, own } in parts.into_iter().rev() {
+            match (size == PART_SIZE_MAX, span.to <= self.erased_to) {
+                (true, false) => self.expected = self.expected.saturating_add(theirs.saturating_sub(own)),
+                // A small part is cheap to list again.
+                (true, true) if theirs > LISTED_FROM => {
+                    self.has_left_some = false;
+                    self.steps.push(Step::Pass(hash));
+                }
+                _ => {}
             }
             let count = theirs.min(size);
             let is_cut = count > LISTED_FROM && own > theirs / 2;

@@ -29,6 +29,8 @@ struct Asker {
     query: Query,
     /// Whether the store works for this node, on this query or an earlier one.
     is_reading: bool,
+    /// Whether the store works on something else than the asker must get.
+    is_outdated: bool,
     /// The rest of the encoded answer.
     unsent: Bytes,
 }
@@ -136,7 +138,8 @@ impl Source {
         (number, scope, query): (u32, Scope, Query),
     ) {
         let is_reading = self.askers.get(&node.incarnation).is_some_and(|asker| asker.is_reading);
-        let mut asker = Asker { node, number, scope, query, is_reading, unsent: Bytes::new() };
+        let mut asker =
+            Asker { node, number, scope, query, is_reading, is_outdated: is_reading, unsent: Bytes::new() };
         if !is_reading {
             asker.begin(core);
         }
@@ -152,9 +155,10 @@ impl Source {
     ) {
         let Some(asker) = self.askers.get_mut(&node).filter(|asker| asker.is_reading) else { return };
         asker.is_reading = false;
+        let is_outdated = std::mem::take(&mut asker.is_outdated) || asker.number != number;
         // The store may have read messages of a later view, in which the asker may be removed.
         match asker.access(core) {
-            _ if asker.number != number => asker.begin(core),
+            _ if is_outdated => asker.begin(core),
             Err(refusal) => asker.unsent = refusal.encode(),
             Ok((chat, _)) => {
                 if let Answer::Messages { runs, .. } = &mut answer {
@@ -174,6 +178,17 @@ impl Source {
     /// Sends as many pieces as the endpoint has room for.
     pub(crate) fn send(&mut self, core: &mut Core) {
         self.askers.retain(|_, asker| asker.send(core));
+    }
+
+    /// Gives up the messages of a conversation that are read for others, and have not left yet. Their askers try again.
+    pub(crate) fn drop_answers(&mut self, core: &Core, chat: Chat) {
+        for asker in self.askers.values_mut() {
+            let has_texts = matches!(asker.query, Query::Messages { .. });
+            if has_texts && chat_of(core, asker.node.name, asker.scope) == Some(chat) {
+                asker.unsent.clear();
+                asker.is_outdated = asker.is_reading;
+            }
+        }
     }
 
     pub(super) fn forget_absent(&mut self, core: &Core) {

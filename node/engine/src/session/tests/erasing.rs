@@ -1,12 +1,15 @@
 //! A user deletes a conversation.
 
-use decury_model::Origin;
+use decury_model::messages::erasure::ErasureDates;
+use decury_model::payload::device::SharedChat;
+use decury_model::{Chat, KeyNotice, Origin};
 use decury_test_support::ScratchDir;
 
 use super::devices::second;
 use super::people::{ANN, BOB, CID, camp, come_back, enter, stop};
-use super::stories::{numbers, offer, run, typed, write};
+use super::stories::{has_notice, numbers, offer, run, typed, write};
 use super::timeline::open;
+use super::world::group;
 use super::*;
 
 const NONE: [&str; 0] = [];
@@ -23,6 +26,16 @@ fn has_trace(world: &mut SessionWorld, node: usize, text: &str) -> bool {
 fn listed(world: &mut SessionWorld, node: usize) -> Vec<String> {
     let scene = open(world, node, "#camp");
     scene.conversations.iter().chain(&scene.former).map(|it| it.chat.into()).collect()
+}
+
+/// Returns whether a copy in the mailbox is out of reach, if a node has reported a recall.
+fn recalled(world: &SessionWorld, node: usize) -> Option<bool> {
+    world.nodes[node].events.iter().find_map(|event| match event {
+        SessionEvent::Notice { notice: Notice::Key(KeyNotice::Recalled { in_mailbox, .. }), .. } => {
+            Some(*in_mailbox)
+        }
+        _ => None,
+    })
 }
 
 fn restart(world: &mut SessionWorld, node: usize) -> usize {
@@ -98,9 +111,196 @@ fn waiting_messages_go_with_their_conversation() {
     write(&mut world, ANN, ["!p bob regret"]);
     erase(&mut world, ANN, "@bob");
     assert!(!has_trace(&mut world, ANN, "regret"));
-    come_back(&mut world, BOB, None);
+    assert_eq!(recalled(&world, ANN), Some(false));
+    let bob = come_back(&mut world, BOB, None);
+    write(&mut world, ANN, ["!p bob later"]);
     world.pass(60 * SECOND);
-    assert!(!has_trace(&mut world, ANN, "regret"));
+    for node in [ANN, bob] {
+        assert!(!has_trace(&mut world, node, "regret"));
+    }
+    assert_eq!(typed(&mut world, bob, "@ann"), ["later"]);
+}
+
+#[test]
+fn a_recall_leaves_the_letters_of_groups_in_the_mailbox() {
+    let mut world = routes::camp();
+    for node in [BOB, CID] {
+        stop(&mut world, node);
+    }
+    write(&mut world, ANN, ["for the group", "!p cid regret"]);
+    world.pass(10 * SECOND);
+    erase(&mut world, ANN, "@cid");
+    assert_eq!(recalled(&world, ANN), Some(false));
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    assert_eq!(typed(&mut world, cid, "#camp"), ["for the group"]);
+    assert!(!has_trace(&mut world, cid, "regret"));
+}
+
+#[test]
+fn the_user_hears_of_a_letter_that_cannot_be_recalled() {
+    let mut world = routes::camp();
+    stop(&mut world, BOB);
+    write(&mut world, ANN, ["!p bob regret"]);
+    world.stop_tracker();
+    world.pass(SECOND);
+    erase(&mut world, ANN, "@bob");
+    assert_eq!(recalled(&world, ANN), Some(true));
+}
+
+#[test]
+fn a_line_that_no_one_has_got_leaves_no_more() {
+    for is_leaving in [false, true] {
+        let mut world = camp();
+        world.stop_tracker();
+        for node in [BOB, CID] {
+            stop(&mut world, node);
+        }
+        write(&mut world, ANN, ["regret"]);
+        if is_leaving {
+            write(&mut world, ANN, ["!e camp"]);
+            world.pass(30 * SECOND);
+        }
+        erase(&mut world, ANN, "camp");
+        let bob = come_back(&mut world, BOB, None);
+        world.pass(60 * SECOND);
+        assert!(!has_trace(&mut world, bob, "regret"));
+        let roster = &world.nodes[bob].store.restored().rosters[&group("camp")];
+        assert_eq!(roster.values().any(|entry| entry.has_left), is_leaving);
+    }
+}
+
+#[test]
+fn an_edit_of_a_deleted_line_is_dropped_and_later_letters_still_come() {
+    let mut world = camp();
+    write(&mut world, BOB, ["first"]);
+    erase(&mut world, ANN, "camp");
+    write(&mut world, BOB, ["!edit last regret", "!p ann first"]);
+    erase(&mut world, ANN, "@bob");
+    stop(&mut world, ANN);
+    write(&mut world, BOB, ["!edit last regret", "!p ann later"]);
+    stop(&mut world, BOB);
+    let ann = come_back(&mut world, ANN, None);
+    world.pass(60 * SECOND);
+    assert!(!has_trace(&mut world, ann, "regret"));
+    assert_eq!(typed(&mut world, ann, "@bob"), ["later"]);
+}
+
+#[test]
+fn a_withdrawal_outlasts_the_deletion_of_its_conversation() {
+    let mut world = camp();
+    write(&mut world, ANN, ["regret"]);
+    world.stop_tracker();
+    for node in [BOB, CID] {
+        stop(&mut world, node);
+    }
+    write(&mut world, ANN, ["!unsend last"]);
+    erase(&mut world, ANN, "camp");
+    restart(&mut world, ANN);
+    let bob = come_back(&mut world, BOB, None);
+    world.pass(60 * SECOND);
+    assert!(!has_trace(&mut world, bob, "regret"));
+}
+
+#[test]
+fn a_withdrawal_from_a_second_computer_outlasts_the_deletion_too() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    write(&mut world, ANN, ["regret"]);
+    world.pass(5 * SECOND);
+    for node in [ANN, BOB, CID] {
+        stop(&mut world, node);
+    }
+    world.pass(30 * SECOND);
+    write(&mut world, laptop, ["!unsend last"]);
+    erase(&mut world, laptop, "camp");
+    come_back(&mut world, ANN, None);
+    world.pass(30 * SECOND);
+    stop(&mut world, laptop);
+    let bob = come_back(&mut world, BOB, None);
+    world.pass(60 * SECOND);
+    assert!(!has_trace(&mut world, bob, "regret"));
+}
+
+/// Lets Ann write on a laptop that is two hours ahead, while her desktop is off. Returns the laptop, which is off too.
+fn write_ahead(world: &mut SessionWorld) -> usize {
+    let laptop = second(world, ANN);
+    write(world, BOB, ["!p ann regret 1"]);
+    stop(world, ANN);
+    let (now, core) = (world.now, &world.nodes[laptop].session.core);
+    let epoch = core.time_of_day() - now.as_micros() + 2 * 3_600 * 1_000_000;
+    world.nodes[laptop].session.set_epoch(now, epoch);
+    write(world, laptop, ["!p bob regret 2"]);
+    stop(world, laptop);
+    laptop
+}
+
+#[test]
+fn no_clock_decides_what_a_deletion_takes() {
+    let mut world = camp();
+    let laptop = write_ahead(&mut world);
+    let laptop = come_back(&mut world, laptop, None);
+    erase(&mut world, laptop, "@bob");
+    stop(&mut world, laptop);
+    stop(&mut world, BOB);
+    let desktop = come_back(&mut world, ANN, None);
+    stop(&mut world, desktop);
+    let bob = come_back(&mut world, BOB, None);
+    write(&mut world, bob, ["!p ann later"]);
+    stop(&mut world, bob);
+    let desktop = come_back(&mut world, desktop, None);
+    let laptop = come_back(&mut world, laptop, None);
+    world.pass(30 * SECOND);
+    for node in [desktop, laptop] {
+        assert_eq!(typed(&mut world, node, "@bob"), ["later"]);
+        assert!(!has_trace(&mut world, node, "regret"));
+    }
+}
+
+#[test]
+fn release_0_6_deletes_what_it_had_and_its_echo_deletes_nothing() {
+    let mut world = camp();
+    write(&mut world, BOB, ["!p ann regret"]);
+    let (bob, heard) = world.nodes[ANN].store.restored().last_private[0];
+    write(&mut world, BOB, ["!p ann later"]);
+    let chat = SharedChat::Private(bob.into(), world.nodes[BOB].session.core.me);
+    let tell = |world: &mut SessionWorld, dates| {
+        world.nodes[ANN].session.follow_dated_erasure(&chat, dates);
+        world.pass(SECOND);
+    };
+    // That computer's clock has been far ahead.
+    tell(&mut world, ErasureDates { sort_time: 2 * heard.count, at: heard.count, heard: Some(heard) });
+    assert_eq!(typed(&mut world, ANN, "@bob"), ["later"]);
+    assert!(has_notice(&world, ANN, "erased"));
+
+    erase(&mut world, ANN, "@bob");
+    let told = world.nodes[ANN].store.restored().erasures[&Chat::User(bob)].dates;
+    tell(&mut world, told);
+    let erasure = &world.nodes[ANN].store.restored().erasures[&Chat::User(bob)];
+    assert_eq!(erasure.by_dates.and_then(|dates| dates.heard), Some(heard));
+}
+
+#[test]
+fn sync_lists_the_deleted_messages_only_once() {
+    let mut world = camp();
+    stop(&mut world, CID);
+    write(&mut world, BOB, numbers(600));
+    let sent = |world: &SessionWorld| world.nodes[BOB].session.endpoint().traffic().bytes_sent;
+    let before = sent(&world);
+    erase(&mut world, ANN, "camp");
+    let ann = restart(&mut world, ANN);
+    let first = sent(&world) - before;
+    restart(&mut world, ann);
+    let second = sent(&world) - before - first;
+    assert!(first > second + 600 * 20, "{first} and {second} bytes");
+}
+
+#[test]
+fn a_script_finds_nothing_right_after_a_deletion() {
+    let mut world = camp();
+    write(&mut world, BOB, ["regret"]);
+    world.type_line(ANN, "!erase camp");
+    assert_eq!(typed(&mut world, ANN, "#camp"), NONE);
 }
 
 #[test]

@@ -11,7 +11,8 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
 -- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
 -- `read_time` are read on another computer. A group's `name` is its handle, and `public_name` what its members call it, if that
--- may differ. After the user has left, `facts` only says who has founded the group. The `erased` columns are an `Erasure`.
+-- may differ. After the user has left, `facts` only says who has founded the group. The `erased` columns are the `dates` of
+-- an `Erasure`, and the `dated` columns its `by_dates`.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -31,6 +32,9 @@ CREATE TABLE talks (
     erased INTEGER NOT NULL DEFAULT 0,
     erased_at INTEGER NOT NULL DEFAULT 0,
     erased_heard BLOB,
+    dated INTEGER NOT NULL DEFAULT 0,
+    dated_at INTEGER NOT NULL DEFAULT 0,
+    dated_heard BLOB,
     UNIQUE (kind, name)
 );
 
@@ -250,3 +254,19 @@ CREATE TABLE recantations (
     at INTEGER NOT NULL,
     PRIMARY KEY (old, new)
 ) WITHOUT ROWID;
+
+-- The last deleted message from each run of a program (`ErasedRun`).
+CREATE TABLE erased (
+    talk INTEGER NOT NULL,
+    incarnation INTEGER NOT NULL,
+    joined INTEGER NOT NULL,
+    count INTEGER NOT NULL,
+    rank INTEGER NOT NULL,
+    PRIMARY KEY (talk, incarnation)
+) WITHOUT ROWID;
+
+-- The deletions that are not carried out yet. The messages with the numbers `next` to `last` may be deleted ones.
+CREATE TABLE sweeps (talk INTEGER PRIMARY KEY, next INTEGER NOT NULL, last INTEGER NOT NULL);
+
+-- The hashes of parts of other stores in which sync has found nothing but deleted messages and stored ones.
+CREATE TABLE passed (number INTEGER PRIMARY KEY, talk INTEGER NOT NULL, hash BLOB NOT NULL, UNIQUE (talk, hash));

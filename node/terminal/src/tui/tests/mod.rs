@@ -1,6 +1,7 @@
 //! The screen without a terminal. `UPDATE_EXPECT=1 cargo test` writes the pictures in `screens/` again.
 
 mod calm;
+mod dropping;
 mod input;
 mod pictures;
 mod reading;
