@@ -117,7 +117,7 @@ pub(super) fn has_history(setup: &Setup, diary: &Diary, newcomer: HostId) -> Ver
     let user = &diary.users[newcomer.0];
     let has =
         |id: &&MessageId| user.disk.as_ref().is_some_and(|disk| disk.has(Chat::Group(setup.group), **id));
-    let (got, due) = (user.past.iter().filter(has).count(), user.past.len().min(setup.history()));
+    let (got, due) = (user.past.iter().filter(has).count(), user.recent);
     require(got >= due, "a newcomer's history", || format!("{newcomer} has {got} of {due} earlier messages"))
 }
 

@@ -24,6 +24,8 @@ pub(super) struct Deletions {
     all: Vec<Deletion>,
     /// For each message, how many others had reached a disk before it first did.
     ranks: BTreeMap<MessageId, usize>,
+    /// All messages of the group with their first sort times, also those that no disk has any more.
+    of_group: BTreeSet<(u64, MessageId)>,
     /// The message that each amendment changes.
     targets: BTreeMap<MessageId, MessageId>,
     /// The text of each edit.
@@ -51,9 +53,13 @@ enum Stage {
 
 impl Deletions {
     pub(super) fn note_accepted(&mut self, Accepted { chat, messages, .. }: &Accepted) {
-        for (message, _) in messages {
-            let rank = self.ranks.len();
-            self.ranks.entry(message.id).or_insert(rank);
+        for (message, times) in messages {
+            if !self.ranks.contains_key(&message.id) {
+                self.ranks.insert(message.id, self.ranks.len());
+                if chat.group().is_some() {
+                    self.of_group.insert((times.sort_time.unwrap_or(0), message.id));
+                }
+            }
             if let Some(Extra::Amendment(amendment)) = payload::hidden(*chat, &message.payload) {
                 self.targets.insert(message.id, amendment.target);
                 for text in numbers_in(&message.payload) {
@@ -112,6 +118,16 @@ impl Deletions {
             Stage::Typed => true,
             Stage::Answered(before) | Stage::Unsure(before) => rank.is_some_and(|rank| *rank < before),
         })
+    }
+
+    /// Returns how many of a computer's messages of the group are recent ones, which a newcomer gets.
+    ///
+    /// Deleted messages keep their places among those. So what a deletion has left does not become recent by it.
+    pub(super) fn count_recent(&self, setup: &Setup, host: HostId, messages: &[MessageId]) -> usize {
+        if self.of(setup, host, Chat::Group(setup.group)).next().is_none() {
+            return messages.len().min(setup.history());
+        }
+        self.of_group.iter().rev().take(setup.history()).filter(|(_, id)| messages.contains(id)).count()
     }
 
     /// Returns the promise that is broken if a computer lacks any other message of a conversation.

@@ -110,6 +110,8 @@ pub(super) struct User {
     read_up_to: BTreeMap<Chat, u64>,
     /// The messages that the inviter had when the user joined, in the order of reading.
     pub(super) past: Vec<MessageId>,
+    /// How many of them were recent ones.
+    pub(super) recent: usize,
     /// The latest messages that this run has delivered in a view.
     read: Vec<MessageId>,
     /// The messages that have ever come by catching up, which floors do not limit, each with the number stored before.
@@ -233,7 +235,9 @@ impl Diary {
 
     pub(super) fn note_invitation(&mut self, setup: &Setup, inviter: HostId, newcomer: HostId) {
         let past = self.users[inviter.0].disk.iter().flat_map(|disk| disk.listed(Chat::Group(setup.group)));
-        self.users[newcomer.0].past = past.map(|listed| listed.id).collect();
+        let past: Vec<MessageId> = past.map(|listed| listed.id).collect();
+        self.users[newcomer.0].recent = self.deletions.count_recent(setup, inviter, &past);
+        self.users[newcomer.0].past = past;
         self.users[newcomer.0].joined = Some(self.evening);
     }
 
