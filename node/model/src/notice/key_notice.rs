@@ -226,9 +226,11 @@ impl KeyNotice {
                     let carriers = listed(carriers);
                     clauses.push(sentence!("a member who is away may still deliver a copy: {carriers}"));
                 }
-                clauses.extend(
-                    in_mailbox.then(|| "a copy in the tracker's mailbox could not be recalled".into()),
-                );
+                if *in_mailbox {
+                    clauses.push(sentence!(
+                        "a copy in the tracker's mailbox could not be recalled, so {user} may still get it"
+                    ));
+                }
                 plain(Sentence::list(clauses, "; ")).lasts(UntilDismissed)
             }
         }

@@ -133,8 +133,8 @@ impl PeopleNotice {
                 plain(sentence!("you have deleted your conversation with {user}, who keeps what has arrived"))
             }
             PeopleNotice::Erased(Chat::Group(group), ErasedOn::ThisComputer) => plain(sentence!(
-                "you have deleted your copy of the messages in {group}; those that other members or their mailboxes have \
-                 stay there"
+                "you have deleted your copy of the messages in {group}; other members keep those that they or their \
+                 mailboxes have, and no longer get the others from you"
             )),
             PeopleNotice::Erased(Chat::User(user), ErasedOn::AnotherComputer) => {
                 plain(sentence!("you have deleted your conversation with {user} on another computer; later messages stay"))

@@ -1,7 +1,7 @@
 //! Deletes the user's account at the tracker.
 
 use decury::base::id::UserName;
-use decury_model::{AccountNotice, ErrorCode};
+use decury_model::{AccountNotice, ErrorCode, Sentence};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -27,7 +27,10 @@ impl AccountDeletion {
     pub(crate) fn request(&mut self, core: &mut Core, re: Option<u64>, name: UserName, is_confirmed: bool) {
         let user = core.config.name;
         if name != user {
-            let text = format!("you are {user}, and can only delete your own account");
+            let text = Sentence::advising(
+                format!("you are {user}, and can only delete your own account"),
+                "to delete a conversation, type !erase and its name",
+            );
             core.error(re, ErrorCode::BadCommand, text);
         } else if !is_confirmed {
             core.notice(re, AccountNotice::DeletionAsked { user });

@@ -5,7 +5,7 @@
 use decury_model::payload::extra::Extra;
 use decury_model::records::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
-use decury_model::{Sentence, sentence};
+use decury_model::{Chat, Sentence, sentence};
 
 use super::history_query::unreadable;
 use crate::session::context::{Core, Effect, Part, Refusal};
@@ -22,6 +22,8 @@ pub(crate) struct Responses {
 struct Pending {
     re: Option<u64>,
     message: MessageRef,
+    /// The conversation in which the store looks for it.
+    chat: Option<Chat>,
     response: Response,
     /// The code for a message that is not there.
     missing: ErrorCode,
@@ -38,13 +40,13 @@ impl Responses {
         missing: ErrorCode,
     ) {
         debug_assert!(self.pending.is_none());
-        self.pending = Some(Pending { re, message: lookup.message, response, missing });
+        self.pending = Some(Pending { re, message: lookup.message, chat: lookup.chat, response, missing });
         core.journal.request(StoreTask::Lookup(lookup));
     }
 
     /// Handles the store's answer. [`Effect::Respond`] follows, unless the line is refused.
     pub(crate) fn handle_found(&mut self, core: &mut Core, found: Result<LookedUp, StoreTrouble>) {
-        let Some(Pending { re, message, response, missing }) = self.pending.take() else { return };
+        let Some(Pending { re, message, chat, response, missing }) = self.pending.take() else { return };
         let is_private_reply = matches!(response, Response::Reply(_));
         let (original, version) = match found {
             // A reply must reach no others than its message did, and the line has named no other group.
@@ -54,7 +56,7 @@ impl Responses {
                 (original, version)
             }
             Ok(LookedUp::Found(..) | LookedUp::Missing) => {
-                return core.error(re, missing, not_found(message));
+                return core.error(re, missing, not_found(message, chat));
             }
             Ok(LookedUp::Private) => return core.error(re, ErrorCode::BadCommand, is_private(message)),
             Err(trouble) => return unreadable(core, re, trouble),
@@ -74,11 +76,15 @@ impl Responses {
     }
 }
 
-fn not_found(message: MessageRef) -> Sentence {
-    match message {
-        MessageRef::Id(id) => format!("there is no message {id} here").into(),
-        MessageRef::Last => "there is no message here yet".into(),
-        MessageRef::LatestOf(user) => sentence!("there is no message of {user} here"),
+fn not_found(message: MessageRef, chat: Option<Chat>) -> Sentence {
+    match (message, chat) {
+        (MessageRef::Id(id), _) => format!("there is no message {id} here").into(),
+        (MessageRef::Last, _) => "there is no message here yet".into(),
+        // The prompt may show a group, while the user's last line was a private one.
+        (MessageRef::LatestOf(user), Some(Chat::User(other))) => {
+            sentence!("there is no message of {user} in your conversation with {other}")
+        }
+        (MessageRef::LatestOf(user), _) => sentence!("there is no message of {user} here"),
     }
 }
 

@@ -342,6 +342,28 @@ fn a_deletion_shows_a_newcomer_no_more_of_the_past() {
 }
 
 #[test]
+fn a_newcomer_gets_the_recent_messages_from_a_member_who_has_not_deleted_them() {
+    for deleter in [ANN, BOB, CID] {
+        let mut world = camp();
+        write(&mut world, BOB, ["one", "two"]);
+        world.pass(5 * SECOND);
+        erase(&mut world, deleter, "camp");
+        let dee = enter(&mut world, "dee", ANN, None);
+        assert_eq!(typed(&mut world, dee, "#camp"), ["one", "two"]);
+    }
+}
+
+#[test]
+fn a_withdrawal_after_a_deletion_takes_no_line_of_another_conversation() {
+    let mut world = camp();
+    write(&mut world, ANN, ["innocent", "!p bob oops"]);
+    erase(&mut world, ANN, "@bob");
+    let SessionEvent::Error { text, .. } = run(&mut world, ANN, "!unsend last") else { panic!() };
+    assert_eq!(text.to_string(), "there is no message of ann in your conversation with bob");
+    assert_eq!(typed(&mut world, ANN, "#camp"), ["innocent"]);
+}
+
+#[test]
 fn a_former_group_and_a_blocked_person_leave_the_list() {
     let mut world = camp();
     write(&mut world, BOB, ["hello", "!p cid hello"]);
