@@ -272,11 +272,14 @@ impl Endpoint {
         {
             self.gossip.meet(now, node, address);
         }
-        if let MeshEvent::Suspected(node) = event {
-            self.gossip.doubt(now, node);
+        match event {
+            MeshEvent::Met(node) => self.gossip.note_relayed(node),
+            MeshEvent::Suspected(node) => {
+                self.gossip.doubt(now, node);
+                self.gossip.note_relayed(node);
+            }
+            MeshEvent::Back(_) => self.gossip.note_return(),
         }
-        let (MeshEvent::Met(node) | MeshEvent::Back(node) | MeshEvent::Suspected(node)) = event;
-        self.gossip.note_relayed(node);
     }
 
     pub(super) fn handle_gossip(

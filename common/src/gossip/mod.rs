@@ -428,6 +428,11 @@ impl Gossip {
         std::mem::take(&mut self.has_changed)
     }
 
+    /// Counts it as such a change if a suspected peer is back. It may have stayed a peer, but was out of reach.
+    pub(crate) fn note_return(&mut self) {
+        self.has_changed = true;
+    }
+
     /// Counts it as such a change if a node that only relays reach has come or gone.
     pub fn note_relayed(&mut self, node: Incarnation) {
         if self.peers().all(|(peer, _)| peer != node) {
