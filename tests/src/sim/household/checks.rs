@@ -170,7 +170,7 @@ pub(super) fn has_text(diary: &Diary, reader: HostId, serial: u64, promise: &'st
     })
 }
 
-/// Checks that a reader has a text or one of its edits, unless its author has deleted it.
+/// Checks that a reader has a text or one of its edits, unless its author has deleted it or its conversation.
 pub(super) fn has_amended_text(diary: &Diary, reader: HostId, serial: u64, promise: &'static str) -> Verdict {
     let mut versions = vec![serial];
     for (&edit, replaced) in &diary.edited {
@@ -179,8 +179,11 @@ pub(super) fn has_amended_text(diary: &Diary, reader: HostId, serial: u64, promi
         }
     }
     let texts = &diary.users[reader.0].texts;
-    let is_settled =
-        versions.iter().any(|version| texts.contains(version) || diary.deleted.contains(version));
+    let is_deleted = |text: &u64| {
+        let writer = diary.writers.get(text);
+        diary.deleted.contains(text) || writer.is_some_and(|writer| diary.deletions.has_taken(*writer, *text))
+    };
+    let is_settled = versions.iter().any(|version| texts.contains(version) || is_deleted(version));
     require(is_settled, promise, || format!("{reader} lacks {}", marker(serial)))
 }
 

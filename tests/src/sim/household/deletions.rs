@@ -107,6 +107,11 @@ impl Deletions {
         self.all.iter().any(|it| (it.host, it.stage) == (host, Stage::Typed))
     }
 
+    /// Whether a text was in a conversation when the user deleted that on this computer.
+    pub(super) fn has_taken(&self, host: HostId, text: u64) -> bool {
+        self.all.iter().any(|it| it.host == host && it.texts.contains(&text))
+    }
+
     fn of(&self, setup: &Setup, host: HostId, chat: Chat) -> impl Iterator<Item = &Deletion> {
         self.all.iter().filter(move |it| setup.owner(it.host) == setup.owner(host) && it.chat == chat)
     }

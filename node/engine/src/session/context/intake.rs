@@ -17,7 +17,7 @@ use decury_model::messages::times::Times;
 use decury_model::payload::erased::deciding_ids;
 use decury_model::payload::{self, group_codec, private_codec};
 use decury_model::records::journal_record::HistoryEntry;
-use decury_model::{Accepted, Arrival, Chat, JournalRecord, Origin, Restored, SessionEvent};
+use decury_model::{Accepted, Arrival, Chat, JournalRecord, Login, Origin, Restored, SessionEvent};
 
 use super::Core;
 use super::duplicates::DuplicateFilter;
@@ -44,14 +44,24 @@ impl Intake {
 
     /// Whether a message that comes in is one that the user has deleted, or amends one.
     fn is_erased(&self, chat: Chat, (message, times): &(StoredMessage, Times)) -> bool {
-        let Some(erasure) = self.erasures.get(&chat) else { return false };
         let &StoredMessage { id, from, ref payload, .. } = message;
         let is_dated = |dates: ErasureDates| {
             // An edit has the author of its message, whose sort time is unknown.
             let sort_time = |its| if its == id { times.sort_time } else { None };
             deciding_ids(chat, id, payload).any(|its| dates.covers(chat, from, its, sort_time(its)))
         };
-        erasure.takes(chat, id, payload) || erasure.by_dates.is_some_and(is_dated)
+        let by_dates = self.erasures.get(&chat).and_then(|erasure| erasure.by_dates);
+        self.erasures_of(chat).any(|erasure| erasure.takes(chat, id, payload))
+            || by_dates.is_some_and(is_dated)
+    }
+
+    /// Returns the deletions that can name messages of a conversation. A person's handle changes if a namesake gets the name.
+    fn erasures_of(&self, chat: Chat) -> impl Iterator<Item = &Erasure> {
+        let is_it = move |other: Chat| match (chat, other) {
+            (Chat::User(user), Chat::User(other)) => Login::from(user).is_of(other),
+            _ => chat == other,
+        };
+        self.erasures.iter().filter(move |(other, _)| is_it(**other)).map(|(_, erasure)| erasure)
     }
 
     pub(super) fn begin_view(&mut self, group: GroupName) {

@@ -112,8 +112,10 @@ impl Session {
     fn record_erasure(&mut self, chat: Chat, erasure: Erasure, place: ErasedOn) {
         // The records of the other holders go first. Otherwise a crash could leave a deleted letter in the outbox.
         self.drop_texts(chat, Dropped::Erased(&erasure));
-        // All new messages sort after the deleted ones, which other members still show.
-        self.core.sort_times.note_past(chat, erasure.dates.sort_time);
+        // New messages sort after those that only the other computer had, since other members still show them.
+        if erasure.dates.sort_time > self.core.sort_times.highest_in(chat) {
+            self.core.sort_times.note_past(chat, erasure.dates.sort_time);
+        }
         self.core.append(JournalRecord::Erased(chat, Box::new(erasure), place));
     }
 
