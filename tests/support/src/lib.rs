@@ -2,10 +2,12 @@
 
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
+mod bottleneck;
 mod scratch_dir;
 
 use proptest::test_runner::{Config, RngSeed};
 
+pub use bottleneck::Bottleneck;
 pub use scratch_dir::{ScratchDir, has_content, is_same};
 
 /// Returns the settings of a property test that is the same in each run.

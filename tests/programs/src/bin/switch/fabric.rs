@@ -2,14 +2,17 @@
 //!
 //! Like any switch, it learns which port each sender is behind, and sends frames for unknown receivers to all ports.
 //! A link leads from one port to another, in one direction. Each link has its own faults, of the kinds that a node's
-//! `--fault` offers.
+//! `--fault` offers. All frames from a port can also share a bottleneck, which comes before the faults.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU32;
+use std::time::Duration;
 
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::fault::Fate;
 use decury_model::FaultRule;
+use decury_test_support::Bottleneck;
 
 /// Largest number of frames under way. Further frames are lost, as in a switch whose buffers are full.
 const FRAMES_MAX: usize = 1 << 16;
@@ -21,6 +24,7 @@ const ADDRESSES_MAX: usize = 1 << 10;
 /// The commands.
 pub(crate) const HELP: &str = "cut A B | cut A->B | cut A (all its links); fault A B SPEC | fault A->B SPEC | \
      fault A SPEC | fault all SPEC, a SPEC as in delay=50ms,jitter=10ms,loss=0.1,dup=0.02; heal A B | heal A->B | heal A | heal; show; \
+     limit A KBIT_PER_S QUEUE_MS [RELEASE_EVERY_MS] (what A sends) | drops A (the frames that its queue has dropped, and all); \
      capture (every frame from now on) | find TEXT (the number of captured frames with it) | replay (sends them all again)";
 
 type Address = [u8; 6];
@@ -33,6 +37,8 @@ pub(crate) struct Fabric {
     rng: Rng,
     learnt: BTreeMap<Address, usize>,
     faults: BTreeMap<SwitchLink, FaultRule>,
+    /// By the port whose frames pass it.
+    bottlenecks: BTreeMap<usize, Bottleneck>,
     /// By time of arrival, then by number.
     under_way: BTreeMap<(Instant, u64), (usize, Vec<u8>)>,
     number: u64,
@@ -43,8 +49,17 @@ pub(crate) struct Fabric {
 impl Fabric {
     /// Creates a switch with these ports and no faults.
     pub(crate) fn new(ports: Vec<String>, seed: u64) -> Fabric {
-        let (learnt, faults, under_way) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        Fabric { ports, rng: Rng::from_seed(seed), learnt, faults, under_way, number: 0, captured: None }
+        let (learnt, faults, bottlenecks, under_way) = Default::default();
+        Fabric {
+            ports,
+            rng: Rng::from_seed(seed),
+            learnt,
+            faults,
+            bottlenecks,
+            under_way,
+            number: 0,
+            captured: None,
+        }
     }
 
     /// Handles a frame that has arrived at a port.
@@ -56,10 +71,17 @@ impl Fabric {
         if self.learnt.len() < ADDRESSES_MAX || self.learnt.contains_key(&sender) {
             self.learnt.insert(sender, from);
         }
+        let Some(now) = self.pass_bottleneck(now, from, frame.len()) else { return };
         match self.learnt.get(&to) {
             Some(&port) => self.send(now, (from, port), frame),
             None => (0..self.ports.len()).for_each(|port| self.send(now, (from, port), frame)),
         }
+    }
+
+    /// Returns when a frame leaves its port's bottleneck, unless the queue is full.
+    fn pass_bottleneck(&mut self, now: Instant, from: usize, bytes: usize) -> Option<Instant> {
+        let Some(bottleneck) = self.bottlenecks.get_mut(&from) else { return Some(now) };
+        Some(Instant::ZERO + bottleneck.pass(now.since(Instant::ZERO), bytes)?)
     }
 
     fn send(&mut self, now: Instant, link: SwitchLink, frame: &[u8]) {
@@ -112,12 +134,18 @@ impl Fabric {
             ["fault", links @ .., spec] => self.set(links, spec),
             ["heal"] => {
                 self.faults.clear();
+                self.bottlenecks.clear();
                 Ok("ok".to_owned())
             }
             ["heal", links @ ..] => {
                 let links = self.links(links)?;
                 self.faults.retain(|link, _| !links.contains(link));
                 Ok("ok".to_owned())
+            }
+            ["limit", port, numbers @ ..] => self.limit(port, numbers),
+            ["drops", port] => {
+                let bottleneck = self.bottlenecks.get(&self.port(port)?).ok_or("that host has no limit")?;
+                Ok(format!("{} {}", bottleneck.dropped, bottleneck.offered))
             }
             ["show"] => Ok(self.show()),
             ["capture"] => {
@@ -136,6 +164,18 @@ impl Fabric {
             return Err("the link says from whom: a fault here has no from=".to_owned());
         }
         self.faults.extend(self.links(links)?.into_iter().map(|link| (link, spec)));
+        Ok("ok".to_owned())
+    }
+
+    fn limit(&mut self, port: &str, numbers: &[&str]) -> Result<String, String> {
+        let numbers: Result<Vec<NonZeroU32>, _> = numbers.iter().map(|number| number.parse()).collect();
+        let millis = |number: &NonZeroU32| Duration::from_millis(number.get().into());
+        let Ok([kbit_per_s, queue, release @ ..]) = numbers.as_deref() else {
+            return Err(format!("expected {HELP}"));
+        };
+        let bits_per_s = 1_000 * u64::from(kbit_per_s.get());
+        let bottleneck = Bottleneck::new(bits_per_s, millis(queue), release.first().map(millis));
+        self.bottlenecks.insert(self.port(port)?, bottleneck);
         Ok("ok".to_owned())
     }
 
@@ -183,8 +223,6 @@ fn addresses(frame: &[u8]) -> Option<(Address, Address)> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     const MS: Duration = Duration::from_millis(1);
@@ -253,6 +291,23 @@ mod tests {
     }
 
     #[test]
+    fn frames_wait_for_a_bottleneck_until_its_queue_is_full() {
+        let mut fabric = fabric();
+        fabric.handle_frame(Instant::ZERO, 1, &frame(EVERYBODY, 1));
+        ports(&mut fabric, Instant::ZERO);
+        // A frame of 12 bytes takes 8 ms.
+        fabric.obey(Instant::ZERO, "limit ann 12 10").unwrap();
+        (0..3).for_each(|_| fabric.handle_frame(Instant::ZERO, 0, &frame(1, 0)));
+        assert_eq!(fabric.obey(Instant::ZERO, "drops ann").unwrap(), "1 3");
+        assert_eq!(ports(&mut fabric, Instant::ZERO + 15 * MS), [1]);
+        assert_eq!(ports(&mut fabric, Instant::ZERO + 16 * MS), [1]);
+
+        fabric.obey(Instant::ZERO, "limit ann 12 10 100").unwrap();
+        fabric.handle_frame(Instant::ZERO + 120 * MS, 0, &frame(1, 0));
+        assert_eq!(fabric.poll_timeout(), Some(Instant::ZERO + 200 * MS));
+    }
+
+    #[test]
     fn an_invalid_command_is_explained_and_changes_nothing() {
         let mut fabric = fabric();
         for (line, why) in [
@@ -262,6 +317,7 @@ mod tests {
             ("cut eve", "there is no host \"eve\": ann, bob, cid are here"),
             ("fault ann bob loss=2", "a fraction from 0 to 1"),
             ("fault ann bob from=cid,cut", "has no from="),
+            ("limit ann 0 10", "expected cut A B"),
             ("heal ann->", "there is no host \"\""),
         ] {
             let answer = fabric.obey(Instant::ZERO, line).unwrap_err();
