@@ -131,6 +131,12 @@ impl Endpoint {
         self.mesh.loss(self.now, node)
     }
 
+    /// Returns the smoothed round trip to a node, once it is measured.
+    #[doc(hidden)]
+    pub fn round_trip(&self, node: Incarnation) -> Option<Duration> {
+        self.mesh.rtt(node).map(|rtt| rtt.smoothed)
+    }
+
     /// Whether messages for a node also go over a relay, because the usual way loses some.
     #[doc(hidden)]
     pub fn copies_to(&self, node: Incarnation) -> bool {

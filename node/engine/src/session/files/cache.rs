@@ -1,4 +1,4 @@
-//! Copies of groups' small files, for members who come when the author is gone. The user sees nothing of them.
+//! Copies of small files, for the time when their author is gone. Those of groups are also served to other members.
 //!
 //! The cache has the latest offers that fit its limit, each under its hash. It fetches one at a time.
 
@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use decury::base::id::Incarnation;
 use decury::base::time::Instant;
-use decury_model::{FileHash, FileOffer, FileReport, FileState};
+use decury_model::{Chat, FileHash, FileOffer, FileReport, FileState};
 
 use super::incoming::IncomingFile;
 use super::known_files::KnownFiles;
@@ -88,7 +88,12 @@ impl FileCache {
     fn wanted<'a>(&self, core: &Core, known: &'a KnownFiles) -> Vec<&'a FileReport> {
         let (mut wanted, mut room) = (Vec::new(), self.contents.limit);
         for file in known.iter().rev() {
-            if file.to.group().is_some_and(|group| core.returns_to(group))
+            let is_from_company = match file.to {
+                Chat::Group(group) => core.returns_to(group),
+                // A stranger must not be able to fill the disk.
+                Chat::User(_) => core.people.key(file.from).is_some_and(|key| core.rosters.lists(key)),
+            };
+            if is_from_company
                 && file.from != core.config.name
                 && file.state != FileState::Cancelled
                 && (1..=CACHED_MAX.min(room)).contains(&file.offer.bytes)
@@ -112,20 +117,21 @@ impl FileCache {
             self.contents.files.keys().copied().filter(|it| !hashes.contains(it)).collect();
         tasks.extend(stale.into_iter().filter_map(|hash| self.evict(hash)));
         self.missed.retain(|hash| hashes.contains(hash));
-        let is_lacking = |file: &&FileReport| {
-            let hash = file.offer.hash;
-            let is_at_hand = file.is_there() || file.state == FileState::Running || self.get(hash).is_some();
-            !is_at_hand && !self.missed.contains(&hash)
-        };
-        let mut lacking = wanted.into_iter().filter(is_lacking);
         let Some(fetch) = &self.fetch else {
-            let next = lacking.next().filter(|_| may_fetch && !self.nodes.is_empty());
-            tasks.extend(next.map(|file| self.begin(file)));
+            let is_lacking = |file: &&FileReport| {
+                let hash = file.offer.hash;
+                let is_coming = file.state == FileState::Running;
+                !file.is_there() && !is_coming && self.get(hash).is_none() && !self.missed.contains(&hash)
+            };
+            if may_fetch && !self.nodes.is_empty() {
+                let next = wanted.into_iter().find(is_lacking);
+                tasks.extend(next.map(|file| self.begin(file)));
+            }
             return tasks;
         };
-        if fetch.incoming.as_ref().is_some_and(|incoming| !incoming.is_finishing)
-            && !lacking.any(|file| file.offer.hash == fetch.file.offer.hash)
-        {
+        let is_needed =
+            wanted.iter().any(|file| file.offer.hash == fetch.file.offer.hash && !file.is_there());
+        if !is_needed && fetch.incoming.as_ref().is_some_and(|incoming| !incoming.is_finishing) {
             tasks.extend(self.give_up());
             tasks.extend(self.plan(core, known, may_fetch));
         }
@@ -155,6 +161,15 @@ impl FileCache {
     pub(super) fn incoming(&mut self) -> Option<(&mut IncomingFile, &FileReport)> {
         let Fetch { file, incoming } = self.fetch.as_mut()?;
         Some((incoming.as_mut()?, file))
+    }
+
+    pub(super) fn transfer(&self) -> Option<&IncomingFile> {
+        self.fetch.as_ref()?.incoming.as_ref()
+    }
+
+    /// Whether this content is on its way to the cache.
+    pub(super) fn fetches(&self, hash: FileHash) -> bool {
+        self.fetch.as_ref().is_some_and(|fetch| fetch.file.offer.hash == hash)
     }
 
     pub(super) fn is_fetching(&self) -> bool {
@@ -192,6 +207,6 @@ impl FileCache {
     }
 
     pub(super) fn timeout(&self) -> Option<Instant> {
-        self.fetch.as_ref()?.incoming.as_ref()?.timeout()
+        self.transfer()?.timeout()
     }
 }

@@ -2,16 +2,26 @@
 //!
 //! The receiver alone knows what it has and controls the pace. So the nodes that have the file remember nothing, any of
 //! them can continue where another one stopped, and the file on the disk is complete up to its end at any time.
+//!
+//! `requests` chooses the pieces and notices their loss, and `pace` says when a request may leave.
 
-use std::collections::{BTreeMap, VecDeque};
+#[cfg(test)]
+mod line;
+#[cfg(test)]
+mod line_tests;
+mod loss;
+mod pace;
+mod requests;
+
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use decury::base::time::Instant;
 use decury_model::FileOffer;
 
-use super::pace::Pace;
-use super::packet::{PIECE, PieceRequest, REQUEST_PIECES};
+use super::packet::{PIECE, PieceRequest};
+use requests::Requests;
 
 /// Bytes to pass to the disk at a time.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -19,12 +29,12 @@ const WRITE_BYTES: usize = 256 * 1024;
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
 /// Bytes that may wait for the disk. Beyond that, no further pieces are requested.
 const UNWRITTEN_MAX: u64 = 4 * 1024 * 1024;
-/// Time without any piece after which another node is asked.
+/// The least time without any piece after which another node is asked.
 const SILENT_FOR: Duration = Duration::from_secs(3);
-/// Time without any piece after which other files get their turn.
+/// The least time without any piece after which other files get their turn.
 const STALLED_AFTER: Duration = Duration::from_secs(1);
-/// The longest pause between requests to a node that does not answer.
-const TIMEOUT_MAX: Duration = Duration::from_secs(2);
+/// The round trip to assume until one is measured. A wrong guess costs a few pieces that are requested twice.
+const ROUND_TRIP: Duration = Duration::from_millis(100);
 
 /// A file that this node receives.
 #[derive(Clone, Debug)]
@@ -40,24 +50,7 @@ pub(super) struct Download {
     written: u64,
     confirmed: u64,
     written_at: Instant,
-    /// The first piece that no request has named.
-    unrequested: u32,
-    /// The unanswered requests, in the order of sending.
-    requests: VecDeque<SentRequest>,
-    pace: Pace,
-    /// When the last piece arrived, or the last search for another source began.
-    heard_at: Instant,
-}
-
-#[derive(Clone, Debug)]
-struct SentRequest {
-    first: u32,
-    /// The pieces that have not arrived.
-    missing: u64,
-    sent_at: Instant,
-    is_answered: bool,
-    /// Whether a later request is answered already, so that the missing pieces are lost.
-    is_lost: bool,
+    requests: Requests,
 }
 
 impl Download {
@@ -66,7 +59,7 @@ impl Download {
         // The last piece on the disk may be a part of one, and comes again.
         let next = u32::try_from(done / PIECE as u64).unwrap_or(u32::MAX);
         let written = u64::from(next) * PIECE as u64;
-        Download {
+        let mut download = Download {
             offer,
             next,
             early: BTreeMap::new(),
@@ -74,16 +67,10 @@ impl Download {
             written,
             confirmed: written,
             written_at: now,
-            unrequested: next,
-            requests: VecDeque::new(),
-            pace: Pace::new(now),
-            heard_at: now,
-        }
-    }
-
-    /// Returns the number of a file's pieces, unless there are too many.
-    pub(super) fn pieces(bytes: u64) -> Option<u32> {
-        bytes.div_ceil(PIECE as u64).try_into().ok()
+            requests: Requests::new(now, next, ROUND_TRIP),
+        };
+        download.handle_written(written);
+        download
     }
 
     /// Returns how many bytes of the file are on the disk.
@@ -104,29 +91,14 @@ impl Download {
     /// Handles that the disk has this part of the file.
     pub(super) fn handle_written(&mut self, done: u64) {
         self.confirmed = done;
+        let end = self.offer.bytes.min(done.saturating_add(UNWRITTEN_MAX)).div_ceil(PIECE as u64);
+        self.requests.allow(u32::try_from(end).unwrap_or(u32::MAX));
     }
 
     /// Handles a piece. Ignores it unless it was requested.
     pub(super) fn handle_piece(&mut self, now: Instant, number: u32, bytes: &[u8]) {
-        let bit = |request: &SentRequest| match number.checked_sub(request.first) {
-            Some(place) if place < REQUEST_PIECES => request.missing & 1 << place,
-            _ => 0,
-        };
-        let Some(at) = self.requests.iter().position(|request| bit(request) != 0) else { return };
-        if bytes.len() != self.len_of(number) {
+        if bytes.len() != self.len_of(number) || !self.requests.handle_piece(now, number) {
             return;
-        }
-        self.heard_at = now;
-        self.pace.handle_piece();
-        let request = &mut self.requests[at];
-        request.missing &= !bit(request);
-        if !std::mem::replace(&mut request.is_answered, true) {
-            self.pace.handle_answer(now, now.since(request.sent_at));
-        }
-        if request.missing == 0 {
-            self.requests.remove(at);
-            // The source answers requests in their order.
-            self.requests.iter_mut().take(at).for_each(|earlier| earlier.is_lost = true);
         }
         self.early.insert(number, Bytes::copy_from_slice(bytes));
         while let Some(piece) = self.early.remove(&self.next) {
@@ -155,71 +127,33 @@ impl Download {
 
     /// Returns the next request to send.
     pub(super) fn poll_request(&mut self, now: Instant) -> Option<PieceRequest> {
-        let (first, missing) = match self.requests.iter().position(|request| self.due_at(request) <= now) {
-            Some(at) => {
-                self.pace.handle_loss(now);
-                let lost = self.requests.remove(at)?;
-                (lost.first, lost.missing)
-            }
-            None => {
-                let first = self.unrequested;
-                let count = self.new_pieces(now)?;
-                self.unrequested += count;
-                (first, u64::MAX >> (REQUEST_PIECES - count))
-            }
-        };
-        let request = SentRequest { first, missing, sent_at: now, is_answered: false, is_lost: false };
-        self.requests.push_back(request);
-        Some(PieceRequest::new(self.offer.hash, first, missing))
-    }
-
-    /// Returns how many pieces to request now, if that is worth a request.
-    fn new_pieces(&self, now: Instant) -> Option<u32> {
-        let under_way: u32 = self.requests.iter().map(|request| request.missing.count_ones()).sum();
-        let window = self.pace.window(now);
-        let room = window.saturating_sub(under_way);
-        let left = Download::pieces(self.offer.bytes)?.saturating_sub(self.unrequested);
-        let waiting = u64::from(self.unrequested) * PIECE as u64;
-        let has_room = waiting.saturating_sub(self.confirmed) < UNWRITTEN_MAX;
-        let count = room.min(left).min(REQUEST_PIECES);
-        (has_room && count > 0 && (count == left || room >= window / 4)).then_some(count)
-    }
-
-    /// Returns when to repeat a request. While no piece arrives, the pauses become longer.
-    fn due_at(&self, request: &SentRequest) -> Instant {
-        let silence = request.sent_at.since(self.heard_at);
-        let pause = self.pace.timeout().max(silence / 2).min(TIMEOUT_MAX);
-        if request.is_lost { request.sent_at } else { request.sent_at + pause }
+        let pieces = self.requests.poll_request(now)?;
+        Some(PieceRequest::new(self.offer.hash, pieces.first, pieces.bits))
     }
 
     /// Whether requests have had no answer for a while.
     pub(super) fn is_stalled(&self, now: Instant) -> bool {
-        !self.requests.is_empty() && now >= self.heard_at + STALLED_AFTER
+        self.requests.silence(now) >= self.requests.patience().max(STALLED_AFTER)
+    }
+
+    /// Whether to ask another node, since this one has not even answered a repeated request.
+    pub(super) fn is_silent(&self, now: Instant) -> bool {
+        self.requests.silence(now) >= (2 * self.requests.patience()).max(SILENT_FOR)
     }
 
     /// Notes that no answer is expected now.
     pub(super) fn pause(&mut self, now: Instant) {
-        self.heard_at = now;
+        self.requests.pause(now);
     }
 
-    /// Returns whether to ask another node, since the current one does not answer. The next one then gets its time.
-    pub(super) fn seeks_source(&mut self, now: Instant) -> bool {
-        let is_silent = !self.requests.is_empty() && now >= self.heard_at + SILENT_FOR;
-        if is_silent {
-            self.change_source(now);
-        }
-        is_silent
+    /// Requests everything again, from a node with this round trip.
+    pub(super) fn change_source(&mut self, now: Instant, round_trip: Option<Duration>) {
+        self.requests.change_source(now, round_trip.unwrap_or(ROUND_TRIP));
     }
 
-    /// Requests everything again, from another node.
-    pub(super) fn change_source(&mut self, now: Instant) {
-        self.heard_at = now;
-        self.requests.iter_mut().for_each(|request| request.is_lost = true);
-    }
-
-    /// Returns when a request is due again.
+    /// Returns when to call [`Download::poll_request`] again.
     pub(super) fn timeout(&self) -> Option<Instant> {
-        self.requests.iter().map(|request| self.due_at(request)).min()
+        self.requests.timeout()
     }
 }
 
@@ -321,10 +255,45 @@ mod tests {
     #[test]
     fn another_source_is_asked_after_a_silence() {
         let mut download = Download::new(Instant::ZERO, offer(100 * PIECE), 0);
-        let first = download.poll_request(Instant::ZERO).unwrap();
+        download.poll_request(Instant::ZERO).unwrap();
         let later = Instant::ZERO + SILENT_FOR;
-        assert!(!download.seeks_source(Instant::ZERO + MS));
-        assert!(download.seeks_source(later) && !download.seeks_source(later));
-        assert_eq!(download.poll_request(later), Some(first));
+        assert!(!download.is_silent(Instant::ZERO + MS) && download.is_silent(later));
+        download.change_source(later, None);
+        assert_eq!(Vec::from_iter(download.poll_request(later).unwrap().pieces()), [0, 1]);
+        assert!(!download.is_silent(later));
+    }
+
+    #[test]
+    fn a_distant_source_gets_the_time_that_its_answers_need() {
+        let (mut download, trip) = (Download::new(Instant::ZERO, offer(100 * PIECE), 0), 10_000 * MS);
+        download.change_source(Instant::ZERO, Some(trip));
+        download.poll_request(Instant::ZERO).unwrap();
+        let answered = Instant::ZERO + trip;
+        assert!(!download.is_stalled(answered) && !download.is_silent(answered));
+        assert_eq!(download.poll_request(answered), None);
+    }
+
+    #[test]
+    fn no_source_opens_the_window_beyond_its_limit() {
+        let mut now = Instant::ZERO;
+        let mut download = Download::new(now, offer(1 << 40), 0);
+        // This source claims an endless rate: it sends each piece as soon as it could be requested, and all others too.
+        for number in 0..50_000 {
+            now += Duration::from_micros(1);
+            while download.poll_request(now).is_some() {}
+            for forged in [number, number, number + 5_000, u32::MAX] {
+                download.handle_piece(now, forged, &[0; PIECE]);
+            }
+            if let Some((at, bytes)) = download.poll_write(now) {
+                download.handle_written(at + bytes.len() as u64);
+            }
+        }
+        let mut requested = std::collections::BTreeSet::new();
+        for _ in 0..1_000 {
+            now += MS;
+            requested.extend(std::iter::from_fn(|| download.poll_request(now)).flat_map(|it| it.pieces()));
+        }
+        assert!((1..=pace::WINDOW_MAX as usize).contains(&requested.len()), "{}", requested.len());
+        assert!(download.early.len() * PIECE <= UNWRITTEN_MAX as usize);
     }
 }

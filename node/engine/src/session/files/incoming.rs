@@ -18,6 +18,17 @@ const SEEK_EVERY: Duration = Duration::from_secs(1);
 /// Time for which a node that does not answer may only be behind a full link.
 const BUSY_FOR: Duration = Duration::from_secs(120);
 
+/// How a file comes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Route {
+    /// Its pieces are requested.
+    Network,
+    /// The cache is fetching it already. A second download would only share the line with that one.
+    Fetch,
+    /// The disk copies it from the cache.
+    Copy,
+}
+
 /// A file on its way to this node.
 #[derive(Clone, Debug)]
 pub(super) struct IncomingFile {
@@ -35,8 +46,7 @@ pub(super) struct IncomingFile {
     lacks_source: bool,
     /// When a node first failed to answer since the last piece.
     unanswered_since: Option<Instant>,
-    /// Whether the disk copies it from the cache.
-    pub(super) is_copying: bool,
+    pub(super) route: Route,
     /// When to look for a source, if there is none.
     seek_at: Instant,
     /// Whether it waits for its turn.
@@ -59,7 +69,7 @@ impl IncomingFile {
             is_hopeless: false,
             lacks_source: false,
             unanswered_since: None,
-            is_copying: false,
+            route: Route::Network,
             seek_at: now,
             is_paused: false,
             is_finishing: false,
@@ -78,14 +88,14 @@ impl IncomingFile {
             let is_new = !std::mem::replace(&mut self.is_finishing, true);
             return Vec::from_iter(is_new.then_some(FileTask::Finish { number: file.number }));
         }
-        if self.is_copying {
+        if self.route != Route::Network {
             return Vec::new();
         }
         self.is_paused = !is_its_turn && !self.is_stalled(core.now);
         if self.is_paused {
             self.download.pause(core.now);
         }
-        if self.download.seeks_source(core.now) {
+        if self.source.is_some() && self.download.is_silent(core.now) {
             self.unanswered_since.get_or_insert(core.now);
             self.give_up_source();
         }
@@ -135,7 +145,6 @@ impl IncomingFile {
         }
         self.give_up_source();
         self.seek(core, file);
-        self.download.change_source(core.now);
     }
 
     /// A computer of the author that has just started may not have heard of the offer yet, so one denial is not enough.
@@ -164,7 +173,9 @@ impl IncomingFile {
     fn seek(&mut self, core: &Core, file: &FileReport) {
         let is_new = |source: &NodeContact| !self.tried.contains(&source.incarnation);
         self.source = sources(core, file).into_iter().find(is_new);
-        if self.source.is_none() {
+        if let Some(source) = &self.source {
+            self.download.change_source(core.now, core.endpoint.round_trip(source.incarnation));
+        } else {
             self.tried.clear();
             self.lacks_source = true;
         }
@@ -182,7 +193,7 @@ impl IncomingFile {
 
     pub(super) fn timeout(&self) -> Option<Instant> {
         match self.source {
-            _ if self.is_finishing || self.is_copying => None,
+            _ if self.is_finishing || self.route != Route::Network => None,
             None => Some(self.seek_at),
             Some(_) => self.download.timeout().filter(|_| !self.is_paused),
         }

@@ -5,14 +5,14 @@
 //! behind all messages, and no node has more than a few of them in memory.
 //!
 //! One file arrives at a time, the one with the least left to do. So several files neither slow each other down nor add up
-//! their queues on the way, and a small one does not wait for a large one.
+//! their queues on the way, and a small one does not wait for a large one. A file that the cache is fetching is not
+//! requested a second time: the user's copy waits for that one.
 
 mod cache;
 mod download;
 mod incoming;
 mod known_files;
 mod outgoing;
-mod pace;
 mod packet;
 mod speed;
 mod task;
@@ -34,7 +34,7 @@ use decury_model::{
 use crate::session::context::{Core, Effect, Part};
 pub use cache::CacheContents;
 use cache::FileCache;
-use incoming::IncomingFile;
+use incoming::{IncomingFile, Route};
 use known_files::KnownFiles;
 use outgoing::OutgoingFiles;
 use packet::{FilePacket, OfferTag, PieceRequest};
@@ -326,10 +326,7 @@ impl Files {
                     file.path = Some(path);
                     core.append(JournalRecord::File(Box::new(file.clone())));
                     let mut incoming = IncomingFile::new(core.now, file, done);
-                    if let Some((from, _)) = self.cache.get(file.offer.hash) {
-                        incoming.is_copying = true;
-                        self.tasks.push_back(FileTask::Copy { number, from });
-                    }
+                    incoming.route = Route::Fetch;
                     self.incoming.insert(number, incoming);
                     self.pump(core);
                 } else {
@@ -339,7 +336,7 @@ impl Files {
             }
             FileReply::Written { number, done } => {
                 if let Some(incoming) = self.incoming.get_mut(&number) {
-                    match self.known.get(number).filter(|_| incoming.is_copying) {
+                    match self.known.get(number).filter(|_| incoming.route == Route::Copy) {
                         // A copy that is cut short continues from the network.
                         Some(file) if done < file.offer.bytes => {
                             *incoming = IncomingFile::new(core.now, file, done)
@@ -507,19 +504,25 @@ impl Files {
 
     /// Returns the file whose turn it is: the one with the least left to do, among those whose pieces arrive.
     fn turn(&self, now: Instant) -> Option<u32> {
-        let is_active =
-            |incoming: &IncomingFile| !incoming.is_stalled(now) && !incoming.download.is_complete();
-        let active = self.incoming.iter().filter(|(_, incoming)| is_active(incoming));
-        active.min_by_key(|(_, incoming)| incoming.download.left()).map(|(number, _)| *number)
+        let left = |(&number, incoming): (&u32, &IncomingFile)| {
+            let transfer = match incoming.route {
+                Route::Fetch => self.cache.transfer()?,
+                Route::Network | Route::Copy => incoming,
+            };
+            let is_active = !transfer.is_stalled(now) && !transfer.download.is_complete();
+            is_active.then(|| (transfer.download.left(), number))
+        };
+        self.incoming.iter().filter_map(left).min().map(|(_, number)| number)
     }
 
     /// Continues the transfers to this node.
     fn pump(&mut self, core: &mut Core) {
         let turn = self.turn(core.now);
+        let is_caches_turn = turn.is_none_or(|number| self.incoming[&number].route == Route::Fetch);
+        self.tasks.extend(self.cache.pump(core, is_caches_turn));
         for number in self.incoming.keys().copied().collect::<Vec<_>>() {
             self.pump_file(core, number, turn == Some(number));
         }
-        self.tasks.extend(self.cache.pump(core, turn.is_none()));
         // The cache's turn also comes when the user's downloads stall.
         if turn.is_none() && !self.cache.is_fetching() {
             self.plan_cache(core);
@@ -531,25 +534,42 @@ impl Files {
         else {
             return;
         };
+        if incoming.route == Route::Fetch && !self.cache.fetches(file.offer.hash) {
+            incoming.route = Route::Network;
+            if let Some((from, _)) = self.cache.get(file.offer.hash) {
+                incoming.route = Route::Copy;
+                self.tasks.push_back(FileTask::Copy { number, from });
+            }
+        }
         self.tasks.extend(incoming.pump(core, file, is_its_turn));
         if incoming.is_hopeless() {
             let why = format!("{} does not offer it any more", file.from);
             return self.fail(core, number, why);
         }
+        let transfer = match self.cache.incoming() {
+            Some((fetch, _)) if incoming.route == Route::Fetch => fetch,
+            _ => incoming,
+        };
         let speed =
-            incoming.poll_speed(core.now).filter(|_| !incoming.is_finishing && !incoming.lacks_source());
-        if speed.is_some() || file.lacks_source != incoming.lacks_source() {
-            (file.done, file.bytes_per_s) = (incoming.download.done(), speed);
-            file.lacks_source = incoming.lacks_source();
+            transfer.poll_speed(core.now).filter(|_| !transfer.is_finishing && !transfer.lacks_source());
+        if speed.is_some() || file.lacks_source != transfer.lacks_source() {
+            (file.done, file.bytes_per_s) = (transfer.download.done(), speed);
+            file.lacks_source = transfer.lacks_source();
             core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
         }
     }
 }
 
 impl Part for Files {
-    fn timeout(&self, _: &Core) -> Option<Wakeup> {
-        let at =
-            self.incoming.values().filter_map(IncomingFile::timeout).chain(self.cache.timeout()).min()?;
+    fn timeout(&self, core: &Core) -> Option<Wakeup> {
+        let timeout = |(&number, incoming): (&u32, &IncomingFile)| match self.known.get(number) {
+            // The cache has given up, so this file must come by itself.
+            Some(file) if incoming.route == Route::Fetch && !self.cache.fetches(file.offer.hash) => {
+                Some(core.now)
+            }
+            _ => incoming.timeout(),
+        };
+        let at = self.incoming.iter().filter_map(timeout).chain(self.cache.timeout()).min()?;
         Some(Wakeup { at, reason: "session: request a file again" })
     }
 

@@ -406,6 +406,69 @@ fn the_cache_fetches_a_file_once_the_download_before_it_stalls() {
 }
 
 #[test]
+fn a_private_photo_is_fetched_unasked_unless_a_stranger_or_a_blocked_user_sends_it() {
+    let (mut world, files, cache) = (camp(), ScratchDir::new(), ScratchDir::new());
+    give_cache(&mut world, ANN, &cache, 1 << 20);
+    let stranger = super::people::start(&mut world, "eve", None);
+    run(&mut world, stranger, &format!("!peer {}", super::world::address(ANN)));
+    run(&mut world, ANN, "!block cid");
+    world.pass(5 * SECOND);
+    for (sender, bytes) in [(stranger, 1_000), (CID, 2_000), (BOB, 300_000)] {
+        run(
+            &mut world,
+            sender,
+            &format!("!send ann {}", files.write(&format!("{bytes}.jpg"), bytes).display()),
+        );
+        world.pass(10 * SECOND);
+    }
+    assert!(world.nodes[ANN].restored().files.iter().any(|file| file.from.as_str() == "eve"));
+    assert_eq!(cache.sizes(), [300_000].into());
+    stop(&mut world, BOB);
+    download(&mut world, ANN, &files.join("300000.jpg"));
+    run(&mut world, ANN, "!erase @bob");
+    world.pass(SECOND);
+    assert_eq!(cache.count(), 0);
+}
+
+/// Lets Ann offer a file, until Bob's cache has fetched a part of it.
+fn begin_fetch(world: &mut SessionWorld, cache: &ScratchDir, path: &Path) {
+    give_cache(world, BOB, cache, 8 << 20);
+    world.type_line(ANN, &format!("!send camp {}", path.display()));
+    while cache.part_size() == 0 {
+        world.pass(Duration::from_millis(1));
+    }
+}
+
+#[test]
+fn a_file_that_the_cache_is_fetching_is_not_requested_again() {
+    let (mut world, files, cache, saved) = (camp(), ScratchDir::new(), ScratchDir::new(), ScratchDir::new());
+    let photo = files.write("photo.jpg", 3_000_000);
+    begin_fetch(&mut world, &cache, &photo);
+    world.submit(BOB, Command::AcceptFile { number: None, path: Some(saved.to_path_buf()) });
+    while cache.part_size() > 0 {
+        assert_eq!(saved.part_size(), 0);
+        world.pass(Duration::from_millis(1));
+    }
+    assert_eq!(cache.sizes(), [3_000_000].into());
+    world.kill(ANN);
+    world.pass(SECOND);
+    assert!(is_same(&saved.join("photo.jpg"), &photo));
+}
+
+#[test]
+fn a_download_outlasts_the_fetch_for_which_it_has_waited() {
+    let (mut world, files, cache, saved) = (camp(), ScratchDir::new(), ScratchDir::new(), ScratchDir::new());
+    let photo = files.write("photo.jpg", 3_000_000);
+    begin_fetch(&mut world, &cache, &photo);
+    world.kill(ANN);
+    world.submit(BOB, Command::AcceptFile { number: None, path: Some(saved.to_path_buf()) });
+    world.pass(200 * SECOND);
+    assert_eq!(cache.count(), 0);
+    come_back(&mut world, ANN, None);
+    assert!(is_same(&saved.join("photo.jpg"), &photo));
+}
+
+#[test]
 fn a_download_without_a_source_says_for_whom_it_waits() {
     let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
     offer(&mut world, ANN, &files.write("photo.jpg", 300_000));
