@@ -94,6 +94,8 @@ impl IncomingFile {
         self.is_paused = !is_its_turn && !self.is_stalled(core.now);
         if self.is_paused {
             self.download.pause(core.now);
+            // It has a source, which it has not asked yet.
+            self.lacks_source = false;
         }
         if self.source.is_some() && self.download.is_silent(core.now) {
             self.unanswered_since.get_or_insert(core.now);

@@ -118,6 +118,14 @@ impl World {
         self.downloads.push(requests);
     }
 
+    /// Lets the downloads request everything again, and believe in this round trip.
+    pub(super) fn change_source(&mut self, round_trip: Duration) {
+        self.events.clear();
+        for download in &mut self.downloads {
+            download.change_source(self.now, round_trip);
+        }
+    }
+
     /// Begins an endless upload through the same queue.
     pub(super) fn upload(&mut self) {
         self.tcp = Some(Tcp { window: 10.0, under_way: 0, halved_at: None });

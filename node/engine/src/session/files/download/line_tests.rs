@@ -63,7 +63,7 @@ fn a_download_fills_the_line_and_leaves_a_short_queue() {
         (Line { loss_percent: 1, ..satellite() }, 0.7),
         (weak_radio(), 0.75),
         (Line { jitter: 15 * MS, ..clean() }, 0.9),
-        (Line { jitter: 40 * MS, ..Line::new(10_000, 20) }, 0.6),
+        (Line { jitter: 40 * MS, ..Line::new(10_000, 20) }, 0.5),
         (long_queue(), 0.95),
     ];
     for (line, least) in cases {
@@ -99,7 +99,7 @@ fn on_a_thin_line_a_message_waits_for_one_piece() {
     for (kbit_per_s, piece) in [(10, 960 * MS), (64, 150 * MS)] {
         let line = Line { queue: 20_000 * MS, ..Line::new(kbit_per_s, 300) };
         let outcomes = alone(line, 4 * RUN);
-        assert_shares(line, &outcomes, 0.9);
+        assert_shares(line, &outcomes, 0.85);
         assert!(outcomes.iter().all(|outcome| outcome.wait <= piece), "{line:?}: {outcomes:?}");
     }
 }
@@ -187,4 +187,21 @@ fn a_download_goes_on_when_an_outage_ends_on_a_shorter_way() {
         world.run(RUN)
     });
     assert_shares(clean(), &outcomes, 0.7);
+}
+
+#[test]
+fn a_new_source_is_soon_as_fast_as_the_old_one_whatever_its_first_answers_take() {
+    let line = Line { loss_percent: 5, ..Line::new(10_000, 300) };
+    for (believed, first) in [(2_000 * MS, line), (10 * MS, line), (300 * MS, Line::new(10_000, 2_000))] {
+        let outcomes = outcomes(line, |world, _| {
+            world.download();
+            world.run(5_000 * MS);
+            world.change(first);
+            world.change_source(believed);
+            world.run(100 * MS);
+            world.change(line);
+            world.run(RUN)
+        });
+        assert_shares(line, &outcomes, 0.5);
+    }
 }

@@ -49,6 +49,8 @@ const RESTED_ROUNDS: usize = 2;
 const QUEUED_FOR: Duration = Duration::from_millis(100);
 /// The growth in one round that keeps the start going, as in BBR.
 const START_GROWTH: f64 = 1.25;
+/// The pieces before which only a queue ends the start. With fewer, a few losses look like the end of the growth.
+const START_PIECES: u64 = 20;
 /// The delay that the start accepts, as a multiple of the shortest. Earlier downloads rest at less, and so make room.
 const START_DELAY: f64 = 2.0;
 /// The further cut in a rest that must end an overflow. Each download may have measured the whole line while another rested.
@@ -179,10 +181,13 @@ impl Pace {
             Phase::Rest => self.shortest().mul_f64(gain),
             _ => self.line_time(gain),
         };
-        let least = if self.phase == Phase::Start { self.first_window } else { WINDOW_MIN };
-        let arriving = (self.rate() * time.as_secs_f64()).max(least.into());
+        let arriving = (self.rate() * time.as_secs_f64()).max(self.least_window().into());
         let requested = arriving * self.loss.requests_per_piece();
         (requested.ceil() as u32).min(WINDOW_MAX)
+    }
+
+    fn least_window(&self) -> u32 {
+        if self.phase == Phase::Start { self.first_window } else { WINDOW_MIN }
     }
 
     /// Returns how many pieces a request should name. Two requests fit the window, so that one can show the other's loss.
@@ -207,6 +212,11 @@ impl Pace {
         self.shortest.unwrap_or(self.delay)
     }
 
+    /// Whether the line has been nearly that quick before. `None` if nothing is known of it.
+    pub(super) fn is_possible_delay(&self, delay: Duration) -> Option<bool> {
+        self.shortest.map(|shortest| delay >= shortest - shortest / 4)
+    }
+
     /// Notes that a request for so many pieces leaves.
     pub(super) fn depart(&mut self, now: Instant, pieces: u32) -> Departure {
         let late = now.since(self.next_at).saturating_sub(TIMER_SLACK);
@@ -217,16 +227,17 @@ impl Pace {
     /// Returns how many pieces to request in a second.
     fn request_rate(&self) -> f64 {
         let rate = self.rate() * self.phase.rate_gain();
-        match self.phase {
-            Phase::Rest if self.may_have_adopted_overflow() => rate * DEEP_REST,
-            // Making up for loss would keep up the overflow that may be its cause.
-            Phase::Rest => rate,
-            // The first pieces show too low a rate.
-            Phase::Start => {
-                rate.max(f64::from(self.first_window) / self.shortest().max(TIMER_SLACK).as_secs_f64())
+        let rate = match self.phase {
+            // A rate of very few pieces is mostly chance, and must not keep itself low.
+            Phase::Start | Phase::Probe => {
+                rate.max(f64::from(self.least_window()) / self.shortest().max(TIMER_SLACK).as_secs_f64())
             }
-            Phase::Cruise | Phase::Probe | Phase::Drain => rate * self.loss.requests_per_piece(),
-        }
+            Phase::Rest if self.may_have_adopted_overflow() => return rate * DEEP_REST,
+            // Making up for loss would keep up the overflow that may be its cause.
+            Phase::Rest => return rate,
+            Phase::Cruise | Phase::Drain => rate,
+        };
+        rate * self.loss.requests_per_piece()
     }
 
     /// Handles a piece that has arrived.
@@ -307,7 +318,9 @@ impl Pace {
         self.rounds_left -= 1;
         self.loss.end_round();
         match self.phase {
-            Phase::Start if growth >= START_GROWTH => self.enter(Phase::Start),
+            Phase::Start if growth >= START_GROWTH || self.progress.pieces < START_PIECES => {
+                self.enter(Phase::Start)
+            }
             Phase::Cruise | Phase::Probe | Phase::Drain if self.loss.shows_overflow() => self.rest(),
             _ if self.rounds_left > 0 => {}
             Phase::Start => self.rest(),

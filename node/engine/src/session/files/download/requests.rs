@@ -5,8 +5,8 @@
 //! 1. Requests leave when the [`Pace`] allows. They name lost pieces first, and then new ones.
 //! 2. A piece is lost if a later request was answered some time ago. That margin grows if pieces overtake each other.
 //! 3. If nothing arrives for two round trips, the last piece is requested again. Its answer shows what is lost.
-//! 4. A piece that was requested twice may answer either request. If it is quicker than any before, it answers the first,
-//!    and the pace must not hear of it (Karn's rule, as RACK relaxes it).
+//! 4. A piece that was requested twice may answer either request. If it is much quicker than any before, it answers the first,
+//!    and the pace does not hear of it (Karn's rule, as RACK relaxes it).
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -86,6 +86,8 @@ pub(super) struct Requests {
     reordering: Duration,
     /// When the last piece arrived, or the first request left after a time without any.
     heard_at: Instant,
+    /// When the pace last heard of a piece.
+    answered_at: Instant,
 }
 
 impl Requests {
@@ -100,6 +102,7 @@ impl Requests {
             lost: BTreeSet::new(),
             reordering: Duration::ZERO,
             heard_at: now,
+            answered_at: now,
         }
     }
 
@@ -125,8 +128,15 @@ impl Requests {
         };
         let SentRequest { departure, reason, overtaken_at, .. } = self.take(place, number);
         self.heard_at = now;
-        let is_answer = reason == Reason::New || now.since(departure.at) >= self.pace.shortest();
+        let is_possible = self.pace.is_possible_delay(now.since(departure.at));
+        let is_answer = match reason {
+            Reason::New => true,
+            // If only such pieces have come for long, the way has become shorter.
+            Reason::Lost => is_possible != Some(false) || now.since(self.answered_at) > self.patience(),
+            Reason::Probe => is_possible == Some(true),
+        };
         if is_answer {
+            self.answered_at = now;
             let lateness = overtaken_at.map_or(Duration::ZERO, |at| now.since(at));
             self.reordering = self.reordering.max(lateness);
             self.pace.handle_pause(lateness);
