@@ -10,6 +10,8 @@ use decury_files::private_file;
 
 /// The file with what `decury` remembers of its options.
 pub const SETTINGS: &str = "settings.json";
+/// The name of the file cache's directory.
+pub const FILE_CACHE: &str = "file-cache";
 
 /// Returns a user's default data directory, below the XDG state directory.
 pub fn default_path(name: UserName) -> Result<PathBuf, DataError> {

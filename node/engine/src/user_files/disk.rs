@@ -186,7 +186,7 @@ fn describe(path: &Path) -> io::Result<FoundFile> {
     // Receivers would take a backslash for the end of a directory.
     let name = path.file_name().unwrap_or_default().to_string_lossy().replace('\\', "_");
     let offer = FileOffer { name: file_name(&name), bytes, hash: finished(hash) };
-    Ok(FoundFile { offer, modified_us: modified_us(&metadata) })
+    Ok(FoundFile { offer, modified_us: modified_us(&metadata), shape: super::picture::shape(&file) })
 }
 
 /// Reads a part of a file, if it still has this size and time.

@@ -7,6 +7,7 @@ mod cache_dir;
 mod content;
 mod disk;
 mod part_file;
+mod picture;
 mod uploads;
 
 use std::path::PathBuf;

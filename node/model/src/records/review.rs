@@ -109,11 +109,14 @@ impl Text {
         };
         let caption = self.caption();
         if !caption.is_empty() {
-            without_markup(&caption).into()
-        } else if is_picture(name) {
-            "Photo".into()
-        } else {
-            sanitise(name)
+            return without_markup(&caption).into();
+        }
+        let is_sound = self.shape().is_some_and(|shape| shape.width == 0);
+        // These are the endings that the page shows.
+        match name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).as_deref() {
+            Some("png" | "jpg" | "jpeg" | "gif" | "webp" | "avif") => "Photo".into(),
+            Some("mp4" | "m4v" | "mov" | "webm") if !is_sound => "Video".into(),
+            _ => sanitise(name),
         }
     }
 
@@ -136,10 +139,4 @@ pub(crate) fn without_markup(text: &str) -> String {
 fn border_before(text: &str, limit: usize) -> usize {
     let borders = text.grapheme_indices(true).map(|(at, _)| at).chain([text.len()]);
     borders.take_while(|at| *at <= limit).last().unwrap_or(0)
-}
-
-/// Whether the page shows a file of this name as a picture.
-fn is_picture(name: &str) -> bool {
-    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
-    matches!(ending.as_deref(), Some("png" | "jpg" | "jpeg" | "gif" | "webp" | "avif"))
 }

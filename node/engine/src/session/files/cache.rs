@@ -89,7 +89,8 @@ impl FileCache {
         let (mut wanted, mut room) = (Vec::new(), self.contents.limit);
         for file in known.iter().rev() {
             let is_from_company = match file.to {
-                Chat::Group(group) => core.returns_to(group),
+                // A visitor's host has those.
+                Chat::Group(group) => core.returns_to(group) && core.config.host.is_none(),
                 // A stranger must not be able to fill the disk.
                 Chat::User(_) => core.people.key(file.from).is_some_and(|key| core.rosters.lists(key)),
             };

@@ -385,7 +385,8 @@ impl Files {
     fn offer(&mut self, core: &mut Core, file: UnofferedFile, (path, found): Description) {
         let UnofferedFile { number, re, chat, note } = file;
         match found {
-            Ok(FoundFile { offer, modified_us }) => {
+            Ok(FoundFile { offer, modified_us, shape }) => {
+                let note = FileNote { shape: note.shape.or(shape), ..note };
                 let file = FileReport::new(number, core.config.name, chat, offer.clone());
                 self.add(core, re, FileReport { path: Some(path), modified_us: Some(modified_us), ..file });
                 self.unfetched.retain(|number| self.known.get(*number).is_some());

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use decury::base::id::Incarnation;
-use decury_model::FileOffer;
+use decury_model::{FileOffer, Shape};
 
 use super::packet::PieceRequest;
 
@@ -95,6 +95,8 @@ pub struct FoundFile {
     pub offer: FileOffer,
     /// When it was last changed, in microseconds since 1970.
     pub modified_us: u64,
+    /// Its size on a screen, if it is a picture.
+    pub shape: Option<Shape>,
 }
 
 /// An answer to a [`FileTask`].

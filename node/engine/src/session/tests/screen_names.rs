@@ -157,9 +157,12 @@ fn a_second_group_of_one_name_gets_a_number() {
 fn the_list_says_photo_or_the_caption_or_the_name_of_a_file() {
     let mut world = camp();
     let directory = ScratchDir::new();
-    for (name, caption, expected) in
-        [("pano.JPG", "", "Photo"), ("a.png", "the `lake`", "the lake"), ("plan.pdf", "", "plan.pdf")]
-    {
+    for (name, caption, expected) in [
+        ("pano.JPG", "", "Photo"),
+        ("a.png", "the `lake`", "the lake"),
+        ("plan.pdf", "", "plan.pdf"),
+        ("VID_1.mp4", "", "Video"),
+    ] {
         let path = directory.write(name, name.len());
         let note = FileNote { caption: caption.to_owned(), ..FileNote::default() };
         world.submit(BOB, Command::SendFile { chats: vec![Chat::Group(group("camp"))], path, note });

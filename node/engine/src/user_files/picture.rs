@@ -1,0 +1,65 @@
+//! The size of a picture that the user offers, so that a page has room for it before it arrives.
+
+use std::fs::File;
+use std::io::{BufReader, Seek as _};
+
+use decury_model::Shape;
+use exif::{In, Tag};
+use imagesize::ImageType;
+
+/// The first of Exif's orientations that turn a picture by a quarter.
+const TURNED: u32 = 5;
+
+/// Returns the shape in which a browser shows a file, if that is a picture.
+pub(super) fn shape(file: &File) -> Option<Shape> {
+    let mut reader = BufReader::new(file);
+    reader.rewind().ok()?;
+    let kind = imagesize::reader_type(&mut reader).ok()?;
+    let size = kind.reader_size(&mut reader).ok()?;
+    let (width, height) = (size.width.try_into().ok()?, size.height.try_into().ok()?);
+    // Cameras store a JPEG as their sensor has it.
+    if kind == ImageType::Jpeg && orientation(&mut reader) >= Some(TURNED) {
+        return Some(Shape { width: height, height: width, millis: 0 });
+    }
+    Some(Shape { width, height, millis: 0 })
+}
+
+fn orientation(reader: &mut BufReader<&File>) -> Option<u32> {
+    reader.rewind().ok()?;
+    let exif = exif::Reader::new().read_from_container(reader).ok()?;
+    exif.get_field(Tag::Orientation, In::PRIMARY)?.value.get_uint(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    /// Returns the headers of a JPEG of 160 by 90 pixels.
+    fn jpeg(orientation: u8) -> Vec<u8> {
+        let exif = b"\xff\xe1\0\x22Exif\0\0MM\0\x2a\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0";
+        let frame = b"\xff\xc0\0\x0b\x08\0\x5a\0\xa0\x01\x01\x11\0\xff\xd9";
+        [b"\xff\xd8", &exif[..], &[orientation, 0, 0, 0, 0, 0, 0], frame].concat()
+    }
+
+    fn size(content: &[u8]) -> Option<(u32, u32)> {
+        let mut file = tempfile::tempfile().unwrap();
+        file.write_all(content).unwrap();
+        shape(&file).map(|shape| (shape.width, shape.height))
+    }
+
+    #[test]
+    fn a_picture_has_the_size_in_which_it_is_shown() {
+        assert_eq!(size(&jpeg(1)), Some((160, 90)));
+        assert_eq!(size(&jpeg(6)), Some((90, 160)));
+        assert_eq!(size(b"GIF89a\x03\0\x02\0\0\0\0"), Some((3, 2)));
+    }
+
+    #[test]
+    fn other_files_and_damaged_ones_have_none() {
+        assert_eq!(size(b"%PDF-1.7 and some more bytes"), None);
+        let whole = jpeg(6);
+        assert!((0..40).all(|len| size(&whole[..len]).is_none()));
+    }
+}
