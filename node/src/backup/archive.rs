@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::path::Path;
 
 use decury::base::id::UserName;
-use decury_engine::store::data_dir::SETTINGS;
+use decury_engine::store::data_dir::{FILE_CACHE, SETTINGS};
 use decury_engine::store::{STORE_FILE, snapshot};
 use decury_model::UPLOADS;
 use flate2::Compression;
@@ -65,6 +65,10 @@ pub(super) fn pack<W: Write>(
             continue;
         }
         let is_upload = name.iter().any(|part| part == UPLOADS);
+        // Visitors have caches too.
+        if !is_upload && name.parent().is_some_and(|folder| folder.ends_with(FILE_CACHE)) {
+            continue;
+        }
         let copy = match name.file_name().and_then(|name| name.to_str()) {
             Some(LOG) if !is_upload => continue,
             Some(STORE_FILE) if !is_upload => Some(snapshot::take(&path, directory)?),

@@ -85,7 +85,7 @@ const HELP: [(&str, &str); 13] = [
     ),
     (
         "file_cache",
-        "Room for groups' files of up to 8 MB, which are fetched unasked so that members can get them after their authors have \
+        "Room for members' files of up to 8 MB, which are fetched unasked so that they are there after their authors have \
          quit; 0 turns that off [default: that of the last start, or 256M]",
     ),
     (

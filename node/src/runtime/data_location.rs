@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use decury::base::id::UserName;
 use decury_cli::platform::daemon;
 use decury_engine::store::STORE_FILE;
-use decury_engine::store::data_dir::default_path;
+use decury_engine::store::data_dir::{FILE_CACHE, default_path};
 use decury_files::data_dir::{DataDir, DataError};
 use decury_files::platform::{is_deleted, is_same_file};
 use decury_files::private_file;
@@ -116,7 +116,7 @@ impl DataLocation {
 
     /// Returns the directory of the file cache, unless nothing is stored.
     pub(super) fn file_cache(&self) -> Option<PathBuf> {
-        self.path().map(|_| self.folder("file-cache"))
+        self.path().map(|_| self.folder(FILE_CACHE))
     }
 
     /// Returns the directory of the visitors.

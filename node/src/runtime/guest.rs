@@ -13,8 +13,9 @@ use decury::base::time::Instant;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, is_own, random_bytes};
 use decury_engine::session::Session;
+use decury_engine::store::data_dir::FILE_CACHE;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
-use decury_engine::user_files::{UserFiles, open_uploads};
+use decury_engine::user_files::{UserFiles, open_cache, open_uploads};
 use decury_files::private_file;
 use decury_model::groups::conversation::GroupIdentity;
 use decury_model::{Alerts, UPLOADS};
@@ -30,6 +31,9 @@ use super::network::MachineNetwork;
 use super::wake;
 use crate::cli::NodeArgs;
 use crate::cli::remembered::Remembered;
+
+/// The room for the files that a visitor's session fetches unasked. A host can have many visitors.
+const CACHE_MAX: u64 = 32 << 20;
 
 /// A user without terminal, tracker or discovery.
 struct Visitor {
@@ -91,6 +95,7 @@ pub(super) fn run(
     config.input_can_wait = false;
     config.host = Some(host_key);
     let uploads = guest.home.join(UPLOADS);
+    let (cache, cache_limit) = (guest.home.join(FILE_CACHE), host.file_cache().min(CACHE_MAX));
     open_uploads(&uploads, &mut restored.files);
     pages.start(&restored);
     let mut remembered = Remembered::read(&guest.home)?;
@@ -102,7 +107,11 @@ pub(super) fn run(
     config.alerts = remembered.notify.clone();
     let settings = (remembered, guest.home.clone());
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
-    let session = Session::new(config, restored, driver.now());
+    let mut session = Session::new(config, restored, driver.now());
+    match open_cache(cache, cache_limit) {
+        Ok(contents) => session.set_file_cache(driver.now(), contents),
+        Err(error) => log::warn!("a visitor's private files are not fetched unasked: {error}"),
+    }
     let files = UserFiles::start(wake(&driver), uploads)?;
     let mut node = MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files };
     node.run(&mut visitor)?;
