@@ -16,6 +16,7 @@ const OPTIONAL = [
   'api.Element.requestFullscreen',
   'api.HTMLDialogElement',
   'api.Notification',
+  'api.ServiceWorkerRegistration.getNotifications',
   'api.ServiceWorkerRegistration.showNotification',
   'css.properties.accent-color',
   'css.properties.cursor',

@@ -9,9 +9,9 @@ import { button, changingUpdates, isAccessible, lobby, says, sees, world, write 
 const recording = (name) => ({ name, buffer: readFileSync(new URL(`recordings/${name}`, import.meta.url)) });
 const rowOf = (page, name) => page.locator('#log .msg:not(.sending)', { hasText: name });
 
-/** Returns a video that an empty box makes too large for the page to fetch by itself. */
-function large(name) {
-  const box = Buffer.alloc(2_100_000, name);
+/** Returns a video with an empty box, by default too large for the page to fetch by itself. */
+function large(name, bytes = 8_100_000) {
+  const box = Buffer.alloc(bytes, name);
   box.writeUInt32BE(box.length);
   box.write('free', 4);
   return { name, buffer: Buffer.concat([recording('upright.mp4').buffer, box]) };
@@ -51,10 +51,7 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
     }
     for (const name of ['first.mp4', 'second.mp4']) {
       const { height } = await rowOf(screen, name).boundingBox();
-      const play = button(rowOf(screen, name), 'Play 0:06');
-      // After a scroll to the end, "Latest messages" gives up its room with the next frame. A click must not straddle that.
-      await play.scrollIntoViewIfNeeded();
-      await play.click();
+      await button(rowOf(screen, name), 'Play 0:06').click();
       await playsAndSeeks(rowOf(screen, name).locator('video[src]'));
       assert.equal((await rowOf(screen, name).boundingBox()).height, height);
     }
@@ -76,11 +73,12 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
   const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()]);
   assert.ok(readFileSync(await download.path()).equals(large('first.mp4').buffer));
 
-  // On a phone, the list hides the conversation, and no one could stop a video there.
+  // On a phone, the list hides the conversation.
   await rowOf(phone, 'wide.webm').scrollIntoViewIfNeeded();
   const hidden = await rowOf(phone, 'wide.webm').locator('video[src]').elementHandle();
   await hidden.evaluate((element) => Object.assign(element, { loop: true }).play());
   await phone.locator('#back').click();
+  await button(phone, 'Stop').click();
   await phone.waitForFunction((element) => element.paused, hidden);
 });
 

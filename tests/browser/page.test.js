@@ -166,8 +166,13 @@ test('one setting decides about notifications, and each comes once', { timeout: 
     window.Notification = class {
       static permission = 'granted';
       static requestPermission = async () => 'granted';
-      constructor(title, { body, renotify }) { window.report(`${title}: ${body}${renotify ? '' : ' (silent)'}`); }
+      constructor(title, { body, renotify, tag }) {
+        window.shown.add(tag);
+        this.close = () => window.shown.delete(tag);
+        window.report(`${title}: ${body}${renotify ? '' : ' (silent)'}`);
+      }
     };
+    window.shown = new Set();
     document.hasFocus = () => !window.isAway;
   });
   const prepare = (page) => Promise.all([page.exposeFunction('report', report), pretend(page)]);
@@ -201,9 +206,18 @@ test('one setting decides about notifications, and each comes once', { timeout: 
   ann.types('!notify off #lobby');
   await page.getByRole('radio', { name: 'Off', checked: true }).waitFor();
   await page.keyboard.press('Escape');
+  // Muted conversations don't count.
+  await page.waitForFunction(() => document.title === '#lobby');
+  ann.types('!notify all @bob');
+  await page.waitForFunction(() => document.title.startsWith('(2)'));
+  ann.types('!notify all #lobby');
   await page.waitForFunction(() => document.title.startsWith('(5)'));
   await setAway(false);
   await page.waitForFunction(() => document.title.startsWith('(2)'));
+  // The user has read the group, and has clicked no notification.
+  const stillShown = () => Promise.all([page, tab].map((each) => each.evaluate(() => [...window.shown])));
+  await Promise.all([page, tab].map((each) => each.waitForFunction(() => !window.shown.has('#lobby'))));
+  assert.deepEqual((await stillShown()).flat(), ['@bob']);
 });
 
 test('a file is offered, fetched and shown', async () => {

@@ -71,7 +71,6 @@ test('nothing stays of a withdrawn photo but the copy that someone has saved', a
 
 test('a photo that its sender deletes leaves the viewer, the results of a search and the choice to forward it', async () => {
   const [[ann], [page, bob]] = await lobby('ann', 'bob');
-  await sees(bob, 'ann');
   await attach(bob, { name: 'regret.jpg', buffer: photo('tagged.jpg') });
   await page.locator('#search').fill('regret');
   await page.locator('.picture img[src]').click();

@@ -9,7 +9,8 @@ const numbered = (word, count) => Array.from({ length: count }, (_, index) => `$
 
 /** Returns the texts of the messages that are on the screen. */
 const onScreen = (page) => page.locator('#log').evaluate((log) => {
-  const { top, bottom } = log.getBoundingClientRect();
+  const { top } = log.getBoundingClientRect();
+  const bottom = log.getBoundingClientRect().bottom - document.querySelector('#jumps').offsetHeight;
   const isInside = (text) => text.getBoundingClientRect().top >= top && text.getBoundingClientRect().bottom <= bottom;
   return [...log.querySelectorAll('.text')].filter(isInside).map((text) => text.textContent);
 });
@@ -32,8 +33,8 @@ test('a conversation opens at its first unread message, and only what was shown 
   const left = Number((await page.title()).match(/\d+/));
   assert.ok(left >= 60 - shown.length - 1, `${left} are left`);
   await button(page, new RegExp(`^Latest messages ↓ ?${left} new`)).waitFor();
-  const [log, latest] = await Promise.all(['#log', '#latest'].map((selector) => page.locator(selector).boundingBox()));
-  assert.ok(latest.y >= log.y + log.height, 'the button covers no text');
+  const [log, bar] = await Promise.all(['#log', '#jumps'].map((selector) => page.locator(selector).boundingBox()));
+  assert.deepEqual([bar.width, bar.y + bar.height], [log.width, log.y + log.height], 'no text shows beside or below the button');
   await isAccessible(page);
 
   await page.reload();

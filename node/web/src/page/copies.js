@@ -3,7 +3,8 @@
 import { $, make } from './dom.js';
 import { download } from './download.js';
 import { ask } from './link.js';
-import { isSmall, kindOf, load, typeOf, unload } from './media.js';
+import { hasPictures, isSmall, kindOf, load, typeOf, unload } from './media.js';
+import { isPlaying } from './player.js';
 import { me } from './scene.js';
 import { report } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
@@ -11,11 +12,13 @@ import { changed, view } from './view.js';
 
 /** @import { File } from 'timeline' */
 /** @import { Failure } from './link.js' */
+/** @import { KeyedMessage } from './scene.js' */
 
 /**
  * What this page does with an offered file.
  * @typedef {object} Copy
  * @property {string} chat
+ * @property {string} key That of its message.
  * @property {File} file
  * @property {number} number
  * @property {boolean} [isChecked] Whether `isGone` was asked for since the last change.
@@ -23,6 +26,7 @@ import { changed, view } from './view.js';
  * @property {boolean} [isFetched] Whether it was fetched without a click.
  * @property {(copy: Copy) => unknown} [purpose] What the user has asked for, until the node has the file.
  * @property {boolean} [isBroken] Whether the browser cannot show or play it.
+ * @property {boolean} [isSound] Whether a video file has turned out to have no pictures.
  * @property {Promise<Blob>} [content] From when the page begins to show it.
  * @property {HTMLImageElement | HTMLMediaElement} [element] It outlasts its row, so that a reaction does not stop a video.
  * @property {{ done: number, stop: AbortController }} [reading] Its way from the node to this browser.
@@ -30,6 +34,8 @@ import { changed, view } from './view.js';
 
 /** Files that stay in memory although the screen no longer has them. */
 const KEPT = 12;
+/** A file up to this size can be copied through the browser's memory. */
+export const COPYABLE_MAX = 256e6;
 
 /** @type {Map<string, Copy>} By the key of the offer. */
 export const copies = new Map();
@@ -38,6 +44,25 @@ const uploads = new Map();
 /** @type {Copy | undefined} The one large recording that is in memory. */
 let large;
 
+/**
+ * Returns the kind of a message's frame. It has that before the file is here, so nothing moves when it comes.
+ * @param {KeyedMessage} message
+ */
+export function shownAs({ key, file }) {
+  const copy = copies.get(key);
+  if (!file || copy?.isBroken) return undefined;
+  return copy?.isSound ? 'audio' : kindOf(file);
+}
+
+/** @param {KeyedMessage} message */
+export const isPhoto = (message) => shownAs(message) === 'image';
+
+/**
+ * Whether the node must get a file from elsewhere. The user's own may be on another computer.
+ * @type {(author: string, file: File) => boolean}
+ */
+export const isReceived = (author, { path, transfers: [{ state }] }) => author !== me.user || (!me.host && (!path || state === 'running' || state === 'complete'));
+
 /** @type {(number: number, file: globalThis.File) => void} */
 export function keepUpload(number, file) {
   if (kindOf({ name: file.name, bytes: file.size })) uploads.set(number, file);
@@ -45,7 +70,7 @@ export function keepUpload(number, file) {
 
 /** @type {(key: string, file: File, number: number) => Copy} */
 export function copyOf(key, file, number) {
-  const copy = copies.get(key) ?? { chat: view.chat, file, number };
+  const copy = copies.get(key) ?? { chat: view.chat, key, file, number };
   copies.set(key, copy);
   if (copy.file !== file) Object.assign(copy, { file, number, isChecked: false });
   return copy;
@@ -101,15 +126,27 @@ export async function want(copy, purpose) {
   changed();
 }
 
-/** @param {Copy} copy */
-export async function save(copy) {
+/**
+ * Does the same for a file that may be the user's own.
+ * @type {(copy: Copy, author: string, purpose: (copy: Copy) => unknown) => unknown}
+ */
+export const obtain = (copy, author, purpose) => (isReceived(author, copy.file) ? want(copy, purpose).catch(report) : purpose(copy));
+
+/**
+ * Brings a file that the node has into the browser. A failure becomes a notice.
+ * @type {(copy: Copy, use: (content: Blob) => void) => Promise<void>}
+ */
+export async function withContent(copy, use) {
   try {
-    download(await (copy.content ?? read(copy)), copy.file.name);
+    use(await (copy.content ?? read(copy)));
   } catch (error) {
     const failure = /** @type {Failure} */ (error);
     if (failure.code !== 'cancelled') report(failure);
   }
 }
+
+/** @param {Copy} copy */
+export const save = (copy) => withContent(copy, (content) => download(content, copy.file.name));
 
 /** @type {(copy: Copy, type?: string) => Promise<Blob>} */
 async function read(copy, type) {
@@ -143,7 +180,7 @@ async function read(copy, type) {
 export function elementOf(copy) {
   if (copy.element) return copy.element;
   const { name } = copy.file;
-  const kind = kindOf(copy.file);
+  const kind = copy.isSound ? 'audio' : kindOf(copy.file);
   const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': name, controls: '', playsinline: '', preload: 'metadata' });
   /** @param {boolean} isBroken */
   const end = (isBroken) => {
@@ -153,16 +190,30 @@ export function elementOf(copy) {
     changed();
   };
   element.onerror = () => end(true);
-  // A browser that lacks the codec for a video's pictures would play its sound alone.
-  element.onloadeddata = () => element.videoWidth === 0 && end(true);
+  element.onloadeddata = async () => {
+    if (element.videoWidth !== 0) return;
+    // A browser that lacks the codec for a video's pictures would play its sound alone.
+    if (await hasPictures(await content)) end(true);
+    else if (copy.element === element) becomeSound(copy, !element.paused);
+  };
   copy.element = element;
-  copy.content = read(copy, typeOf(name));
+  const content = copy.content ??= read(copy, typeOf(name));
   copy.content.then((blob) => {
     if (copy.element === element) load(element, blob);
     changed();
   }, (/** @type {Failure} */ failure) => end(!copy.isGone && failure.code !== 'cancelled'));
   setTimeout(releaseUnseen);
   return element;
+}
+
+/** @type {(copy: Copy, wasPlaying: boolean) => void} */
+function becomeSound(copy, wasPlaying) {
+  const { content } = copy;
+  release(copy);
+  Object.assign(copy, { isSound: true, content });
+  if (wasPlaying) play(copy);
+  else elementOf(copy);
+  changed();
 }
 
 /** @param {Copy} copy A recording that the node has. */
@@ -200,7 +251,7 @@ export function dropCopies(chat, key) {
 }
 
 function releaseUnseen() {
-  const unseen = [...copies].filter(([key, { element }]) => element && !$(`[data-key="${CSS.escape(key)}"]`));
+  const unseen = [...copies].filter(([key, { element }]) => element && !isPlaying(element) && !$(`[data-key="${CSS.escape(key)}"]`));
   for (const [key, copy] of unseen.slice(0, -KEPT)) {
     copies.delete(key);
     release(copy);

@@ -1,8 +1,8 @@
 // What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
 import { $, make } from './dom.js';
-import { fileInWords } from './files.js';
 import { plain } from './markup.js';
+import { fileInWords } from './media.js';
 import { recall, remember } from './memory.js';
 import { completeMentions, endCompletion } from './mentions.js';
 import { named, titled } from './names.js';

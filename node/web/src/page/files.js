@@ -1,10 +1,9 @@
 // What a message shows of its file: the picture or the player, how far it has come, and the ways to get it.
 
-import { advance, cancel, copies, copyOf, elementOf, fetchToNode, play, save, want } from './copies.js';
+import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, save, shownAs, want } from './copies.js';
 import { make } from './dom.js';
 import { icon } from './icons.js';
-import { plain } from './markup.js';
-import { duration, isSmall, kindByName, kindOf } from './media.js';
+import { duration, isSmall, kindOf } from './media.js';
 import { named } from './names.js';
 import { me } from './scene.js';
 import { action, paragraph, report } from './sheet.js';
@@ -16,35 +15,11 @@ import { isolated } from './words.js';
 /** @import { KeyedMessage } from './scene.js' */
 /** @import { Item, MaybeItem } from './sheet.js' */
 
-/** A saved file up to this size can be copied through the browser's memory. */
-const COPYABLE_MAX = 256e6;
-
-/**
- * Returns the kind of a message's frame. It has that before the file is here, so nothing moves when it comes.
- * @param {KeyedMessage} message
- */
-export const shownAs = ({ key, file }) => (file && !copies.get(key)?.isBroken ? kindOf(file) : undefined);
-
-/** @param {KeyedMessage} message */
-export const isPhoto = (message) => shownAs(message) === 'image';
-
 /** @param {Copy} copy */
 const isPlayable = ({ file, isBroken }) => !isBroken && (kindOf(file) === 'video' || kindOf(file) === 'audio');
 
-/** @param {Pick<File, 'name'> & Partial<File>} file Returns what stands for it where there is room for one line. */
-export function fileInWords({ name, caption, caption_parts: parts = [] }) {
-  if (caption) return plain({ text: caption, parts });
-  return kindByName(name) === 'image' ? 'Photo' : name;
-}
-
 /** @type {(name: string, done: number, bytes: number) => Item} */
 export const progressBar = (name, done, bytes) => ['progress', () => make('progress', { max: bytes, 'aria-label': name }), (bar) => bar.setAttribute('value', `${done}`)];
-
-/**
- * Whether the node must get a file from elsewhere. The user's own may be on another computer.
- * @type {(author: string, file: File) => boolean}
- */
-const isReceived = (author, { path, transfers: [{ state }] }) => author !== me.user || (!me.host && (!path || state === 'running' || state === 'complete'));
 
 /** @type {(message: KeyedMessage, file: File) => MaybeItem[]} */
 export function fileParts({ key, at, author }, file) {
@@ -109,7 +84,7 @@ function downloadParts(copy, words = 'Download') {
 export function downloading(message) {
   const copy = copies.get(message.key);
   if (!copy || !shownAs(message) || copy.file.transfers[0].state === 'running') return undefined;
-  return () => (isReceived(message.author, copy.file) ? want(copy, save).catch(report) : save(copy));
+  return () => obtain(copy, message.author, save);
 }
 
 /**
@@ -121,7 +96,14 @@ function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
   if (!speed) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
-  return `${percent}, ${(speed / 1e6).toFixed(1)} MB/s, ${seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`} left`;
+  const rate = speed < 1e6 ? `${Math.ceil(speed / 1e3)} kB/s` : `${(speed / 1e6).toFixed(1)} MB/s`;
+  return `${percent}, ${rate}, ${timeInWords(seconds)} left`;
+}
+
+/** @param {number} seconds */
+function timeInWords(seconds) {
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
 /**
@@ -135,7 +117,7 @@ function mediaParts(copy) {
   if (needsClick && copy.reading) return downloadParts(copy);
   if (needsClick && !copy.element) return [playButton(copy, () => play(copy))];
   const element = elementOf(copy);
-  const create = () => (element instanceof HTMLImageElement ? make('button', { class: 'picture', onclick: () => showPhoto(element) }, element) : element);
+  const create = () => (element instanceof HTMLImageElement ? make('button', { class: 'picture', onclick: () => showPhoto(copy.key) }, element) : element);
   return [['media', create], copy.reading && progressBar(file.name, copy.reading.done, file.bytes)];
 }
 

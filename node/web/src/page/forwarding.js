@@ -1,14 +1,16 @@
 // Puts a message into the draft of another conversation.
 
 import { attach } from './attachments.js';
-import { copies } from './copies.js';
+import { COPYABLE_MAX, copies, isReceived, obtain, withContent } from './copies.js';
 import { $, make } from './dom.js';
 import { draftOf, setContext, setDraft } from './drafts.js';
 import { faceOf, titleOf } from './names.js';
+import { close, notice } from './notices.js';
 import { isFormer } from './scene.js';
 import { afterClosing, closeSheet, showSheet } from './sheet.js';
 import { byTime, otherPeople } from './sidebar.js';
 import { open, view } from './view.js';
+import { isolated } from './words.js';
 
 /** @import { KeyedMessage } from './scene.js' */
 
@@ -16,16 +18,30 @@ const TITLE = 'Forward to';
 /** The message for which the user has last chosen a conversation. */
 let latest = { chat: '', key: '' };
 
-/** @param {KeyedMessage} message A file must be in the browser, as a photo or a recording is. */
-export function canForward({ key, file, invitation }) {
+/** @param {KeyedMessage} message A file passes through the browser's memory. */
+export function canForward({ key, author, file, invitation }) {
+  if (!file) return !invitation;
   const copy = copies.get(key);
-  return file ? Boolean(copy?.content && !copy.reading) : !invitation;
+  if (!copy || copy.reading || file.bytes > COPYABLE_MAX) return false;
+  const [{ state }] = copy.file.transfers;
+  return isReceived(author, copy.file) ? state !== 'running' : state === 'offered';
 }
 
-/** @param {KeyedMessage} message */
-export async function forward({ key, text, file }) {
-  latest = { chat: view.chat, key };
-  const content = await copies.get(key)?.content;
+/** @param {KeyedMessage} message Its file comes first, and its row shows how far. */
+export function forward(message) {
+  const copy = message.file && copies.get(message.key);
+  if (!copy) return choose(view.chat, message);
+  if (isReceived(message.author, copy.file) && copy.file.transfers[0].state !== 'complete') {
+    notice({ kind: 'forward', title: isolated(copy.file.name), text: 'must arrive first. Then you choose who gets it.' });
+  }
+  // The message may have been deleted meanwhile.
+  obtain(copy, message.author, () => withContent(copy, (content) => copies.has(copy.key) && choose(copy.chat, message, content)));
+}
+
+/** @type {(from: string, message: KeyedMessage, content?: Blob) => void} */
+function choose(from, { key, text, file }, content) {
+  close(({ kind }) => kind === 'forward');
+  latest = { chat: from, key };
   /** @param {string} chat */
   const to = (chat) => {
     open(chat);

@@ -21,7 +21,9 @@ export function drawHeader() {
   let all = 0;
   let elsewhere = 0;
   for (const conversation of scene.conversations) {
-    all += conversation.unread.count;
+    // Without any notifications, the title is the only sign of news.
+    const isMuted = conversation.alerts === 'off' && scene.alerts !== 'off';
+    if (!isMuted) all += conversation.unread.count;
     if (conversation.chat !== chat) elsewhere += conversation.unread.count;
   }
   document.title = `${all ? `(${counted(all)}) ` : ''}${chat ? titled(chat) : 'Decury'}`;

@@ -51,7 +51,7 @@ function escape() {
   else if (!$('#context').hidden) setContext({});
   else if (view.picked) pick(null);
   else if (search.value) leaveSearch();
-  else close(({ kind }) => !/^(link|knock)$/.test(kind));
+  else close(({ kind }) => !/^(link|knock|playing)$/.test(kind));
 }
 
 function leaveSearch() {

@@ -1,7 +1,7 @@
 // The conversation: its items in days and blocks, and the user's place among them.
 
+import { isPhoto } from './copies.js';
 import { $, make, update } from './dom.js';
-import { isPhoto } from './files.js';
 import { welcome } from './header.js';
 import { isConnected } from './link.js';
 import { albumRow, messageRow, waitingRow } from './message.js';

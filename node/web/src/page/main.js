@@ -14,11 +14,12 @@ import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
 import { recall, rememberFor } from './memory.js';
 import { named, titled } from './names.js';
-import { announce, askAboutInvitation, closeAll, explain, showPassing, showStanding } from './news.js';
+import { announce, askAboutInvitation, closeAll, closeReadNotifications, explain, showPassing, showStanding } from './news.js';
 import { close, notice } from './notices.js';
 import { drawOrder } from './order.js';
 import { openOutbox } from './outbox.js';
 import './pasting.js';
+import { drawPlayer } from './player.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, knockedHere, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
 import { keepCodeForInstalledPage, scannedGroup } from './secrets.js';
@@ -71,6 +72,7 @@ const INSIDE = {
     // Someone may have knocked before this page was opened.
     scene.notices.forEach(noteKnock);
     showStanding();
+    closeReadNotifications();
     const first = !view.chat && !view.reason && firstChat();
     if (first) open(first);
     else draw();
@@ -186,6 +188,7 @@ addEventListener('draw', () => {
   drawViewer();
   // The log comes last, because it gets the room that is left.
   drawLog();
+  drawPlayer();
 });
 for (const name of ['focus', 'blur', 'resize', 'visibilitychange']) addEventListener(name, draw);
 for (const dialog of document.querySelectorAll('dialog')) dialog.addEventListener('close', changed);

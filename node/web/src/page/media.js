@@ -1,6 +1,7 @@
 // Which files the page shows or plays, and the room that they need.
 
 import { make } from './dom.js';
+import { plain } from './markup.js';
 
 /** @import { File, Shape } from 'timeline' */
 /** @typedef {'image' | 'video' | 'audio'} Kind */
@@ -11,10 +12,13 @@ const TYPES = new Map(Object.entries({
   mp4: 'video/mp4', m4v: 'video/mp4', mov: 'video/mp4', webm: 'video/webm',
   mp3: 'audio/mpeg', m4a: 'audio/mp4', aac: 'audio/aac', ogg: 'audio/ogg', oga: 'audio/ogg', opus: 'audio/ogg', wav: 'audio/wav', flac: 'audio/flac',
 }));
-/** In bytes: the largest file that is shown, and the largest one that is fetched without a click. Both are held in memory. */
+/**
+ * In bytes: the largest file that is shown, and the largest one that is fetched without a click. Both are held in memory.
+ * A video that the node's cache has anyway shows its first picture.
+ */
 const SIZES = {
   image: { shown: 20e6, small: 8e6 },
-  video: { shown: 256e6, small: 2e6 },
+  video: { shown: 256e6, small: 8e6 },
   audio: { shown: 256e6, small: 2e6 },
 };
 /** No camera makes more. */
@@ -25,12 +29,31 @@ const MILLIS_MAX = 48 * 3600e3;
 const FRAME = { width: 320, height: 400, widthMin: 180, heightMin: 96 };
 /** A phone may never load a video that no one plays. */
 const MEASURING_MS = 3000;
+/** Safari paints a video's first picture only after a seek. In seconds. */
+const FIRST_PICTURE = 0.001;
+/** MP4 lists its tracks at its beginning or its end, and WebM at its beginning. */
+const TRACKS_BYTES = 1e6;
+/** How MP4 and WebM mark a track with pictures. */
+const PICTURE_TRACK = /hdlr.{8}vide|V_(VP[89]|AV1|MPEG|THEORA)/s;
 
 /** @param {string} name */
 export const typeOf = (name) => TYPES.get(name.match(/\.(\w+)$/)?.[1].toLowerCase() ?? '');
 
 /** @param {string} name */
 export const kindByName = (name) => /** @type {Kind | undefined} */ (typeOf(name)?.split('/')[0]);
+
+/** @param {Pick<File, 'name'> & Partial<File>} file Returns what stands for it where there is room for one line. */
+export function fileInWords({ name, shape, caption, caption_parts: parts = [] }) {
+  if (caption) return plain({ text: caption, parts });
+  if (kindByName(name) === 'image') return 'Photo';
+  return kindByName(name) === 'video' && shape?.width !== 0 ? 'Video' : name;
+}
+
+/** @param {Blob} content A video file. A browser that lacks the codec for its pictures treats it like one that has none. */
+export async function hasPictures(content) {
+  const ends = new Blob([content.slice(0, TRACKS_BYTES), content.slice(-TRACKS_BYTES)]);
+  return PICTURE_TRACK.test(new TextDecoder('latin1').decode(await ends.arrayBuffer()));
+}
 
 /** @param {Shape} shape */
 function isAbsurd({ width, height, millis }) {
@@ -101,8 +124,6 @@ const sight = new IntersectionObserver((entries) => {
     const video = /** @type {HTMLVideoElement} */ (target);
     const source = videos.get(video);
     if (!source) continue;
-    // On a phone, the list hides the conversation, and no one could stop it.
-    if (!video.offsetWidth) video.pause();
     if (isIntersecting && !video.src) {
       video.src = source.url;
       video.currentTime = source.time;
@@ -121,7 +142,7 @@ export function load(element, content) {
     element.src = url;
     return;
   }
-  videos.set(element, { url, time: 0 });
+  videos.set(element, { url, time: FIRST_PICTURE });
   sight.observe(element);
   // It may have left the screen while it played. Observing it anew reports where it is.
   element.onpause = () => {
@@ -139,10 +160,3 @@ export function unload(element) {
   element.removeAttribute('src');
   if (element instanceof HTMLMediaElement) element.load();
 }
-
-// Two recordings at once are noise.
-document.addEventListener('play', ({ target }) => {
-  for (const player of document.querySelectorAll('video, audio')) {
-    if (player !== target && player instanceof HTMLMediaElement) player.pause();
-  }
-}, true);

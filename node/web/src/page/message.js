@@ -1,8 +1,9 @@
 // The row of one message, or of several photos.
 
+import { shownAs } from './copies.js';
 import { $, hue, make, update } from './dom.js';
 import { setContext } from './drafts.js';
-import { fileParts, progressBar, savedAt, shownAs } from './files.js';
+import { fileParts, progressBar, savedAt } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { isConnected } from './link.js';

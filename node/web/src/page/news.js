@@ -2,7 +2,7 @@
 
 import { advise, isDoubtful } from './advice.js';
 import { showPairingDigits } from './computers.js';
-import { notify } from './attention.js';
+import { closeNotification, notify } from './attention.js';
 import { erased } from './erasing.js';
 import { acceptInvitation } from './groups.js';
 import { query } from './link.js';
@@ -16,6 +16,8 @@ import { isolated } from './words.js';
 
 /** The states that have had their notice. One that the user has dismissed stays away. */
 let known = new Set();
+/** @type {Set<string>} The conversations that had nothing unread in the last scene. */
+let read = new Set();
 
 /** @param {Conversation} [conversation] A group waits no longer once it has a new message or other members. */
 const stageOf = (conversation) => `${conversation?.latest?.key} ${conversation?.group?.members}`;
@@ -75,6 +77,15 @@ export function showPassing(event) {
 /** @param {{ chat: string, title: string, body: string, id?: string }} event */
 export function announce({ chat, title, body, id }) {
   notify({ title, body, key: chat, id }).then(explain);
+}
+
+/** The user may have read a conversation on any screen. A notification can come before the scene that counts its message. */
+export function closeReadNotifications() {
+  const before = read;
+  read = new Set(scene.conversations.filter(({ unread }) => !unread.count).map(({ chat }) => chat));
+  for (const chat of read) {
+    if (!before.has(chat)) closeNotification(chat);
+  }
 }
 
 /**

@@ -24,7 +24,7 @@ export function notice({ event = 'error', kind = event, user, number, state, sta
     'div',
     { class: severity === 'warning' ? 'warning' : null },
     make('p', {}, title && make('b', {}, `${title} `), text, buttons.length > 0 && make('span', { class: 'choices' }, ...buttons)),
-    kind !== 'knock' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
+    kind !== 'knock' && kind !== 'playing' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
   );
   $('#notices').append(Object.assign(element, { kind, user, number, state }));
   if (!standing && !stays) element.secondsLeft = SHOWN_S;

@@ -27,8 +27,8 @@ const keysOf = (some) => some.map(({ dataset }) => dataset.key ?? '');
 export const visibleKeys = () => keysOf(visibleRows());
 
 function visibleRows() {
-  const top = box.scrollTop + VISIBLE_MIN;
-  const bottom = box.scrollTop + box.clientHeight - VISIBLE_MIN;
+  const top = box.scrollTop + $('#skipped').offsetHeight + VISIBLE_MIN;
+  const bottom = box.scrollTop + box.clientHeight - $('#jumps').offsetHeight - VISIBLE_MIN;
   return rows().filter((row) => row.offsetTop <= bottom && row.offsetTop + row.offsetHeight >= top);
 }
 
@@ -37,11 +37,10 @@ function drawJumps() {
   const row = rows().find(({ dataset }) => dataset.key === first);
   const isAbove = row ? row.offsetTop + row.offsetHeight < box.scrollTop + VISIBLE_MIN : !isBelowWindow();
   const hasSkipped = count > 0 && isAbove && !view.reveal;
-  $('#unread').hidden = $('#read-all').hidden = !hasSkipped;
+  $('#skipped').hidden = !hasSkipped;
   $('#unread').textContent = `${counted(count)} unread${row || shown()?.window.has_end ? ' ↑' : ''}`;
-  $('#latest').hidden = !position?.around || Boolean(view.reveal);
+  $('#jumps').hidden = !position?.around || Boolean(view.reveal);
   update($('#latest span'), badge(hasSkipped ? 0 : count));
-  $('#jumps').hidden = !hasSkipped && $('#latest').hidden;
 }
 
 /** Whether a message that the page does not have must be a later one. */

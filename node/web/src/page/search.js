@@ -1,10 +1,10 @@
 // The search above the list. It asks the node as the user types, and shows the messages with the words marked.
 
 import { $, make, update } from './dom.js';
+import { entry, speaker } from './entries.js';
 import { ask, isConnected } from './link.js';
 import { titleOf, titled } from './names.js';
 import { personOf } from './scene.js';
-import { entry, speaker } from './sidebar.js';
 import { briefTime } from './times.js';
 import { draw, open, showList } from './view.js';
 import { capitalised, direction, isolated } from './words.js';

@@ -3,12 +3,13 @@
 import { attachmentsOf } from './attachments.js';
 import { $, make, update } from './dom.js';
 import { draftOf } from './drafts.js';
-import { fileInWords } from './files.js';
+import { entry, speaker } from './entries.js';
 import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
-import { avatar, faceOf, nameOf, named, titleOf } from './names.js';
+import { fileInWords } from './media.js';
+import { avatar, nameOf, named, titleOf } from './names.js';
 import { isReadable, readersOfOwner } from './privacy.js';
-import { awayFrom, conversationOf, earlierParts, isFormer, isGroup, me, scene } from './scene.js';
+import { awayFrom, conversationOf, earlierParts, isFormer, me, scene } from './scene.js';
 import { endSearch, scope, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { briefTime } from './times.js';
@@ -59,12 +60,6 @@ export function drawSidebar() {
   $('#protection').textContent = $('#protection').hidden ? '' : readersOfOwner(me.isLocal);
 }
 
-/** @type {(chat: string, onclick: () => unknown, below: Element, end?: Element) => HTMLElement} */
-export function entry(chat, onclick, below, end) {
-  const lines = make('span', { class: 'lines' }, make('bdi', {}, titleOf(chat)), below);
-  return make('li', {}, make('button', { class: 'entry', onclick }, faceOf(chat), lines, end));
-}
-
 /** @param {string} chat */
 function choose(chat) {
   const conversation = conversationOf(chat);
@@ -82,20 +77,11 @@ function refreshEntry(element, chat) {
   else $('button', element).removeAttribute('aria-current');
 }
 
-/**
- * Returns what stands before the words of a message in the list.
- * @type {(chat: string, author: string | undefined, name?: string) => string}
- */
-export function speaker(chat, author, name = author && named(author)) {
-  if (author === me.user) return 'You: ';
-  return name && isGroup(chat) ? `${name}: ` : '';
-}
-
 /** @param {string} chat Returns the start of what the user has left unsent there. */
 function leftDraft(chat) {
   if (isFormer(chat) || (chat === view.chat && !narrow.matches)) return '';
   const [attachment] = attachmentsOf(chat);
-  return excerpt(draftOf(chat).text.trim(), 100) || (attachment ? fileInWords({ name: attachment.file.name }) : '');
+  return excerpt(draftOf(chat).text.trim(), 100) || (attachment ? fileInWords({ name: attachment.file.name, shape: attachment.shape }) : '');
 }
 
 /** @type {(conversation: Conversation) => Item} */
