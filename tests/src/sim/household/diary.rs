@@ -8,6 +8,7 @@ use std::time::Duration;
 use decury::base::id::{MessageId, UserName, ViewId};
 use decury::identity::UserKey;
 use decury_engine::rig::NodeDisk;
+use decury_model::messages::erasure::Erasure;
 use decury_model::payload::{self, extra::Extra};
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::{
@@ -116,7 +117,7 @@ pub(super) struct User {
     read: Vec<MessageId>,
     /// The messages that have ever come by catching up, which floors do not limit, each with the number stored before.
     caught_up: BTreeMap<MessageId, usize>,
-    /// The messages that have come since the last restored backup.
+    /// The messages that have come since the last restored backup, and are not deleted.
     got: BTreeSet<MessageId>,
 }
 
@@ -139,6 +140,11 @@ impl User {
                 self.private_amendments.insert(message.id);
             }
         }
+    }
+
+    /// Notes that the computer no longer has these messages.
+    pub(super) fn note_erased(&mut self, erasure: &Erasure) {
+        self.got.retain(|id| !erasure.has(*id));
     }
 
     /// Notes that the user has read a conversation up to the message that has arrived with this id.

@@ -143,6 +143,7 @@ impl Person for Member {
                     user.note_accepted(accepted);
                     deletions.note_accepted(accepted);
                 }
+                StoreTask::Append(JournalRecord::Erased(_, erasure, _)) => user.note_erased(erasure),
                 StoreTask::Append(JournalRecord::Moved(Chat::Group(_), moved)) => {
                     moved.iter().for_each(|moved| user.highest = user.highest.max(moved.sort_time));
                 }
