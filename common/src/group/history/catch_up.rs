@@ -264,8 +264,11 @@ impl CatchUp {
             let surplus = self.settings.start_of_last(HISTORY_MAX, payloads);
             self.answers.skip(surplus);
         }
-        self.silent.remove(&side);
-        self.claimed.note(self.source_knew.by_age().iter().copied());
+        // A newcomer asks further sources only for messages. Their senders would upset the order in which it forgets them.
+        let is_first = self.silent.remove(&side);
+        if is_first || self.scope != HistoryScope::Latest {
+            self.claimed.note(self.source_knew.by_age().iter().copied());
+        }
         self.next_source(now, true);
     }
 

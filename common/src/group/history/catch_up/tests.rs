@@ -158,6 +158,18 @@ fn a_newcomer_whose_source_has_deleted_messages_takes_the_fullest_finished_answe
 }
 
 #[test]
+fn a_newcomer_takes_the_known_senders_from_its_first_source_only() {
+    let mut catch_up = newcomer();
+    catch_up.handle_history_chunk(NOW, SOURCE, chunk(1, 5, &[5], false));
+    catch_up.is_asked = true;
+    let mut second = chunk(catch_up.part, 5, &[4, 5], false);
+    let ancient = MemberId { incarnation: Incarnation(9), join: 0 };
+    second.known = Some([(ancient, 1), (speaker(), 5)].into_iter().collect());
+    catch_up.handle_history_chunk(NOW, MATE, second);
+    assert_eq!(*catch_up.poll_history().unwrap().claimed, Known::from([(speaker(), 5)]));
+}
+
+#[test]
 fn messages_of_a_source_that_disappeared_do_not_count() {
     let mut catch_up = newcomer();
     let (half, all) = (HISTORY_MAX as u64 / 2, HISTORY_MAX as u64);
