@@ -336,9 +336,9 @@ impl Files {
             }
             FileReply::Written { number, done } => {
                 if let Some(incoming) = self.incoming.get_mut(&number) {
-                    match self.known.get(number).filter(|_| incoming.route == Route::Copy) {
+                    match self.known.get(number) {
                         // A copy that is cut short continues from the network.
-                        Some(file) if done < file.offer.bytes => {
+                        Some(file) if incoming.route == Route::Copy && done < file.offer.bytes => {
                             *incoming = IncomingFile::new(core.now, file, done)
                         }
                         _ => incoming.download.handle_written(done),
@@ -551,8 +551,10 @@ impl Files {
             Some((fetch, _)) if incoming.route == Route::Fetch => fetch,
             _ => incoming,
         };
-        let speed =
-            transfer.poll_speed(core.now).filter(|_| !transfer.is_finishing && !transfer.lacks_source());
+        let mut speed = transfer.poll_speed(core.now);
+        if transfer.is_finishing || transfer.lacks_source() {
+            speed = None;
+        }
         if speed.is_some() || file.lacks_source != transfer.lacks_source() {
             (file.done, file.bytes_per_s) = (transfer.download.done(), speed);
             file.lacks_source = transfer.lacks_source();

@@ -71,13 +71,16 @@ impl Session {
         let senders = self.private.queues.senders(user);
         let were_waiting = !self.private.queues.is_in_flight(user);
         let erased = self.private.erase(core, user, erasure);
-        let Some(key) = core.people.key(user).filter(|_| !erased.is_empty()) else { return };
+        if erased.is_empty() {
+            return;
+        }
+        let Some(key) = core.people.key(user) else { return };
         // The receiver may never have heard of them, so nothing shows in their place.
         let ids = Vec::from_iter(erased.iter().map(|(id, _)| *id));
         self.replace_parcels((user, key), &ids, &Extra::Void);
         let lines = erased.iter().filter(|(_, is_line)| *is_line && were_waiting).count();
         // The mailbox also has what this node has stored for the receiver's groups, which must stay.
-        let senders = senders.filter(|_| self.core.tracker.can_recall_by_sender());
+        let senders = if self.core.tracker.can_recall_by_sender() { senders } else { None };
         self.recall_from_mailbox(
             user,
             lines,

@@ -134,7 +134,8 @@ impl World {
 
     /// Lets time pass.
     pub(super) fn run(&mut self, time: Duration) -> Outcome {
-        (self.pieces, self.tcp_packets) = (vec![0; self.downloads.len()], 0);
+        self.pieces = vec![0; self.downloads.len()];
+        self.tcp_packets = 0;
         (self.bottleneck.offered, self.bottleneck.dropped) = (0, 0);
         let (end, mut waits) = (self.now + time, Vec::new());
         while self.now < end {
