@@ -8,6 +8,9 @@ use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::time::Instant;
 use crate::membership::{Exclusion, KeptOut};
 
+/// Number of suspicion times after its last datagram for which a peer still has figures to show.
+const HEARD_FOR: u32 = 4;
+
 /// The connection to one peer, as this node measures it.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
@@ -148,7 +151,9 @@ impl Endpoint {
         let name = self.name_of(node)?;
         let is_reached = self.mesh.reaches(now, node);
         let route = if is_reached { self.way_to(node) } else { Reached::No };
-        if !is_reached && !self.mesh.is_heard(now, node) {
+        let heard_for = self.mesh.suspect_after() * HEARD_FOR;
+        let is_heard = self.mesh.heard_at(node).is_some_and(|at| now.since(at) < heard_for);
+        if !is_reached && !is_heard {
             return Some(PeerLink { name, route, round_trip: None, loss: None });
         }
         let round_trip = self.mesh.rtt(node).map(|rtt| rtt.smoothed);

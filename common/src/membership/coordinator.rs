@@ -506,8 +506,8 @@ impl Membership {
         let limit = limit.max(self.suspect_after * 3 / 4);
         // A participant cannot fetch from a holder that has just failed. The suspicion of the holder must come first.
         let is_fetching = attempt.lacks.values().any(|&missing| missing > 0);
-        let is_excused =
-            is_fetching && attempt.prepare.participants.iter().any(|m| cx.mesh.doubts(m.id.incarnation));
+        let is_excused = is_fetching
+            && attempt.prepare.participants.iter().any(|m| cx.mesh.health(m.id.incarnation).is_in_doubt());
         let until = attempt.progress_at + if is_excused { limit * 2 } else { limit };
         if !is_gone && cx.now < until {
             let until = expected_until.map_or(until, |at| at.min(until));

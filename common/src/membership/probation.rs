@@ -134,7 +134,7 @@ impl Membership {
     }
 
     fn is_well_connected(&self, mesh: &Mesh) -> bool {
-        self.peers.iter().any(|&node| mesh.well_since(node).is_some())
+        self.peers.iter().any(|&node| mesh.health(node).good_since().is_some())
     }
 
     fn is_ordered(&self) -> bool {
@@ -168,7 +168,7 @@ impl Membership {
         if !view.contains(coordinator) {
             return self.roster.is_on_probation(cx.now, cx.mesh, coordinator.incarnation);
         }
-        let is_well = |member: MemberId| cx.mesh.well_since(member.incarnation).is_some();
+        let is_well = |member: MemberId| cx.mesh.health(member.incarnation).good_since().is_some();
         let is_left_out = |member: MemberId| prepare.participants.iter().all(|other| other.id != member);
         let is_wronged = |it: MemberId| is_well(it) && is_left_out(it) && self.is_present(cx, view, it);
         coordinator != self.me.id
@@ -189,7 +189,12 @@ impl Membership {
             let Some(report) = self.exclusion_of(cx.now, cx.mesh, node) else {
                 // A bad link has good spells. If each began the count again, the report might never come.
                 let recovered_after = cx.mesh.suspect_after_of(node) * REPORTED_AFTER;
-                if cx.mesh.well_since(node).is_some_and(|since| cx.now.since(since) >= recovered_after) {
+                if cx
+                    .mesh
+                    .health(node)
+                    .good_since()
+                    .is_some_and(|since| cx.now.since(since) >= recovered_after)
+                {
                     self.exclusions.since.remove(&node);
                 }
                 continue;
@@ -232,7 +237,8 @@ impl Membership {
             return None;
         }
         // Other members may lack this node's way through the tracker, and keep the peer out all the same.
-        let well_since = if mesh.bypasses_poor_link(now, node) { None } else { mesh.well_since(node) };
+        let well_since =
+            if mesh.bypasses_poor_link(now, node) { None } else { mesh.health(node).good_since() };
         let exclusion = match well_since {
             None => match mesh.relayed_loss(now, node) {
                 Some(loss) if loss >= REPORTED_LOSS => Exclusion::Lossy(loss),

@@ -328,7 +328,7 @@ impl Roster {
     /// When the next failed merge may be tried again.
     pub(super) fn next_merge(&self, now: Instant, mesh: &Mesh) -> Option<Instant> {
         let ends = self.merges.iter().flat_map(|(&node, merges)| {
-            [Some(merges.not_before), mesh.well_since(node).map(|since| since + merges.wait)]
+            [Some(merges.not_before), mesh.health(node).good_since().map(|since| since + merges.wait)]
         });
         ends.flatten().filter(|&at| at > now).min()
     }
@@ -350,7 +350,7 @@ impl Roster {
             return true;
         }
         let Some(wait) = self.probation(node) else { return false };
-        self.is_guarding && mesh.well_since(node).is_none_or(|since| now < since + wait)
+        self.is_guarding && mesh.health(node).good_since().is_none_or(|since| now < since + wait)
     }
 
     /// Notes a successful merge with this peer.
@@ -410,7 +410,7 @@ impl Roster {
     /// Drops expired entries.
     pub(super) fn tidy(&mut self, now: Instant, mesh: &Mesh) {
         self.applicants.retain(|_, a| a.is_fresh(now, mesh, &self.nodes));
-        self.nodes.retain(|&node, _| mesh.has_heard(node) && !mesh.suspects(node));
+        self.nodes.retain(|&node, _| mesh.heard_at(node).is_some() && !mesh.suspects(node));
         self.merges.retain(|&node, merges| {
             // A bad link is remembered for as long as it keeps the node out.
             let apart_at = merges.not_before.max(mesh.heard_at(node).unwrap_or(Instant::ZERO));

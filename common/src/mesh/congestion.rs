@@ -3,12 +3,10 @@
 //! A long round trip usually needs a second one as its confirmation, for each peer. On a thin link, that one takes longer than
 //! the suspicion time, and the node would meanwhile keep filling the queue. These signs come earlier.
 
-use std::mem::take;
 use std::time::Duration;
 
-use super::Mesh;
-use super::peer::Peer;
 use super::timing::stretched_by;
+use super::{Mesh, Peer, Trust};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::mesh::Echo;
@@ -18,16 +16,16 @@ impl Peer {
     ///
     /// Behind a growing queue, such heartbeats take longer and longer. No pause of the peer can cause that.
     pub(super) fn handle_repeated_echo(&mut self, now: Instant, echo: Echo) -> Option<Duration> {
-        let (proof, first) = self.proof?;
-        if !self.may_rest() || echo.number != proof {
+        let proof = self.contact.proof?;
+        if !self.may_rest() || echo.number != proof.number {
             return None;
         }
         let trip = self.least_trip(now, echo)?;
-        if trip <= first + self.timing.usual_pace() {
+        if trip <= proof.trip + self.timing.usual_pace() {
             return None;
         }
         // A pause of this node can, but then it has not repeated its question meanwhile.
-        let repetitions = u32::try_from(self.sent.newest() - proof).ok()?.checked_sub(1)?;
+        let repetitions = u32::try_from(self.sent.newest() - proof.number).ok()?.checked_sub(1)?;
         let trip = self.timing.plausible(trip.min(self.timing.pace() * repetitions));
         self.timing.note_trip(now, trip);
         Some(trip)
@@ -38,8 +36,8 @@ impl Peer {
         if !self.may_rest() {
             return None;
         }
-        let ((_, trip), (_, heard_at)) = self.proof.zip(self.newest)?;
-        Some((unproven_since + stretched_by(trip)).min(heard_at + self.timing.suspect_after()))
+        let (proof, (_, heard_at)) = self.contact.proof.zip(self.heartbeats.newest)?;
+        Some((unproven_since + stretched_by(proof.trip)).min(heard_at + self.timing.suspect_after()))
     }
 
     fn least_trip(&self, now: Instant, echo: Echo) -> Option<Duration> {
@@ -47,7 +45,8 @@ impl Peer {
     }
 
     fn is_new(&self, now: Instant) -> bool {
-        self.timing.rests && self.wanted && now.since(self.wanted_at) < self.timing.configured()
+        let is_recent = now.since(self.contact.wanted_at) < self.timing.configured();
+        self.timing.rests && self.contact.is_wanted && is_recent
     }
 }
 
@@ -64,20 +63,22 @@ impl Mesh {
         self.timing.note_trip(now, trip);
         for peer in self.peers.values_mut().filter(|peer| peer.is_new(now) && peer.timing.trip() < trip) {
             peer.timing.note_trip(now, trip);
-            peer.is_assumed_slow |= peer.is_measured;
-            peer.is_measured = false;
+            peer.round_trip.change(Trust::Confirmed, Trust::Overruled);
         }
     }
 
-    /// Ends that assumption for all once this peer's confirmed round trip refutes it. One that has crashed could not do so.
+    /// Ends that assumption for a peer that has a round trip of its own, and for all if that refutes it. One that has crashed
+    /// could not do so.
     pub(super) fn review_shared_queue(&mut self, node: Incarnation, trip: Duration) {
-        let was_assumed = self.peers.get_mut(&node).is_some_and(|peer| take(&mut peer.is_assumed_slow));
-        if !was_assumed || trip > self.timing.usual_pace() {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.round_trip.change(Trust::Overruled, Trust::Unconfirmed);
+        }
+        if trip > self.timing.usual_pace() {
             return;
         }
-        for peer in self.peers.values_mut().filter(|peer| peer.is_assumed_slow) {
+        for peer in self.peers.values_mut().filter(|peer| peer.round_trip.trust == Trust::Overruled) {
             peer.timing.forget_trips();
-            peer.is_assumed_slow = false;
+            peer.round_trip.change(Trust::Overruled, Trust::Unconfirmed);
         }
     }
 }

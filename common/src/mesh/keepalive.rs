@@ -6,14 +6,8 @@
 
 use std::time::Duration;
 
+use super::thresholds::{KEEPALIVE, KEEPALIVE_MIN, REOPENS_WITHIN, SHORTENED_FOR};
 use crate::base::time::Instant;
-
-const USUAL: Duration = Duration::from_secs(20);
-pub(super) const SHORTEST: Duration = Duration::from_secs(4);
-/// The time within which a link that a router has closed is up again: the peer's keepalive, with time to spare.
-const REOPENS_WITHIN: Duration = Duration::from_secs(30);
-/// How long a shorter time holds. A brief outage looks the same as a router, and the computer may have moved.
-const HOLDS_FOR: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Keepalive {
@@ -28,7 +22,7 @@ impl Keepalive {
     pub(super) fn next_after(&self, now: Instant, is_lower: bool) -> Instant {
         let interval = match self.shortened {
             Some((interval, until)) if now < until => interval,
-            _ => USUAL,
+            _ => KEEPALIVE,
         };
         if is_lower { now + interval } else { now + interval + interval / 5 }
     }
@@ -36,7 +30,7 @@ impl Keepalive {
     /// Notes that the link went down over a question that followed this silence.
     pub(super) fn handle_loss(&mut self, now: Instant, silence: Duration) {
         // A link that breaks while it is in use says nothing about routers.
-        if silence > SHORTEST {
+        if silence > KEEPALIVE_MIN {
             self.loss = Some((now, silence));
         }
     }
@@ -47,8 +41,8 @@ impl Keepalive {
         if now.since(lost_at) > REOPENS_WITHIN {
             return None;
         }
-        let interval = (silence / 2).clamp(SHORTEST, USUAL / 2);
-        self.shortened = Some((interval, now + HOLDS_FOR));
+        let interval = (silence / 2).clamp(KEEPALIVE_MIN, KEEPALIVE / 2);
+        self.shortened = Some((interval, now + SHORTENED_FOR));
         Some(interval)
     }
 }

@@ -1,49 +1,65 @@
 //! One direction of a link: whether this node receives from a peer directly, without a relay.
 //!
-//! A link is down once nothing has arrived over it for a while, usually five heartbeats. With a loss of one fifth,
-//! that happens to a good link only once in several minutes. A link that was down is up again after datagrams have
-//! arrived over it for two heartbeats without a gap. So a bad link does not go up and down with every datagram.
-//!
 //! Only numbered heartbeats and pings count, and each must be newer than all before: a datagram that was delayed in a
-//! queue says nothing about the link's present state. A peer that does not know whether its datagrams arrive sends less
-//! and less often, and says so. From such a peer, a longer silence is normal.
+//! queue says nothing about the link's present state.
 //!
-//! A link that is up is *good* or *poor*, as its [`Record`] says. Routes and suspicion both go by this one judgement.
+//! Routes go by a link's [`Quality`]. Suspicion goes by proofs alone, and a good way around only extends its deadline.
 
 use std::time::Duration;
 
-use super::record::Record;
+use super::Record;
+use super::thresholds::{ALIVE_AFTER, NUMBER_HOLDS, POOR_SILENCES, UNPROVEN_SILENCE};
 use crate::base::time::Instant;
 use crate::wire::mesh::{Neighbour, Ping};
 
-/// Number of heartbeats for which datagrams must arrive over a link before it is up again.
-const PROVEN: u32 = 2;
-/// Number of heartbeats for which the highest number counts, unless its sender continues from it.
-const HOLDS: u32 = 5;
-/// Longest wait between two probes of a peer that does not answer.
-pub(super) const PROBE_LAST: Duration = Duration::from_secs(2);
-/// Longest silence of a peer that sends rarely. One missing ping is no reason to give the link up.
-const SLOW_SILENCE: Duration =
-    Duration::from_millis(500).saturating_add(PROBE_LAST).saturating_add(PROBE_LAST);
+/// The receiver's judgement of one direction of a link.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Quality {
+    /// Silence leads here. A probe leads to `Unproven`. The first heartbeat ever, or a series of them, leads to `Good`.
+    #[default]
+    Dead,
+    /// The link is alive, but its [`Record`] has put it on probation.
+    Poor,
+    /// The sender only probes, less and less often, so the link may have died unnoticed. A heartbeat leads to `Good`.
+    Unproven,
+    Good,
+}
+
+impl Quality {
+    /// Reads an entry of a set of links.
+    pub(super) fn of(link: Neighbour) -> Quality {
+        match link.way {
+            Neighbour::UNHEARD => Quality::Dead,
+            Neighbour::POOR.. => Quality::Poor,
+            Neighbour::SLOW.. => Quality::Unproven,
+            _ => Quality::Good,
+        }
+    }
+
+    /// Whether nothing speaks against the link.
+    pub(super) fn is_usable(self) -> bool {
+        matches!(self, Quality::Unproven | Quality::Good)
+    }
+}
 
 /// Whether a heartbeat is news, by its number; `newest` is the highest so far, and when it came.
 ///
 /// A heartbeat that a queue has held back has a lower number. But a forged number may be higher than the peer will ever
 /// come to, so it counts only until the peer had time to go on from it.
 pub(super) fn is_news(newest: Option<(u64, Instant)>, now: Instant, pace: Duration, number: u64) -> bool {
-    newest.is_none_or(|(newest, at)| newest < number || now.since(at) > pace * HOLDS)
+    newest.is_none_or(|(newest, at)| newest < number || now.since(at) > pace * NUMBER_HOLDS)
 }
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Link {
-    up: bool,
+    /// The quality by arrivals alone, which is never `Poor`.
+    liveness: Quality,
     /// The highest number that counts.
     newest: u64,
     /// When that number arrived.
-    at: Option<Instant>,
+    pub(super) heard_at: Option<Instant>,
     /// From when datagrams that arrive without a gap count as proof.
     since: Instant,
-    slow: bool,
     /// Position, in the peer's list, of the address of this node that works.
     way: u8,
     /// `None` if the peer is of an older release. Its pings would not show when a poor link has recovered.
@@ -52,55 +68,47 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn is_up(&self) -> bool {
-        self.up
+        self.liveness != Quality::Dead
     }
 
-    /// Whether the link is up, but too slow or too lossy.
-    pub(super) fn is_poor(&self) -> bool {
-        self.up && self.record.as_ref().is_some_and(Record::is_poor)
-    }
-
-    pub(super) fn is_good(&self) -> bool {
-        self.up && !self.is_poor()
+    #[inline]
+    pub(super) fn quality(&self) -> Quality {
+        let is_poor = self.is_up() && self.record.as_ref().is_some_and(Record::is_poor);
+        if is_poor { Quality::Poor } else { self.liveness }
     }
 
     /// Whether more heartbeats could show that the link is good.
     pub(super) fn needs_test(&self) -> bool {
-        !self.is_good() && !self.record.as_ref().is_some_and(Record::is_late)
+        !self.quality().is_usable() && !self.record.as_ref().is_some_and(|record| record.is_late)
     }
 
     /// Whether the peer has said that it sends rarely.
-    pub(super) fn is_slow(&self) -> bool {
-        self.slow
+    pub(super) fn is_rare(&self) -> bool {
+        self.liveness == Quality::Unproven
     }
 
     /// Whether the link is avoided anyway, or has carried a heartbeat or ping since this time.
     pub(super) fn is_settled_since(&self, since: Instant) -> bool {
-        !self.is_good() || self.at.is_some_and(|at| at >= since)
+        !self.quality().is_usable() || self.heard_at.is_some_and(|at| at >= since)
     }
 
     /// Whether a heartbeat or ping has arrived over the link within `limit`.
     pub(super) fn is_heard(&self, now: Instant, limit: Duration) -> bool {
-        self.at.is_some_and(|at| now.since(at) < limit)
-    }
-
-    /// When the last heartbeat or ping arrived over the link.
-    pub(super) fn heard_at(&self) -> Option<Instant> {
-        self.at
+        self.heard_at.is_some_and(|at| now.since(at) < limit)
     }
 
     /// Returns the state that this node announces to others.
     pub(super) fn way(&self) -> u8 {
-        match (self.up, self.slow) {
-            (false, _) => Neighbour::UNHEARD,
-            (true, _) if self.is_poor() => self.way + Neighbour::POOR,
-            (true, true) => self.way + Neighbour::SLOW,
-            (true, false) => self.way,
+        match self.quality() {
+            Quality::Dead => Neighbour::UNHEARD,
+            Quality::Poor => self.way + Neighbour::POOR,
+            Quality::Unproven => self.way + Neighbour::SLOW,
+            Quality::Good => self.way,
         }
     }
 
     fn is_news(&self, now: Instant, pace: Duration, number: u64) -> bool {
-        is_news(self.at.map(|at| (self.newest, at)), now, pace, number)
+        is_news(self.heard_at.map(|at| (self.newest, at)), now, pace, number)
     }
 
     /// Counts the round of a heartbeat or ping. Without a report, the rounds have gone on as the numbers have.
@@ -108,14 +116,14 @@ impl Link {
         let is_news = self.is_news(now, pace, number);
         let Some(record) = &mut self.record else { return };
         let step = number.wrapping_sub(self.newest) as u16;
-        match reported.or(record.newest().map(|newest| newest.wrapping_add(step))) {
+        match reported.or(record.newest.map(|newest| newest.wrapping_add(step))) {
             Some(round) if is_news => record.handle_round(round),
             Some(round) => record.handle_overtaken(round),
             None => {}
         }
         // After an outage, lucky datagrams must not make a lossy link look good. So a loss begins a proof of twice the length.
-        if is_news && !self.up && !record.is_poor() && record.has_just_lost() {
-            self.since = now + pace * PROVEN;
+        if is_news && self.liveness == Quality::Dead && !record.is_poor() && record.has_just_lost() {
+            self.since = now + pace * ALIVE_AFTER;
         }
     }
 
@@ -125,20 +133,20 @@ impl Link {
             return;
         }
         self.newest = number;
-        if self.at.is_none_or(|at| now.since(at) > pace * PROVEN) {
+        if self.heard_at.is_none_or(|at| now.since(at) > pace * ALIVE_AFTER) {
             self.since = now.max(self.since);
         }
-        if self.at.is_none() || now.since(self.since) >= pace * PROVEN {
+        if self.heard_at.is_none() || now.since(self.since) >= pace * ALIVE_AFTER {
             self.go_up(now);
         }
-        self.at = Some(now);
+        self.heard_at = Some(now);
     }
 
     fn go_up(&mut self, now: Instant) {
-        if let (false, Some(record)) = (self.up, &mut self.record) {
+        if let (Quality::Dead, Some(record)) = (self.liveness, &mut self.record) {
             record.handle_return(now);
         }
-        self.up = true;
+        self.liveness = Quality::Good;
     }
 
     /// Handles a ping, which names the address of this node that it was sent to.
@@ -147,9 +155,11 @@ impl Link {
             return;
         }
         self.handle_number(now, pace, ping.number);
-        self.slow = ping.slow;
         if ping.slow {
             self.go_up(now);
+            self.liveness = Quality::Unproven;
+        } else if self.is_rare() {
+            self.liveness = Quality::Good;
         }
         if self.way == 0 && ping.way < Neighbour::SLOW {
             self.way = ping.way;
@@ -158,21 +168,26 @@ impl Link {
 
     /// Handles a heartbeat, which means that the peer sends at its usual pace.
     pub(super) fn handle_hello(&mut self, now: Instant, pace: Duration, number: u64) {
-        self.slow &= !self.is_news(now, pace, number);
+        if self.is_rare() && self.is_news(now, pace, number) {
+            self.liveness = Quality::Good;
+        }
         self.handle_number(now, pace, number);
     }
 
     /// Returns the time at which the link goes down unless something arrives, which is expected from `since` on.
     pub(super) fn expires_at(&self, since: Instant, silence: Duration) -> Option<Instant> {
-        // A poor link is avoided already, and to announce each of its gaps would only flood the others.
-        let silence = if self.is_poor() { silence * 2 } else { silence };
-        let silence = if self.slow { SLOW_SILENCE.max(silence) } else { silence };
-        self.at.filter(|_| self.up).map(|at| at.max(since) + silence)
+        let silence = match self.quality() {
+            Quality::Dead => return None,
+            Quality::Poor => silence * POOR_SILENCES,
+            Quality::Unproven | Quality::Good => silence,
+        };
+        let silence = if self.is_rare() { silence.max(UNPROVEN_SILENCE) } else { silence };
+        Some(self.heard_at?.max(since) + silence)
     }
 
     pub(super) fn go_down(&mut self) {
-        self.up = false;
-        self.slow = false;
+        debug_assert!(self.is_up(), "only a link that is up expires");
+        self.liveness = Quality::Dead;
         self.way = 0;
     }
 }
@@ -232,7 +247,7 @@ mod tests {
                 link.count_round(now, PACE, number, Some(round));
                 link.handle_hello(now, PACE, number);
             }
-            link.is_good()
+            link.quality().is_usable()
         };
         assert!(is_good_after(&[10, 11, 12]));
         assert!(!is_good_after(&[10, 12, 13, 14]));

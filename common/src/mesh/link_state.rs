@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::time::Duration;
 
-use super::carriers::Carriers;
+use super::Carriers;
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::mesh::{Links, Neighbour};
@@ -39,7 +39,7 @@ fn shuts_out(known: &Links, other: &Links) -> bool {
 /// All sets that a node knows, its own included.
 #[derive(Clone, Debug)]
 pub(super) struct LinkState {
-    me: Incarnation,
+    pub(super) me: Incarnation,
     sets: Sets,
     /// The number that this node skipped when it last dropped a peer from its set.
     skipped: Option<u64>,
@@ -100,11 +100,6 @@ impl LinkState {
         self.sets.retain(|&origin, _| origin == me || wanted(origin));
     }
 
-    /// Returns how `node` receives from this node directly, if it does.
-    pub(super) fn hears_me(&self, node: Incarnation) -> Option<Neighbour> {
-        self.hears(node, self.me)
-    }
-
     /// Whether these two nodes say that they receive from each other directly, and not poorly.
     pub(super) fn are_mutual(&self, one: Incarnation, other: Incarnation) -> bool {
         let is_usable = |one, other| self.hears(one, other).is_some_and(|link| !link.is_heard_poorly());
@@ -113,8 +108,12 @@ impl LinkState {
 
     /// Whether another node sends its own sets to `node` directly.
     pub(super) fn is_told_by(&self, node: Incarnation, origin: Incarnation) -> bool {
-        let is_steady = |one, other| self.hears(one, other).is_some_and(|link| link.is_heard_steadily());
-        origin != self.me && is_steady(node, origin) && is_steady(origin, node)
+        origin != self.me && self.is_good(origin, node) && self.is_good(node, origin)
+    }
+
+    /// Whether the link from one node to another is good, as its receiver says.
+    pub(super) fn is_good(&self, from: Incarnation, to: Incarnation) -> bool {
+        self.hears(to, from).is_some_and(|link| link.is_heard_steadily())
     }
 
     /// Returns the nodes whose links a set gives up and the known one does not, each with whether it has fallen silent.
@@ -151,7 +150,7 @@ pub(super) struct LinkFlood {
     /// Origins of the sets, and how often to send each.
     due: BTreeMap<Incarnation, u8>,
     /// When to send them without waiting for a heartbeat.
-    at: Option<Instant>,
+    pub(super) at: Option<Instant>,
     sent_at: Instant,
     /// Origin of the set that had its turn last.
     turn: Option<Incarnation>,
@@ -174,16 +173,16 @@ impl LinkFlood {
 
     /// Adds all sets, for a peer that has just begun to receive from this node.
     ///
-    /// If that is the node `brief`, those are left out that it gets from their origins.
+    /// If `to` names it, those are left out that it gets from their origins.
     pub(super) fn add_all(
         &mut self,
         now: Instant,
         gap: Duration,
         state: &LinkState,
-        brief: Option<Incarnation>,
+        to: Option<Incarnation>,
     ) {
         for &origin in state.sets.keys() {
-            if brief.is_none_or(|node| node != origin && !state.is_told_by(node, origin)) {
+            if to.is_none_or(|node| node != origin && !state.is_told_by(node, origin)) {
                 self.due.entry(origin).or_insert(1);
             }
         }
@@ -194,11 +193,6 @@ impl LinkFlood {
         self.carriers = Carriers::default();
         let at = now.max(self.sent_at + gap);
         self.at = Some(self.at.map_or(at, |other| other.min(at)));
-    }
-
-    /// When to send something without waiting for a heartbeat.
-    pub(super) fn at(&self) -> Option<Instant> {
-        self.at
     }
 
     /// Whether any set must still be sent.
@@ -300,9 +294,9 @@ mod tests {
         let mut state = LinkState::new(ME);
         assert!(state.take(&set(1, 7, &[5])));
         assert!(!state.take(&set(1, 7, &[5])) && !state.take(&set(1, 6, &[])));
-        assert!(state.hears_me(Incarnation(1)).is_some());
+        assert!(state.hears(Incarnation(1), ME).is_some());
         assert!(state.take(&set(1, 8, &[])));
-        assert!(state.hears_me(Incarnation(1)).is_none());
+        assert!(state.hears(Incarnation(1), ME).is_none());
         state.retain(|_| false);
         assert_eq!(state.sets().len(), 1, "it keeps its own set");
     }
@@ -341,11 +335,11 @@ mod tests {
         state.take(&set(2, 1, &[]));
         let mut flood = LinkFlood::default();
         flood.add(at(100), GAP, Incarnation(2));
-        assert_eq!(flood.at(), Some(at(100)));
+        assert_eq!(flood.at, Some(at(100)));
         assert_eq!(origins(&flood.take(at(100), &state, 1_000)), [2]);
-        assert_eq!(flood.at(), None);
+        assert_eq!(flood.at, None);
         flood.add(at(110), GAP, Incarnation(1));
-        assert_eq!(flood.at(), Some(at(130)), "the next set waits a little");
+        assert_eq!(flood.at, Some(at(130)), "the next set waits a little");
         assert_eq!(origins(&flood.take(at(130), &state, 1_000)), [1, 2]);
         let mut heartbeat = || {
             flood.heartbeat(&state, Incarnation(9));
@@ -364,9 +358,9 @@ mod tests {
         flood.add_all(at(100), GAP, &state, None);
         let room = 2 * Links::frame_max(3);
         assert_eq!(origins(&flood.take(at(100), &state, room)), [1, 2]);
-        assert_eq!(flood.at(), Some(at(100)));
+        assert_eq!(flood.at, Some(at(100)));
         assert_eq!(origins(&flood.take(at(100), &state, room)), [3, 4]);
         assert_eq!(origins(&flood.take(at(100), &state, room)), [5]);
-        assert_eq!(flood.at(), None);
+        assert_eq!(flood.at, None);
     }
 }

@@ -18,27 +18,34 @@
 //! Each direction of a link is good, poor or dead, as its receiver judges (`link`, `record`, `judgement`). Routes avoid poor
 //! links where good ones lead around. Relayed peers keep getting direct pings, which show when a link has recovered.
 
+mod addresses;
 mod audit;
 mod carriers;
 mod clock_offset;
 mod congestion;
+mod contact;
 mod departed;
+mod figures;
+mod flooding;
+mod graph;
+mod health;
 mod heartbeat;
 mod judgement;
 mod keepalive;
 mod link;
 mod link_state;
 mod narrow_path;
-mod path_validation;
+
 mod peer;
 mod probe;
+mod profile;
 mod record;
 mod rest;
 mod route;
 mod routing;
 mod rtt;
 mod second_way;
-mod suspicion;
+mod thresholds;
 mod timing;
 mod trips;
 
@@ -50,33 +57,35 @@ use std::time::Duration;
 use arrayvec::ArrayVec;
 
 pub use clock_offset::{ClockOffset, Latency};
-pub use departed::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
+pub use figures::Slowness;
+pub use health::Health;
 pub use heartbeat::Heartbeat;
-pub use judgement::Slowness;
+pub use probe::Probe;
 pub use rtt::Rtt;
 pub(crate) use second_way::Original;
+pub use thresholds::{OVERDUE_AFTER, RESTING_OVERDUE_AFTER};
 pub use timing::longest_trip;
 
-use crate::base::address::{outside_address, outside_node};
+use crate::base::address::outside_node;
 use crate::base::id::Incarnation;
 use crate::base::limits::{MEMBERS_MAX, PEERS_MAX};
 use crate::base::logging;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
-use crate::base::version::Capabilities;
 use crate::machine::{Earliest, Wakeup};
-use crate::wire::LINK_REPORTS;
 use crate::wire::mesh::{Hello, LinkReport, Ping};
+use carriers::Carriers;
+use contact::{ContactState, Grace};
+use graph::Graph;
+use heartbeat::Beats;
+use link::Quality;
 use link_state::LinkState;
 use peer::Peer;
-pub use probe::Probe;
-use route::Graph;
+use record::Record;
+use rtt::Trust;
+use thresholds::{NEW_LINK_WAIT, RESTING_KEPT, UNWANTED_KEPT};
 use timing::Timing;
-
-/// How long to remember a silent peer that no group wants.
-const UNWANTED_KEPT: Duration = Duration::from_secs(10);
-/// The same for a peer that rests. It outlasts the gossip's patience.
-const RESTING_KEPT: Duration = Duration::from_secs(60);
+use trips::Sent;
 
 /// The way on which a datagram has arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -160,7 +169,7 @@ impl Mesh {
 
     /// Marks a peer as wanted, and adds these addresses to the known ones.
     pub fn want(&mut self, now: Instant, node: Incarnation, addresses: &[SocketAddr]) {
-        if !self.peers.contains_key(&node) && !self.make_room(now, Peer::is_dispensable) {
+        if !self.peers.contains_key(&node) && !self.make_room(now, |peer| !peer.contact.is_connected()) {
             return;
         }
         let number = self.first_number();
@@ -168,16 +177,16 @@ impl Mesh {
             .peers
             .entry(node)
             .or_insert_with(|| Peer::new(now, number, self.timing, self.is_outside_down));
-        let was_wanted = peer.want(now, true);
-        for address in addresses.iter().filter(|address| outside_node(address).is_none()) {
-            if !peer.addresses.contains(address) && peer.addresses.try_push(*address).is_ok() {
+        let was_wanted = peer.contact.is_wanted;
+        peer.contact.set_wanted(now, true);
+        for &address in addresses.iter().filter(|address| outside_node(address).is_none()) {
+            if peer.addresses.add(address) {
                 peer.probe_soon(now);
             }
         }
         if !was_wanted {
-            // This is enough time to try the direct way, and leaves enough of the suspicion time to try relays.
-            peer.detour_at = now + peer.timing.suspect_after() / 4;
-            peer.profile = Some(Default::default());
+            peer.routing.direct_until = now + NEW_LINK_WAIT.of(peer.timing.suspect_after());
+            peer.heartbeats.profile = Some(Carriers::default());
             peer.wake(now);
             self.refresh_links(now);
         }
@@ -192,7 +201,7 @@ impl Mesh {
 
     /// Whether there is room for another wanted peer, maybe in place of an existing one.
     pub fn has_room(&self) -> bool {
-        self.peers.len() < PEERS_MAX || self.peers.values().any(Peer::is_dispensable)
+        self.peers.len() < PEERS_MAX || self.peers.values().any(|peer| !peer.contact.is_connected())
     }
 
     /// Whether there is room for this peer, or it is known already.
@@ -202,12 +211,12 @@ impl Mesh {
 
     /// Forgets every peer that is not `wanted`, unless one of its datagrams arrived a moment ago.
     pub fn retain(&mut self, now: Instant, wanted: impl Fn(Incarnation) -> bool) {
-        let kept_for = |peer: &Peer| if peer.rests { RESTING_KEPT } else { UNWANTED_KEPT };
-        let recent = |peer: &Peer| peer.heard_at.is_some_and(|at| now.since(at) < kept_for(peer));
+        let kept_for = |peer: &Peer| if peer.profile.rests { RESTING_KEPT } else { UNWANTED_KEPT };
+        let recent = |peer: &Peer| peer.contact.heard_at.is_some_and(|at| now.since(at) < kept_for(peer));
         let (forgotten, count) = (&mut self.forgotten, self.peers.len());
         self.peers.retain(|&node, peer| {
-            peer.want(now, wanted(node));
-            let kept = peer.wanted || recent(peer);
+            peer.contact.set_wanted(now, wanted(node));
+            let kept = peer.contact.is_wanted || recent(peer);
             if !kept {
                 *forgotten = peer.sent.newest().max(*forgotten);
             }
@@ -232,15 +241,15 @@ impl Mesh {
     /// Notes a datagram from this node. Returns false if the node is unknown and there is no room for it.
     pub fn handle_heard(&mut self, now: Instant, node: Incarnation, arrival: Arrival) -> bool {
         if !self.peers.contains_key(&node) {
-            if !self.make_room(now, Peer::is_away) {
+            if !self.make_room(now, |peer| peer.contact.is_away()) {
                 return false;
             }
             let number = self.first_number();
             self.peers.insert(node, Peer::new(now, number, self.timing, self.is_outside_down));
         }
         let Some(peer) = self.peers.get_mut(&node) else { return false };
-        peer.heard_at = Some(now);
-        if !peer.is_in_touch() {
+        peer.contact.heard_at = Some(now);
+        if !peer.contact.is_connected() {
             peer.handle_sign_of_life(now);
         }
         match arrival {
@@ -259,7 +268,7 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.is_heard_as_usual(from)) else {
             return false;
         };
-        peer.heard_at = Some(now);
+        peer.contact.heard_at = Some(now);
         true
     }
 
@@ -273,21 +282,17 @@ impl Mesh {
         report: Option<LinkReport>,
     ) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        let (way, met) = (peer.link.way(), peer.met);
+        let (way, had_met) = (peer.link.way(), peer.contact.has_met());
         // If a relay has brought later ones, this is only the backlog of a slow link, and must not bring that link up.
-        let is_backlog = !peer.link.is_up() && peer.is_in_touch() && !peer.is_newest(now, hello.number);
+        let is_backlog =
+            !peer.link.is_up() && peer.contact.is_connected() && !peer.is_newest(now, hello.number);
         peer.handle_report(now, hello.number, report);
         self.may_need_copies |= peer.may_need_copies();
-        // The timers come first, because they say how long the link may take.
-        let trip = peer.handle_hello(now, hello);
-        // A peer that is too slow for this node is none of its other timers' concern.
-        if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
-            self.timing.note_trip(now, trip);
-            self.review_shared_queue(node, trip);
-        }
-        if let Some(echo) = hello.echo {
-            self.assume_shared_queue(now, node, echo);
-        }
+
+        // 1. The echo is a proof, and a round trip. That comes first, because the times say how long the link may take.
+        self.measure(now, node, hello);
+
+        // 2. A heartbeat that has come directly shows how good the link is.
         let Some(peer) = self.peers.get_mut(&node) else { return };
         if arrival.address().is_some() && !is_backlog {
             peer.judge_link(now, hello.number, report, hello.echo);
@@ -297,45 +302,64 @@ impl Mesh {
             }
         }
         if peer.link.is_up() {
-            peer.relayed = None;
+            peer.reports.relayed = None;
+            if let Some(interval) = peer.rest.keepalive.handle_return(now) {
+                logging::debug!("keepalives to {node} every {interval:?}, as a router forgets the link");
+            }
         } else if arrival.address().is_none() {
-            peer.relayed.get_or_insert_default().handle_heartbeat(hello.number, report);
+            peer.reports.relayed.get_or_insert_default().handle_heartbeat(hello.number, report);
         }
-        let has_link_changed = peer.link.way() != way && peer.wanted;
-        if peer.link.is_up()
-            && let Some(interval) = peer.rest.keepalive.handle_return(now)
-        {
-            logging::debug!("keepalives to {node} every {interval:?}, as a router seems to forget the link");
-        }
+        let has_link_changed = peer.link.way() != way && peer.contact.is_wanted;
         peer.note_proof(now, self.me < node);
-        if !met && peer.met {
+
+        // 3. The proof may be the first one, or end a doubt or a suspicion.
+        let is_first = !had_met && peer.contact.has_met();
+        let was_suspected = peer.contact.is_suspected();
+        let has_recovered = peer.contact.recover(now, &peer.timing);
+        let is_back = was_suspected && has_recovered;
+        if is_first {
             logging::debug!("met {node}: {arrival:?}");
             self.events.push(MeshEvent::Met(node));
         }
-        let is_sure = peer.doubted && peer.is_mutual(now, peer.timing.doubt_after());
-        peer.doubted &= !is_sure;
-        let is_back = peer.suspected && peer.is_mutual(now, peer.timing.suspect_after());
-        if is_back || !met && peer.met {
+        if is_back {
+            logging::debug!("no longer suspecting {node}: {arrival:?}");
+            self.events.push(MeshEvent::Back(node));
+        }
+        if is_first || is_back {
             peer.rest.asked_since = Some(now);
-            if peer.outside_way().is_some() {
+            if peer.is_outside() {
                 peer.flood_all(now, node, &self.links);
             }
             if !peer.is_direct() {
                 peer.test_link(now);
             }
         }
-        if is_back {
-            peer.suspected = false;
-            self.events.push(MeshEvent::Back(node));
-            logging::debug!("no longer suspecting {node}: {arrival:?}");
-        }
-        if is_sure || is_back {
+
+        // 4. The routes follow.
+        if has_recovered {
             self.reroute(now);
         }
         if has_link_changed {
             self.refresh_links(now);
         }
         self.judge_trial(node);
+    }
+
+    /// Hands a heartbeat to its peer, and lets the times for all peers follow its round trip.
+    fn measure(&mut self, now: Instant, node: Incarnation, hello: &Hello) {
+        let Some(peer) = self.peers.get_mut(&node) else { return };
+        let was_overruled = peer.round_trip.trust == Trust::Overruled;
+        let trip = peer.handle_hello(now, hello);
+        // A peer that is too slow for this node is none of its other timers' concern.
+        if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
+            self.timing.note_trip(now, trip);
+            if was_overruled {
+                self.review_shared_queue(node, trip);
+            }
+        }
+        if let Some(echo) = hello.echo {
+            self.assume_shared_queue(now, node, echo);
+        }
     }
 
     /// Handles a ping from this peer. It came directly, and says which address of this node it was sent to.
@@ -355,17 +379,17 @@ impl Mesh {
         self.may_need_copies = self.may_need_copies && self.peers.values().any(Peer::may_need_copies);
         let mut has_lost_link = false;
         for (&node, peer) in &mut self.peers {
-            match peer.rtt {
+            match peer.round_trip.rtt {
                 Some(_) => peer.timing.note_trip(now, Duration::ZERO),
                 // Its datagrams will pass this node's queue as those of the others do.
                 None => peer.timing = self.timing,
             }
             if peer.link_expires_at().is_some_and(|at| at <= now) {
-                if peer.reports_links() && peer.is_in_touch() {
+                if peer.reports_links() && peer.contact.is_connected() {
                     // It may lack sets that were left to their origins.
                     peer.flood.add_all(now, peer.timing.flood_gap(), &self.links, None);
                 }
-                has_lost_link |= peer.is_in_touch() && peer.link.is_good();
+                has_lost_link |= peer.contact.is_connected() && peer.link.quality().is_usable();
                 peer.lose_link(now);
                 peer.note_proof(now, self.me < node);
             }
@@ -374,23 +398,12 @@ impl Mesh {
             self.wake_all(now);
         }
         self.refresh_links(now);
-        let takes_detour = self.peers.values().any(|peer| peer.detour_due().is_some_and(|at| at <= now));
+        let takes_detour =
+            self.peers.values().any(|peer| peer.routing.reroute_at.is_some_and(|at| at <= now));
         if self.suspect_silent(now) || takes_detour {
             self.reroute(now);
         }
         self.update_isolation();
-    }
-
-    /// Probes a peer now, because another node says that it is gone.
-    pub fn probe(&mut self, now: Instant, node: Incarnation) {
-        if let Some(peer) = self.peers.get_mut(&node) {
-            peer.probe_soon(now);
-        }
-    }
-
-    /// Returns the wait before a repetition: at least `usual`, and long enough for an answer.
-    pub fn repeat_after(&self, usual: Duration) -> Duration {
-        self.timing.repeat_after(usual)
     }
 
     /// Whether this node is among the peers.
@@ -400,151 +413,18 @@ impl Mesh {
 
     /// Whether a wanted peer is at this address, as far as is known.
     pub fn wants_at(&self, address: SocketAddr) -> bool {
-        self.peers.values().any(|peer| peer.wanted && peer.is_at(address))
+        self.peers.values().any(|peer| peer.contact.is_wanted && peer.addresses.is_at(address))
     }
 
     /// Whether a group or conversation needs this peer.
     pub fn wants(&self, node: Incarnation) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.wanted)
-    }
-
-    /// Whether a peer has ever echoed a heartbeat's number, which proves that it is where this node sends to.
-    pub fn has_met(&self, node: Incarnation) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.met)
-    }
-
-    /// Whether any datagram of this peer has ever arrived.
-    pub fn has_heard(&self, node: Incarnation) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.heard_at.is_some())
-    }
-
-    /// Whether this node and the peer reach each other, directly or through relays.
-    pub fn reaches(&self, now: Instant, node: Incarnation) -> bool {
-        self.peers
-            .get(&node)
-            .is_some_and(|peer| peer.late_at(peer.timing.suspect_after()).is_none_or(|at| now < at))
-    }
-
-    /// Returns the round-trip time to this peer, once it is measured.
-    pub fn rtt(&self, node: Incarnation) -> Option<Rtt> {
-        self.peers.get(&node)?.rtt
-    }
-
-    /// Returns the size of this peer's receive buffer, if it reports that.
-    pub fn buffer(&self, node: Incarnation) -> Option<u32> {
-        self.peers.get(&node)?.buffer
-    }
-
-    /// Notes the size of this peer's receive buffer. Returns whether that is news.
-    pub fn set_buffer(&mut self, node: Incarnation, bytes: u32) -> bool {
-        self.peers.get_mut(&node).is_some_and(|peer| peer.buffer.replace(bytes) != Some(bytes))
-    }
-
-    /// Whether this peer shares a capability. `None` before its first heartbeat.
-    pub fn understands(&self, node: Incarnation, capability: Capabilities) -> Option<bool> {
-        Some(self.peers.get(&node)?.capabilities?.has(capability))
-    }
-
-    /// Notes the capabilities that this peer shares.
-    pub fn set_capabilities(&mut self, node: Incarnation, capabilities: Capabilities) {
-        if let Some(peer) = self.peers.get_mut(&node) {
-            peer.capabilities = Some(capabilities);
-            if capabilities.has(LINK_REPORTS) {
-                peer.link.record.get_or_insert_default();
-            }
-        }
-    }
-
-    /// Returns what this peer's application tells all peers.
-    pub fn card(&self, node: Incarnation) -> Option<&bytes::Bytes> {
-        self.peers.get(&node)?.card.as_ref()
-    }
-
-    /// Notes a peer's card. Returns whether that is news.
-    pub fn set_card(&mut self, node: Incarnation, card: &[u8]) -> bool {
-        let peer = self.peers.get_mut(&node).filter(|peer| peer.card.as_deref() != Some(card));
-        peer.map(|peer| peer.card = Some(bytes::Bytes::copy_from_slice(card))).is_some()
-    }
-
-    /// Returns the offset of this peer's clock, while it is known.
-    pub fn clock(&self, now: Instant, node: Incarnation) -> Option<ClockOffset> {
-        let peer = self.peers.get(&node)?;
-        peer.clock.best(now, if peer.may_rest() { RESTING_KEPT } else { clock_offset::AGE_MAX })
+        self.peers.get(&node).is_some_and(|peer| peer.contact.is_wanted)
     }
 
     /// The peers at this address: those whose last datagram came from it, and those said to be there.
     pub fn nodes_at(&self, address: SocketAddr) -> impl Iterator<Item = Incarnation> + '_ {
-        let there = move |peer: &Peer| peer.is_at(address) || peer.addresses.contains(&address);
+        let there = move |peer: &Peer| peer.addresses.may_be_at(address);
         self.peers.iter().filter(move |(_, peer)| there(peer)).map(|(&node, _)| node)
-    }
-
-    /// Returns the address to send this peer's datagrams to: its own, or that of a relay.
-    pub fn next_hop(&self, node: Incarnation) -> Option<SocketAddr> {
-        self.next_hop_to(self.peers.get(&node)?)
-    }
-
-    fn next_hop_to(&self, peer: &Peer) -> Option<SocketAddr> {
-        let relay = peer.relay.and_then(|relay| self.peers.get(&relay)?.path);
-        relay.or_else(|| peer.outside_way()).or(peer.path).or(peer.relayed_by)
-    }
-
-    /// Returns the address at which this peer is reached, if no relay is between.
-    pub fn direct_address(&self, node: Incarnation) -> Option<SocketAddr> {
-        let is_direct = self.relay(node).is_none() && !self.uses_outside_relay(node);
-        self.next_hop(node).filter(|_| is_direct)
-    }
-
-    /// Allows datagrams for a peer to go to an outside relay while neither the direct way nor another peer leads there.
-    pub fn allow_outside_relay(&mut self, now: Instant, node: Incarnation) {
-        if let Some(peer) = self.peers.get_mut(&node)
-            && peer.outside.is_none()
-        {
-            logging::debug!("route to {node}: the outside relay may serve while no other way works");
-            peer.allow_outside(outside_address(node));
-            peer.probe_soon(now);
-        }
-    }
-
-    /// Sends a peer's datagrams by way of another one, as long as no other way is known.
-    pub fn try_relay(&mut self, now: Instant, node: Incarnation, relay: Incarnation) {
-        let Some(hop) = self.next_hop(relay) else { return };
-        if let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.is_in_touch()) {
-            peer.relayed_by = Some(hop);
-            peer.probe_soon(now);
-        }
-    }
-
-    /// Sets whether the outside relay is down. Returns whether that is news.
-    ///
-    /// Meanwhile datagrams take the direct way, which may work in one direction.
-    pub fn set_outside_relay_down(&mut self, now: Instant, is_down: bool) -> bool {
-        if std::mem::replace(&mut self.is_outside_down, is_down) == is_down {
-            return false;
-        }
-        for peer in self.peers.values_mut() {
-            peer.is_outside_down = is_down;
-            if peer.outside.is_some() {
-                peer.probe_soon(now);
-            }
-        }
-        true
-    }
-
-    /// Whether an outside relay is between this node and the peer now, in at least one direction.
-    pub fn uses_outside_relay(&self, node: Incarnation) -> bool {
-        let Some(peer) = self.peers.get(&node).filter(|peer| peer.outside.is_some()) else { return false };
-        peer.outside_way().is_some() || !peer.link.is_up() && self.relay(node).is_none()
-    }
-
-    /// Returns the relay between this node and the peer, if there is one.
-    ///
-    /// If only the direction from the peer to this node needs a relay, it is the one that the peer sends to.
-    pub fn relay(&self, node: Incarnation) -> Option<Incarnation> {
-        let peer = self.peers.get(&node)?;
-        if peer.relay.is_some() || peer.link.is_good() || peer.outside_way().is_some() {
-            return peer.relay;
-        }
-        Graph::new(self.links.sets()).first_hop(node, self.me, &|_| true).filter(|&hop| hop != self.me)
     }
 
     /// Returns the peer after this one, in the order of incarnations, or the first one after `None`.
@@ -566,13 +446,12 @@ impl Mesh {
             next.offer(peer.suspect_at(), "mesh: suspicion");
             next.offer(peer.probe_due(), "mesh: probe");
             next.offer(peer.ping_due(), "mesh: ping");
-            let state = match peer.is_in_touch() {
-                true => peer.flood.at().filter(|_| peer.takes_links()),
-                false => peer.links_due(),
-            };
-            next.offer(state, "mesh: send the state of links");
+            if peer.contact.is_connected() && peer.takes_links() {
+                next.offer(peer.flood.at, "mesh: send the state of links");
+            }
+            next.offer(peer.links_due(), "mesh: send the state of links");
             next.offer(peer.link_expires_at(), "mesh: link timeout");
-            next.offer(peer.detour_due(), "mesh: use a relay");
+            next.offer(peer.routing.reroute_at, "mesh: use a relay");
             next.offer(peer.doubt_at(), "mesh: relay timeout");
         }
         next.wakeup()
@@ -585,12 +464,13 @@ impl Mesh {
         if self.peers.len() < PEERS_MAX {
             return true;
         }
-        let unheard = |peer: &Peer| now.since(peer.heard_at.unwrap_or(Instant::ZERO));
+        let unheard = |peer: &Peer| now.since(peer.contact.heard_at.unwrap_or(Instant::ZERO));
         let candidates = self.peers.iter().filter(|(_, peer)| may_go(peer));
-        let oldest = candidates.max_by_key(|(_, peer)| (!peer.wanted, unheard(peer))).map(|(&node, _)| node);
-        let removed = oldest.and_then(|node| self.peers.remove(&node));
-        self.forgotten = removed.as_ref().map_or(0, |peer| peer.sent.newest()).max(self.forgotten);
-        removed.is_some()
+        let oldest = candidates.max_by_key(|(_, peer)| (!peer.contact.is_wanted, unheard(peer)));
+        let Some((&node, peer)) = oldest else { return false };
+        self.forgotten = self.forgotten.max(peer.sent.newest());
+        self.peers.remove(&node);
+        true
     }
 }
 

@@ -20,26 +20,11 @@ use std::time::Duration;
 use arrayvec::ArrayVec;
 
 use super::Mesh;
+use super::thresholds::{Evidence, FAR_EVIDENCE, NEAR_EVIDENCE};
 use crate::base::id::Incarnation;
 use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
 use crate::base::time::Instant;
-
-/// What must happen to one fragment before a trial.
-#[derive(Clone, Copy, Debug)]
-struct Evidence {
-    /// Repetitions that have failed.
-    failures: u32,
-    /// Repetitions that follow a new proof of contact. On a quick link, the first ones all leave between two heartbeats.
-    proofs: u32,
-}
-
-impl Evidence {
-    /// On a quick path, a needless trial costs only a few padded datagrams.
-    const WEAK: Evidence = Evidence { failures: 2, proofs: 1 };
-    /// A slow path may be thin, and padding would fill it. With a loss of one tenth, one fragment in 100,000 fails as often.
-    const STRONG: Evidence = Evidence { failures: 5, proofs: 3 };
-}
 
 /// What is known about the sizes that the ways to one peer carry.
 #[derive(Clone, Debug, Default)]
@@ -102,11 +87,6 @@ impl PathSize {
         }
     }
 
-    /// Whether the trial of the direct link goes on, although another route has passed.
-    fn is_only_link_on_trial(&self) -> bool {
-        self.link_trial.is_some() && self.route_trial.is_none()
-    }
-
     fn is_on_trial(&self) -> bool {
         self.route_trial.is_some() || self.link_trial.is_some()
     }
@@ -120,9 +100,9 @@ impl Mesh {
         let Some(peer) = self.peers.get_mut(&node) else { return false };
         // Repetitions back off to one a second, whatever the suspicion time is.
         let forget_after = peer.timing.suspect_after().max(Duration::from_secs(2));
-        let needed = if peer.is_near() || has_stand_in { Evidence::WEAK } else { Evidence::STRONG };
+        let needed = if peer.is_near() || has_stand_in { NEAR_EVIDENCE } else { FAR_EVIDENCE };
         peer.size.route_trial.is_none()
-            && peer.size.watch(now, fragment, forget_after).count(now, peer.mutual_at, needed)
+            && peer.size.watch(now, fragment, forget_after).count(now, peer.contact.mutual_at, needed)
     }
 
     /// Whether passing on a datagram of this size should put the path to this peer on trial.
@@ -134,10 +114,10 @@ impl Mesh {
 
     /// If the route to this peer is on trial and has left the direct link, returns a relay to try, with its address.
     pub(crate) fn untried_relay(&self, now: Instant, node: Incarnation) -> Option<(Incarnation, SocketAddr)> {
-        let chosen = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?.relay?;
+        let chosen = self.peers.get(&node).filter(|peer| peer.size.route_trial.is_some())?.routing.relay?;
         for (&name, relay) in &self.peers {
             let may_serve = name == chosen || relay.is_near() && self.links.hears(node, name).is_some();
-            let Some(address) = relay.path else { continue };
+            let Some(address) = relay.addresses.path else { continue };
             if may_serve && self.needs_relay_trial(now, name, DATAGRAM_MAX) {
                 return Some((name, address));
             }
@@ -170,8 +150,8 @@ impl Mesh {
     /// Reports a trial as failed if the peer is now suspected, or reached only through a relay.
     pub(super) fn judge_trial(&mut self, node: Incarnation) {
         let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.size.is_on_trial()) else { return };
-        let is_bypassed = peer.size.is_only_link_on_trial() && !peer.is_direct();
-        let is_cut_off = peer.suspected && peer.size.route_trial.is_some();
+        let is_bypassed = peer.size.route_trial.is_none() && !peer.is_direct();
+        let is_cut_off = peer.contact.is_suspected() && peer.size.route_trial.is_some();
         if (is_bypassed || is_cut_off) && !peer.size.has_failed {
             peer.size.has_failed = true;
             _ = self.narrow_paths.try_push(node);
@@ -194,7 +174,7 @@ mod tests {
         let begins_trial = |&(count, fragment): &(u32, u64)| {
             let now = Instant::ZERO + Duration::from_millis(100) * count;
             let mutual_at = if is_answered { now } else { Instant::ZERO };
-            size.watch(now, fragment, Duration::from_secs(2)).count(now, mutual_at, Evidence::STRONG)
+            size.watch(now, fragment, Duration::from_secs(2)).count(now, mutual_at, FAR_EVIDENCE)
         };
         (1..100).zip(fragments).find(begins_trial).map(|(count, _)| count)
     }

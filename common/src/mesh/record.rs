@@ -1,38 +1,22 @@
 //! The recent record of one direction of a link, which says whether the link is *poor*: alive, but not reliable enough to
 //! prove life within the suspicion time.
 //!
-//! The peer numbers the *rounds* in which it sends something over the link, usually one for each heartbeat. The link becomes
-//! poor if it loses more than half of the recent rounds, or has two *lapses* within a short time. A lapse is a silence that
-//! takes the link down, or a round trip that is too long. One lapse is forgiven, so a link that heals is used again at once.
-//!
-//! A poor link is on probation until it has been well for 64 rounds, and a smaller loss is enough to keep it there. Without
-//! such hysteresis, routes would follow every lucky datagram (RFC 8966, appendix A.3).
+//! The peer numbers the *rounds* in which it sends something over the link, usually one for each heartbeat. Many lost rounds
+//! make the link poor, and so do two *lapses*: silences that take it down, or round trips that are too long. It is then on
+//! probation. Without such hysteresis, routes would follow every lucky datagram (RFC 8966, appendix A.3).
 
 use std::time::Duration;
 
-use super::trips::BURST;
+use super::thresholds::{
+    BURST, FLAPPING, LASTING_LOSS, LOSSY, PROBATION, RECENT, SHORT_PROBATION, STILL_LOSSY,
+};
 use crate::base::time::Instant;
 use crate::wire::mesh::LinkReport;
-
-/// Rounds for which a poor link must be well. With the default suspicion time, they take eight seconds.
-const PROBATION: u8 = 64;
-/// The same after a single late round trip.
-const SHORT_PROBATION: u8 = 2;
-/// Number of recent rounds that decide whether a link is lossy.
-const RECENT: u32 = 16;
-/// How many of them a good link must lose to become poor. With a loss of a fifth, that takes several minutes.
-const LOSSY: u32 = 9;
-/// How many of them a poor link must lose to begin its probation again.
-const STILL_LOSSY: u32 = 6;
-/// Number of outages in a row that a full queue no longer explains.
-const FLAPPING: u8 = 3;
-/// The percentage of loss which shows that such outages go on.
-const FLAPPING_LOSS: u8 = 25;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Record {
     /// The newest round that has arrived.
-    newest: Option<u16>,
+    pub(super) newest: Option<u16>,
     /// A bit for each of the last rounds, the newest lowest. It is set if the round was lost.
     lost: u64,
     /// Number of rounds that `lost` covers.
@@ -46,17 +30,13 @@ pub(super) struct Record {
     /// Whether the next gap in the rounds is an outage that is forgiven.
     forgives_gap: bool,
     /// Whether the last round trip was too long.
-    is_late: bool,
+    pub(super) is_late: bool,
 }
 
 impl Record {
     pub(super) fn is_poor(&self) -> bool {
         // Without a handshake, an older peer is not known as one. It numbers no rounds, so its probation would never end.
         self.probation > 0 && self.newest.is_some()
-    }
-
-    pub(super) fn is_late(&self) -> bool {
-        self.is_late
     }
 
     /// Whether the link loses much at present, and has not only done so earlier.
@@ -78,11 +58,6 @@ impl Record {
 
     fn recently_lost(&self) -> u32 {
         (self.lost & ((1 << RECENT) - 1)).count_ones()
-    }
-
-    /// The newest round that has arrived.
-    pub(super) fn newest(&self) -> Option<u16> {
-        self.newest
     }
 
     /// Handles the arrival of a round. Those between the last one and this one are lost.
@@ -127,7 +102,7 @@ impl Record {
     /// Ends the probation, unless the link is late, or keeps going down.
     pub(super) fn pardon(&mut self, now: Instant, memory: Duration) {
         // A poor link may be silent for longer before it is down, so further outages may only show as losses.
-        let is_failing = self.is_troubled(now, memory) || self.loss(0) >= FLAPPING_LOSS;
+        let is_failing = self.is_troubled(now, memory) || self.loss(0) >= LASTING_LOSS;
         let is_flapping = self.outages >= FLAPPING && is_failing;
         if !self.is_late && !is_flapping {
             self.probation = 0;
@@ -184,7 +159,7 @@ impl RouteRecord {
         let rounds = u64::from(round.wrapping_sub(last_round));
         let sent = (number - last_number).saturating_sub(rounds).max(rounds).min(u64::BITS.into());
         self.newest = Some((number, round));
-        self.record.handle_round(self.record.newest().unwrap_or(0).wrapping_add(sent as u16));
+        self.record.handle_round(self.record.newest.unwrap_or(0).wrapping_add(sent as u16));
     }
 
     pub(super) fn loss(&self, missed: u32) -> u8 {
@@ -193,7 +168,7 @@ impl RouteRecord {
 }
 
 /// The reports of this node and of a peer.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Reports {
     /// The number of this node's rounds on the direct link.
     pub(super) round: u16,
@@ -201,6 +176,8 @@ pub(super) struct Reports {
     pub(super) reported_lead: Option<u16>,
     /// The peer's newest report.
     pub(super) theirs: LinkReport,
+    /// The record of its heartbeats that relays have brought since its direct link was last up.
+    pub(super) relayed: Option<RouteRecord>,
 }
 
 impl Reports {

@@ -2,19 +2,46 @@
 //!
 //! A node that rests sends a peer no regular heartbeats. It *asks* with one when it has waited for the peer for a while,
 //! when it has news, and as a keepalive. The suspicion time runs from the beginning of the wait.
-//!
-//! A keepalive every 20 seconds keeps NAT mappings open. If a link fails after a silence and soon returns, its mapping
-//! probably expired early, so the node halves that interval, down to four seconds.
 
-use super::Mesh;
-use super::peer::{Peer, Rest};
+use super::keepalive::Keepalive;
+use super::thresholds::{ASK_EVERY, TEST_PAUSE, TESTED_FOR};
+use super::{Beats, Mesh, Peer, Trust};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
+use crate::wire::mesh::Hello;
+
+/// What a resting node expects of one peer.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Rest {
+    /// Since when this node has waited for the peer without a break.
+    pub(super) awaited_since: Option<Instant>,
+    /// Since when a question has been without an answer, and when the last one left.
+    pub(super) asked_since: Option<Instant>,
+    pub(super) asked_at: Instant,
+    /// Since when another node has missed the peer, if that has caused the question.
+    missed_since: Option<Instant>,
+    /// Until when to ask even if the peer answers, so that a link can prove itself.
+    pub(super) testing_until: Instant,
+    /// Whether to ask for its state in the groups although nothing waits, and when that was asked for last.
+    needs_groups: bool,
+    groups_at: Instant,
+    pub(super) keepalive: Keepalive,
+    keepalive_at: Instant,
+}
+
+impl Rest {
+    /// Handles the echo of a heartbeat that left at this time, which may answer the question for the groups.
+    pub(super) fn handle_echo(&mut self, sent_at: Instant) {
+        if self.asked_since.is_some_and(|since| sent_at >= since.max(self.groups_at)) {
+            self.needs_groups = false;
+        }
+    }
+}
 
 impl Peer {
     /// Whether it gets heartbeats only when there is a reason.
     pub(super) fn may_rest(&self) -> bool {
-        self.is_restful && self.is_in_touch()
+        self.heartbeats.beats == Beats::OnDemand && self.contact.is_connected()
     }
 
     /// Since when it has owed an answer, or `None` while it rests.
@@ -22,7 +49,7 @@ impl Peer {
         let Rest { awaited_since, asked_since, missed_since, .. } = self.rest;
         match self.may_rest() {
             true => [awaited_since, asked_since, missed_since].into_iter().flatten().min(),
-            false => Some(self.wanted_at),
+            false => Some(self.contact.wanted_at),
         }
     }
 
@@ -31,15 +58,38 @@ impl Peer {
         let pace = self.timing.pace();
         let Rest { awaited_since, asked_since, asked_at, testing_until, keepalive_at, .. } = self.rest;
         let again = asked_at + pace;
-        if let Some(at) = self.flood.at().filter(|_| self.takes_links()) {
+        if let Some(at) = self.flood.at
+            && self.takes_links()
+        {
             return at.min(again);
         }
         // An unconfirmed round trip may stem from a pause, and would stretch the timers until the next keepalive.
-        let is_unsure = self.link.is_slow() || !self.is_measured && self.timing.is_stretched();
+        let is_unsure =
+            self.link.is_rare() || self.round_trip.trust != Trust::Confirmed && self.timing.is_stretched();
         if asked_since.is_some() || self.has_news() || is_unsure || again < testing_until {
             return again;
         }
         awaited_since.map_or(keepalive_at, |since| again.max(since + pace))
+    }
+
+    /// Returns whether this heartbeat asks for its state in the groups, and notes that.
+    pub(super) fn request_groups(&mut self, now: Instant, hello: &Hello) -> bool {
+        let is_time = self.rest.groups_at + self.timing.pace() * ASK_EVERY <= now;
+        let may_ask = !self.may_rest() || hello.probe && is_time;
+        let is_asked = self.rest.needs_groups || self.rest.awaited_since.is_some() && may_ask;
+        if is_asked {
+            self.rest.groups_at = now;
+        }
+        is_asked
+    }
+
+    /// Keeps heartbeats and pings going for a while, so that the direct link can come up.
+    pub(super) fn test_link(&mut self, now: Instant) {
+        let pace = self.timing.pace();
+        let is_first = self.rest.testing_until == Instant::ZERO;
+        if is_first || now.since(self.rest.testing_until) > pace * TEST_PAUSE {
+            self.rest.testing_until = now + pace * TESTED_FOR;
+        }
     }
 
     /// Asks it at once.
@@ -64,7 +114,7 @@ impl Peer {
 
     /// Ends the questions once the last ones are answered, and the direct link has either worked or gone down.
     pub(super) fn note_proof(&mut self, now: Instant, is_lower: bool) {
-        let is_answered = |since| self.mutual_at >= since && self.link.is_settled_since(since);
+        let is_answered = |since| self.contact.mutual_at >= since && self.link.is_settled_since(since);
         if self.rest.asked_since.is_none_or(is_answered) {
             self.rest.asked_since = None;
             self.rest.missed_since = None;
@@ -72,11 +122,20 @@ impl Peer {
         }
     }
 
+    /// When the link from it goes down, unless something arrives.
+    pub(super) fn link_expires_at(&self) -> Option<Instant> {
+        // A peer that does not rest, and is timely, keeps its suspicion time. It must learn within that of a dead link.
+        let is_patient = self.profile.rests || !self.timing.is_timely();
+        let silence = if is_patient { self.timing.silence() } else { self.timing.usual_silence() };
+        let since = if self.may_rest() { self.rest.asked_since? } else { Instant::ZERO };
+        self.link.expires_at(since, silence)
+    }
+
     /// Takes the link from it down. If a question after silence has shown that, a router may have forgotten the link.
     pub(super) fn lose_link(&mut self, now: Instant) {
         if self.may_rest()
             && let Some(asked_since) = self.rest.asked_since
-            && let Some(heard_at) = self.link.heard_at()
+            && let Some(heard_at) = self.link.heard_at
         {
             self.rest.keepalive.handle_loss(now, asked_since.since(heard_at));
         }
@@ -101,13 +160,13 @@ impl Mesh {
 
     /// Whether this node and a peer both rest.
     pub fn rests_with(&self, node: Incarnation) -> bool {
-        self.rests() && self.peers.get(&node).is_some_and(|peer| peer.rests)
+        self.rests() && self.peers.get(&node).is_some_and(|peer| peer.profile.rests)
     }
 
     /// Notes that a peer sends no regular heartbeats.
     pub fn handle_rests(&mut self, node: Incarnation) {
         if let Some(peer) = self.peers.get_mut(&node) {
-            peer.rests = true;
+            peer.profile.rests = true;
         }
     }
 
@@ -132,7 +191,7 @@ impl Mesh {
     /// Asks the relay to a resting peer whose answer is late. Nothing else would show in time that the relay is gone.
     pub(super) fn check_relay(&mut self, now: Instant, node: Incarnation) {
         let Some(peer) = self.peers.get(&node).filter(|peer| peer.may_rest()) else { return };
-        let Some(relay) = peer.relay else { return };
+        let Some(relay) = peer.routing.relay else { return };
         let usual = peer.timing.trip() + peer.timing.pace() * 2;
         let is_late = peer.late_at(usual).is_some_and(|at| at <= now);
         if is_late && let Some(relay) = self.peers.get_mut(&relay) {
@@ -151,13 +210,13 @@ impl Mesh {
     pub fn ask_for_groups(&mut self, now: Instant, node: Incarnation) {
         if let Some(peer) = self.peers.get_mut(&node).filter(|peer| peer.may_rest()) {
             peer.wake(now);
-            peer.needs_groups = true;
+            peer.rest.needs_groups = true;
         }
     }
 
     /// Whether a resting peer has not answered that yet.
     pub fn is_asking(&self, node: Incarnation) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.may_rest() && peer.needs_groups)
+        self.peers.get(&node).is_some_and(|peer| peer.may_rest() && peer.rest.needs_groups)
     }
 
     /// Whether an answer is so late that the peer may have forgotten its session. `None` unless it may rest.
@@ -166,9 +225,11 @@ impl Mesh {
         if !self.rests() {
             return None;
         }
-        let peer =
-            self.peers.get(&node).filter(|peer| peer.may_rest() || self.rests_with(node) && !peer.wanted)?;
+        let peer = self
+            .peers
+            .get(&node)
+            .filter(|peer| peer.may_rest() || self.rests_with(node) && !peer.contact.is_wanted)?;
         let limit = peer.timing.longest_trip();
-        Some(peer.wanted && peer.unproven_since().is_some_and(|since| now.since(since) >= limit))
+        Some(peer.contact.is_wanted && peer.unproven_since().is_some_and(|since| now.since(since) >= limit))
     }
 }

@@ -1,197 +1,220 @@
-//! Finds the next hop to a node from the known links. Pure functions.
-//!
-//! A relay only passes on datagrams for nodes that it wants, and only knows the links of these. So a path is valid if
-//! each relay on it wants all nodes after it. The shortest valid path wins. Among several, the first one wins, as
-//! seen from its end and in the order of incarnations. So nodes that know the same links agree, and each hop leads
-//! nearer to the end. Links that are poor or may be dead count only if there is no other path. While nodes know different links,
-//! a datagram may go astray, but the number of its hops is limited.
+//! The route to one peer: direct, through another peer, or through the *outside relay*, which is the tracker.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::SocketAddr;
 
-use super::link_state::Sets;
+use super::{Graph, Mesh, Peer, Quality};
+use crate::base::address::{outside_address, outside_node};
 use crate::base::id::Incarnation;
-use crate::wire::mesh::Neighbour;
+use crate::base::logging;
+use crate::base::time::Instant;
 
-/// Number of paths considered from one relay to the end.
-///
-/// Different paths may be usable by different nodes. If all nodes want each other, the first path is as good as any.
-const WAYS_MAX: usize = 4;
-
-/// The graph of links: which node receives from which.
-pub(super) struct Graph<'a> {
-    sets: &'a Sets,
-    /// The nodes that want each node.
-    wanted_by: BTreeMap<Incarnation, BTreeSet<Incarnation>>,
+/// Where the datagrams for a peer go. It is the first of these that applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Route {
+    Relay(Incarnation),
+    Outside(SocketAddr),
+    Direct(SocketAddr),
+    /// No address of the peer is known to work.
+    Unknown,
 }
 
-impl<'a> Graph<'a> {
-    pub(super) fn new(sets: &'a Sets) -> Graph<'a> {
-        let mut wanted_by: BTreeMap<Incarnation, BTreeSet<Incarnation>> = BTreeMap::new();
-        for (&origin, links) in sets {
-            for peer in &links.peers {
-                wanted_by.entry(peer.node).or_default().insert(origin);
-            }
+/// The part that the outside relay plays, at this address. Once it is allowed, it stays so.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Outside {
+    #[default]
+    Forbidden,
+    /// The direct link has worked since, or is being tried. A doubt or a suspicion leads to `Preferred`.
+    InReserve(SocketAddr),
+    /// It serves unless the direct link is usable in both directions. A doubt leads to `InReserve`, as does news of the link.
+    Preferred(SocketAddr),
+}
+
+/// What the route to a peer follows from.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Routing {
+    /// The link from this node, as the peer judges it. `None` until the peer has heard this node directly.
+    pub(super) outward: Option<Quality>,
+    /// The peer that relays, if one is needed and exists.
+    pub(super) relay: Option<Incarnation>,
+    /// Until when a link that is not known to be bad is preferred to a relay.
+    pub(super) direct_until: Instant,
+    /// When to choose the route again, because a relay is waiting for that time.
+    pub(super) reroute_at: Option<Instant>,
+    pub(super) outside: Outside,
+    /// Whether the program has lost its connection to the outside relay.
+    pub(super) is_outside_down: bool,
+    /// The relay's address from which its newest relayed datagram came.
+    pub(super) relayed_by: Option<SocketAddr>,
+    /// Since when it has been in reach over good links in both directions.
+    pub(super) good_since: Option<Instant>,
+}
+
+impl Routing {
+    /// Whether the peer is known to receive from this node directly.
+    pub(super) fn hears_me(&self) -> bool {
+        self.outward.is_some_and(|link| link != Quality::Dead)
+    }
+
+    pub(super) fn is_outward_usable(&self) -> bool {
+        self.outward.is_some_and(Quality::is_usable)
+    }
+
+    fn allows_outside(&self) -> bool {
+        !matches!(self.outside, Outside::Forbidden)
+    }
+
+    pub(super) fn prefer_outside(&mut self) {
+        if let Outside::InReserve(address) = self.outside {
+            self.outside = Outside::Preferred(address);
         }
-        Graph { sets, wanted_by }
     }
 
-    /// Returns the first hop from one node to another, through nodes that `may_relay`.
-    ///
-    /// It is `to` itself if that node receives from `from`.
-    pub(super) fn first_hop(
-        &self,
-        from: Incarnation,
-        to: Incarnation,
-        may_relay: &dyn Fn(Incarnation) -> bool,
-    ) -> Option<Incarnation> {
-        let steadily = self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, true);
-        steadily.or_else(|| self.first_hop_by(Neighbour::is_heard, from, to, may_relay, true))
-    }
-
-    /// Whether good links lead from one node to another.
-    pub(super) fn has_good_path(
-        &self,
-        from: Incarnation,
-        to: Incarnation,
-        may_relay: &dyn Fn(Incarnation) -> bool,
-    ) -> bool {
-        self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, true).is_some()
-    }
-
-    /// Returns the first hop of a path that avoids the direct link.
-    pub(super) fn first_relay(
-        &self,
-        from: Incarnation,
-        to: Incarnation,
-        may_relay: &dyn Fn(Incarnation) -> bool,
-    ) -> Option<Incarnation> {
-        self.first_hop_by(Neighbour::is_heard_steadily, from, to, may_relay, false)
-    }
-
-    /// Searches backward from the end. Each path carries the set of nodes that know all of it.
-    fn first_hop_by(
-        &self,
-        counts: fn(&Neighbour) -> bool,
-        from: Incarnation,
-        to: Incarnation,
-        may_relay: &dyn Fn(Incarnation) -> bool,
-        may_be_direct: bool,
-    ) -> Option<Incarnation> {
-        let mut ways: BTreeMap<Incarnation, Vec<BTreeSet<Incarnation>>> = BTreeMap::new();
-        let mut reached = VecDeque::from([(to, self.wanted_by.get(&to)?.clone())]);
-        while let Some((node, knowers)) = reached.pop_front() {
-            let peers = self.sets.get(&node).into_iter().flat_map(|links| &links.peers);
-            for before in peers.filter(|peer| counts(peer)).map(|peer| peer.node) {
-                if before == from && node == to && !may_be_direct {
-                    continue;
-                }
-                if before == from {
-                    return Some(node);
-                }
-                let Some(wanted_by) = self.wanted_by.get(&before) else { continue };
-                if !knowers.contains(&before) || !may_relay(before) {
-                    continue;
-                }
-                let further: BTreeSet<Incarnation> = knowers.intersection(wanted_by).copied().collect();
-                let known = ways.entry(before).or_default();
-                if known.len() < WAYS_MAX && !known.iter().any(|known| known.is_superset(&further)) {
-                    known.push(further.clone());
-                    reached.push_back((before, further));
-                }
-            }
+    pub(super) fn prefer_direct(&mut self) {
+        if let Outside::Preferred(address) = self.outside {
+            self.outside = Outside::InReserve(address);
         }
-        None
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::wire::mesh::Links;
-
-    /// One case in each line: links, the first node, and the expected first hops.
-    ///
-    /// `1>2` means that 2 receives from 1; `1~2`, that it may no longer do so; `3!4`, that 3 does not want 4. All other
-    /// nodes want each other. `4:2` means that the first hop to 4 is 2.
-    const CASES: &str = "
-        1>2 2>1                 | 1 | 2:2
-        1>2 2>1                 | 2 | 1:1
-        2>1                     | 1 |
-        1>2 2>3 3>4             | 1 | 2:2 3:2 4:2
-        1>2 2>3 3>4             | 3 | 4:4
-        1>2 2>3 3>1             | 1 | 2:2 3:2
-        1>2 2>3 3>1             | 2 | 1:3 3:3
-        1>2 1>3 2>4 3>4         | 1 | 2:2 3:3 4:2
-        1>2 1>3 2>4 3>4 2!4     | 1 | 2:2 3:3 4:3
-        1>2 2>3 2!3             | 1 | 2:2
-        1>2 2>3 2>4 3>4 2!4     | 1 | 2:2 3:2
-        1>5 1>2 5>3 2>3 3>4 4>6 5!4     | 1 | 2:2 3:2 4:2 5:5 6:2
-        1>5 5>3 3>4 4>6 5!4     | 1 | 3:5 5:5
-        1>2 2>3 2>4 3>5 4>5 1!3 2!3     | 1 | 2:2 4:2 5:2
-        1>2 2>3 1~3             | 1 | 2:2 3:2
-        1>2 2~3                 | 1 | 2:2 3:2
-        1~2                     | 1 | 2:2
-        1>3 1>2 3>4 2>5 5>4     | 1 | 2:2 3:3 4:3 5:2
-        1>2 2>1 3>4 4>3         | 1 | 2:2
-        1>1 1>2 2>2             | 1 | 2:2
-        1>9 9>2                 | 1 | 2:9 9:9
-        2>3                     | 1 |
-    ";
-
-    fn sets(links: &str) -> Sets {
-        let pairs = |sign| {
-            let pair = move |word: &str| word.split_once(sign).map(|(a, b)| (number(a), number(b)));
-            links.split_whitespace().filter_map(pair).collect::<Vec<_>>()
-        };
-        let (heard, slow, ignored) = (pairs('>'), pairs('~'), pairs('!'));
-        let nodes: std::collections::BTreeSet<_> =
-            heard.iter().chain(&slow).flat_map(|&(a, b)| [a, b]).collect();
-        let set = |&origin: &Incarnation| {
-            let way = |node| match (node, origin) {
-                link if heard.contains(&link) => 0,
-                link if slow.contains(&link) => Neighbour::SLOW,
-                _ => Neighbour::UNHEARD,
-            };
-            let peers = nodes.iter().filter(|&&node| !ignored.contains(&(origin, node)));
-            let peers = peers.map(|&node| Neighbour { node, way: way(node) }).collect();
-            (origin, Links { origin, number: 0, peers })
-        };
-        nodes.iter().map(set).collect()
-    }
-
-    fn number(text: &str) -> Incarnation {
-        Incarnation(text.trim().parse().unwrap())
-    }
-
-    #[test]
-    fn the_shortest_path_through_the_lowest_numbers_wins() {
-        for case in CASES.lines().map(str::trim).filter(|case| !case.is_empty()) {
-            let [links, from, expected] = case.split('|').collect::<Vec<_>>()[..] else { panic!("{case}") };
-            let (sets, from) = (sets(links), number(from));
-            let graph = Graph::new(&sets);
-            let others = sets.keys().filter(|&&to| to != from);
-            let hops = others
-                .filter_map(|to| Some(format!("{}:{}", to.0, graph.first_hop(from, *to, &|_| true)?.0)));
-            assert_eq!(hops.collect::<Vec<_>>().join(" "), expected.trim(), "{case}");
+impl Peer {
+    #[inline]
+    pub(super) fn route(&self) -> Route {
+        let routing = &self.routing;
+        // The peer's word on the outward link does not count alone: it may be from before the link died.
+        let is_link_usable = || routing.is_outward_usable() && self.link.quality().is_usable();
+        match (routing.relay, routing.outside, self.addresses.path) {
+            (Some(relay), _, _) => Route::Relay(relay),
+            (_, Outside::Preferred(address), _) if !routing.is_outside_down && !is_link_usable() => {
+                Route::Outside(address)
+            }
+            (_, _, Some(path)) => Route::Direct(path),
+            (_, _, None) => Route::Unknown,
         }
     }
 
-    /// Follows the routes that the nodes choose independently: they must lead to the end.
-    #[test]
-    fn every_hop_leads_nearer_to_the_end() {
-        let ring: String = (0..10).map(|n| format!("{}>{} ", n + 1, (n + 1) % 10 + 1)).collect();
-        for links in [ring.as_str(), "1>2 2>1 2>3 3>2 3>4 4>3", "1>2 1>3 2>4 3>4 4>5 5>1 4>6 6>2"] {
-            let sets = sets(links);
-            let graph = Graph::new(&sets);
-            for (&from, &to) in sets.keys().flat_map(|from| sets.keys().map(move |to| (from, to))) {
-                let mut at = from;
-                let mut hops = 0;
-                while at != to {
-                    at = graph.first_hop(at, to, &|_| true).unwrap();
-                    hops += 1;
+    /// Whether its datagrams go directly to it.
+    pub(super) fn is_direct(&self) -> bool {
+        matches!(self.route(), Route::Direct(_))
+    }
+
+    /// Whether its datagrams go to the outside relay.
+    pub(super) fn is_outside(&self) -> bool {
+        matches!(self.route(), Route::Outside(_))
+    }
+
+    /// Whether the outside relay is between the two, in at least one direction, unless a peer relays.
+    pub(super) fn uses_outside(&self) -> bool {
+        self.is_outside() || self.routing.allows_outside() && !self.link.is_up()
+    }
+
+    /// Whether sets of links go to it by its route. Relays among the peers pass them on themselves.
+    pub(super) fn takes_links(&self) -> bool {
+        matches!(self.route(), Route::Direct(_) | Route::Outside(_))
+    }
+
+    /// Allows the outside relay at this address, and uses it at once if nothing else works.
+    fn allow_outside(&mut self, address: SocketAddr) {
+        self.routing.outside = match self.routing.outside {
+            Outside::Forbidden if self.contact.is_connected() => Outside::InReserve(address),
+            Outside::InReserve(_) => Outside::InReserve(address),
+            Outside::Forbidden | Outside::Preferred(_) => Outside::Preferred(address),
+        };
+    }
+
+    /// Notes the relay that a datagram came over. An outside relay counts only if it names the peer itself as the
+    /// sender, since other nodes could repeat the peer's datagrams there.
+    pub(super) fn handle_relay(&mut self, node: Incarnation, relay: SocketAddr) {
+        match outside_node(&relay) {
+            None => self.routing.relayed_by = Some(relay),
+            Some(sender) if sender == node => {
+                self.allow_outside(relay);
+                if !self.contact.is_wanted {
+                    self.routing.prefer_outside();
                 }
-                assert!(hops < sets.len(), "{links}: {hops} hops from {from} to {to}");
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+impl Mesh {
+    /// Returns the address to send this peer's datagrams to: its own, or that of a relay.
+    pub fn next_hop(&self, node: Incarnation) -> Option<SocketAddr> {
+        self.next_hop_to(self.peers.get(&node)?)
+    }
+
+    pub(super) fn next_hop_to(&self, peer: &Peer) -> Option<SocketAddr> {
+        let hop = match peer.route() {
+            Route::Direct(address) | Route::Outside(address) => return Some(address),
+            Route::Relay(relay) => self.peers.get(&relay).and_then(|relay| relay.addresses.path),
+            Route::Unknown => None,
+        };
+        // The last two are guesses.
+        hop.or(peer.addresses.path).or(peer.routing.relayed_by)
+    }
+
+    /// Returns the address at which this peer is reached, if no relay is between.
+    pub fn direct_address(&self, node: Incarnation) -> Option<SocketAddr> {
+        let is_direct = self.relay(node).is_none() && !self.uses_outside_relay(node);
+        if is_direct { self.next_hop(node) } else { None }
+    }
+
+    /// Returns the relay between this node and the peer, if there is one.
+    ///
+    /// If only the direction from the peer to this node needs a relay, it is the one that the peer sends to.
+    pub fn relay(&self, node: Incarnation) -> Option<Incarnation> {
+        let peer = self.peers.get(&node)?;
+        match peer.route() {
+            Route::Relay(relay) => Some(relay),
+            Route::Outside(_) => None,
+            Route::Direct(_) | Route::Unknown if peer.link.quality().is_usable() => None,
+            Route::Direct(_) | Route::Unknown => {
+                let hop = Graph::new(self.links.sets()).first_hop(node, self.me, &|_| true);
+                hop.filter(|&hop| hop != self.me)
             }
         }
+    }
+
+    /// Sends a peer's datagrams by way of another one, as long as no other way is known.
+    pub fn try_relay(&mut self, now: Instant, node: Incarnation, relay: Incarnation) {
+        let Some(hop) = self.next_hop(relay) else { return };
+        if let Some(peer) = self.peers.get_mut(&node).filter(|peer| !peer.contact.is_connected()) {
+            peer.routing.relayed_by = Some(hop);
+            peer.probe_soon(now);
+        }
+    }
+
+    /// Allows datagrams for a peer to go to an outside relay while neither the direct way nor another peer leads there.
+    pub fn allow_outside_relay(&mut self, now: Instant, node: Incarnation) {
+        if let Some(peer) = self.peers.get_mut(&node)
+            && !peer.routing.allows_outside()
+        {
+            logging::debug!("route to {node}: the outside relay may serve while no other way works");
+            peer.allow_outside(outside_address(node));
+            peer.probe_soon(now);
+        }
+    }
+
+    /// Sets whether the outside relay is down. Returns whether that is news.
+    ///
+    /// Meanwhile datagrams take the direct way, which may work in one direction.
+    pub fn set_outside_relay_down(&mut self, now: Instant, is_down: bool) -> bool {
+        if self.is_outside_down == is_down {
+            return false;
+        }
+        self.is_outside_down = is_down;
+        for peer in self.peers.values_mut() {
+            peer.routing.is_outside_down = is_down;
+            if peer.routing.allows_outside() {
+                peer.probe_soon(now);
+            }
+        }
+        true
+    }
+
+    /// Whether an outside relay is between this node and the peer now, in at least one direction.
+    pub fn uses_outside_relay(&self, node: Incarnation) -> bool {
+        let Some(peer) = self.peers.get(&node) else { return false };
+        peer.uses_outside() && self.relay(node).is_none()
     }
 }

@@ -1,188 +1,187 @@
-//! Passes on the state of links, and chooses each peer's route from it.
+//! Chooses each peer's route, whenever a link or the state of contact has changed.
 
-use std::collections::BTreeSet;
-
-use super::Mesh;
-use super::link_state::LinkState;
-use super::peer::Peer;
-use super::route::Graph;
-use super::second_way::ECHOES_AFTER_RETURN;
+use super::thresholds::{ECHOES_AFTER_RETURN, USABLE_LINK_WAIT};
+use super::{Beats, ContactState, Grace, Graph, LinkState, Mesh, Peer, Quality};
 use crate::base::id::Incarnation;
 use crate::base::logging;
 use crate::base::time::Instant;
-use crate::wire::mesh::{Links, Neighbour};
+use crate::wire::mesh::Neighbour;
 
 impl Mesh {
-    /// Handles a set of links that a peer sent directly. Only sets of wanted nodes are stored and passed on.
-    pub fn handle_links(&mut self, now: Instant, from: Incarnation, links: &Links) {
-        let is_wanted = |node| self.wants(node) || node == self.me;
-        if !self.wants(from) || !is_wanted(links.origin) {
-            return;
-        }
-        let lost = self.links.newly_avoided(links);
-        if !self.links.take(links) {
-            // An empty set is a withdrawal. Its origin does not want this node, and would ignore a correction.
-            if links.origin == from && !links.peers.is_empty() && self.links.overtakes(links) {
-                // The known set is forged or old. Its origin must continue from a higher number.
-                self.correct_origin(now, from);
-            }
-            return;
-        }
-        let knows_it = if links.origin == self.me { self.me } else { from };
-        self.flood_links(now, links.origin, knows_it);
-        for (node, is_silent) in lost {
-            self.handle_avoided(now, links.origin, node, is_silent);
-        }
-        self.reroute(now);
-    }
-
-    /// Handles the news that `origin` receives from `node` poorly, or not at all.
-    fn handle_avoided(&mut self, now: Instant, origin: Incarnation, node: Incarnation, is_silent: bool) {
-        if let Some(peer) = self.peers.get_mut(&origin).filter(|peer| peer.is_brief) {
-            peer.flood.add_once(now, peer.timing.flood_gap(), node);
-        }
-        if is_silent {
-            // That node has been silent for a while already, and the leader of a view must not learn it last.
-            if let Some(peer) = self.peers.get_mut(&node) {
-                peer.wake_missed(now);
-            }
-            self.wake_all(now);
-        }
-    }
-
-    /// Updates this node's own set of links. If it has changed, all peers get it.
-    pub(super) fn refresh_links(&mut self, now: Instant) {
-        let wanted = self.peers.iter().filter(|(_, peer)| peer.wanted);
-        let peers = wanted.map(|(&node, peer)| Neighbour { node, way: peer.link.way() });
-        if self.links.hear(peers) {
-            self.flood_links(now, self.me, self.me);
-            self.reroute(now);
-        }
-    }
-
-    fn correct_origin(&mut self, now: Instant, origin: Incarnation) {
-        if let Some(peer) = self.peers.get_mut(&origin) {
-            peer.flood.add_once(now, peer.timing.flood_gap(), origin);
-        }
-    }
-
-    /// Schedules a new set for all peers but its origin, the one that sent it, and those that its origin tells itself.
-    fn flood_links(&mut self, now: Instant, origin: Incarnation, by: Incarnation) {
-        for (&node, peer) in &mut self.peers {
-            let is_told = peer.reports_links() && self.links.is_told_by(node, origin);
-            if peer.wanted && node != origin && node != by && !is_told {
-                peer.flood.add(now, peer.timing.flood_gap(), origin);
-            }
-        }
-    }
-
     /// Chooses the route to each peer again.
     pub(super) fn reroute(&mut self, now: Instant) {
+        for (&node, peer) in &mut self.peers {
+            peer.follow_links(now, node, &self.links);
+        }
         let graph = Graph::new(self.links.sets());
-        let those = |is: fn(&Peer) -> bool| -> BTreeSet<Incarnation> {
-            self.peers.iter().filter(|(_, peer)| is(peer)).map(|(&node, _)| node).collect()
-        };
-        // The sets of suspected nodes are out of date, and those of doubted nodes may be. So these nodes serve as
-        // relays only if no other route exists.
-        let (gone, doubted) = (those(|peer| peer.suspected), those(|peer| peer.suspected || peer.doubted));
-        let slow = those(|peer| !peer.timing.is_timely());
-        let sluggish = those(|peer| peer.timing.suspect_after() > peer.timing.configured() * 2);
-        for (node, peer) in &mut self.peers {
-            let is_away = peer.is_away();
-            let may_relay = |relay: Incarnation| is_away || !gone.contains(&relay);
-            let is_sure = |relay: Incarnation| !doubted.contains(&relay);
-            let is_direct = peer.follow_links(now, *node, &self.links);
-            let way = |over: &dyn Fn(Incarnation) -> bool| graph.first_hop(self.me, *node, over);
-            let hop = if is_direct { None } else { way(&is_sure).or_else(|| way(&may_relay)) };
-            // A quick peer would be suspected before anyone notices that the link of a sluggish relay is dead.
-            let is_prompt = |relay| sluggish.contains(node) || !sluggish.contains(&relay);
-            let hop = hop.map(|hop| {
-                if is_prompt(hop) {
-                    return hop;
-                }
-                // Other nodes may judge otherwise. Only a relay that needs no further one rules out a loop.
-                let is_last = |relay| self.links.hears(*node, relay).is_some_and(|it| it.is_heard_steadily());
-                let is_better = |relay| is_sure(relay) && is_prompt(relay) && is_last(relay);
-                graph.first_relay(self.me, *node, &is_better).unwrap_or(hop)
-            });
-            peer.detour = hop.filter(|hop| hop != node);
-            let is_lost = peer.hears_me_poorly || peer.was_heard && !peer.hears_me;
-            let relay = peer.detour.filter(|_| is_lost || peer.detour_at <= now);
-            let involves_rest = peer.is_restful || peer.rests;
-            // A slow relay's claim is old, and no proof over it would come in time for a quick peer.
-            let is_witness = |relay| may_relay(relay) && (slow.contains(node) || !slow.contains(&relay));
-            peer.is_heard_elsewhere =
-                involves_rest && peer.doubted && graph.first_relay(*node, self.me, &is_witness).is_some();
-            let is_sure_witness = |relay| is_sure(relay) && is_witness(relay);
-            peer.has_way_around = peer.doubted
-                && !(is_direct && peer.link.is_good())
-                && graph.has_good_path(self.me, *node, &is_sure_witness)
-                && graph.has_good_path(*node, self.me, &is_sure_witness);
-            // A resting peer may take much longer than this node to notice that it no longer hears it.
-            let relay = match is_direct && peer.is_heard_elsewhere && !peer.link.is_up() {
-                true => graph
-                    .first_relay(self.me, *node, &|relay| is_sure(relay) && is_prompt(relay))
-                    .or_else(|| graph.first_relay(self.me, *node, &is_sure))
-                    .or_else(|| graph.first_relay(self.me, *node, &may_relay)),
-                false => relay,
-            };
-            if relay != peer.relay {
-                peer.change_relay(now, *node, relay, is_direct);
+        for node in Vec::from_iter(self.peers.keys().copied()) {
+            let search = RouteSearch { mesh: self, graph: &graph, node, peer: &self.peers[&node] };
+            let (relay, reroute_at) = search.choose(now);
+            let (grace, has_good_links) = (search.grace(relay), search.has_good_links());
+            let Some(peer) = self.peers.get_mut(&node) else { continue };
+            if relay != peer.routing.relay {
+                peer.change_relay(now, node, relay);
                 self.may_need_copies |= peer.may_need_copies();
             }
-
-            let has_good_links = (is_direct || graph.has_good_path(self.me, *node, &may_relay))
-                && (peer.link.is_good() || graph.has_good_path(*node, self.me, &may_relay));
+            peer.routing.reroute_at = reroute_at;
+            peer.contact.grant(grace);
             // Nothing is known about the links to an outside relay, except that proofs come.
-            let is_well_outside = peer.uses_outside() && !peer.doubted;
-            if !peer.suspected && (has_good_links || is_well_outside) {
-                peer.well_since.get_or_insert(now);
+            let is_good_outside = peer.uses_outside() && !peer.contact.is_lapsed();
+            if !peer.contact.is_suspected() && (has_good_links || is_good_outside) {
+                peer.routing.good_since.get_or_insert(now);
             } else {
-                peer.well_since = None;
+                peer.routing.good_since = None;
             }
         }
     }
 }
 
-impl Peer {
-    /// Takes another route, and tries it at once.
-    fn change_relay(&mut self, now: Instant, node: Incarnation, relay: Option<Incarnation>, is_direct: bool) {
-        if self.wanted && !self.is_in_touch() {
-            self.probe_soon(now);
-        }
-        self.wake(now);
-        self.relay = relay;
-        self.echoes_owed = if relay.is_none() && is_direct { ECHOES_AFTER_RETURN } else { 0 };
-        match relay {
-            Some(relay) if self.hears_me_poorly => {
-                logging::debug!("route to {node}: via {relay}, as the direct link is slow or lossy")
-            }
-            Some(relay) if self.was_heard && !self.hears_me => {
-                logging::debug!("route to {node}: via {relay}, as it no longer hears this node")
-            }
-            Some(relay) => {
-                logging::debug!("route to {node}: via {relay}, as the direct link is not steady")
-            }
-            None if is_direct => logging::debug!("route to {node}: direct again"),
-            None => logging::debug!("route to {node}: no peer can relay any more"),
+/// The search for the route to one peer.
+struct RouteSearch<'a> {
+    mesh: &'a Mesh,
+    graph: &'a Graph<'a>,
+    node: Incarnation,
+    peer: &'a Peer,
+}
+
+impl RouteSearch<'_> {
+    /// Returns the relay to use, or else the time from which there will be one.
+    fn choose(&self, now: Instant) -> (Option<Incarnation>, Option<Instant>) {
+        let direct_until = self.peer.routing.direct_until;
+        match self.peer.routing.outward {
+            // A resting peer may take much longer than this node to notice that it no longer hears it.
+            Some(Quality::Good) if !self.peer.link.is_up() && self.is_witnessed() => (self.any_relay(), None),
+            Some(Quality::Good) => (None, None),
+            Some(Quality::Dead | Quality::Poor) => (self.best_relay(), None),
+            Some(Quality::Unproven) | None => match self.best_relay() {
+                Some(_) if now < direct_until => (None, Some(direct_until)),
+                relay => (relay, None),
+            },
         }
     }
 
-    /// Notes what its set says about the link from this node. Returns whether that link is good.
-    fn follow_links(&mut self, now: Instant, node: Incarnation, links: &LinkState) -> bool {
-        let (link, was_direct) = (links.hears_me(node), self.is_direct());
-        let was_usable = self.hears_me && !self.hears_me_poorly;
-        self.hears_me = link.is_some();
-        self.hears_me_poorly = link.is_some_and(|link| link.is_heard_poorly());
-        let Some(link) = link else { return false };
-        self.handle_way(link.way % Neighbour::SLOW, was_direct);
-        self.was_heard = true;
-        if !was_usable && !self.hears_me_poorly {
-            self.prefers_outside = false;
-            // Until the peer says that it receives from this node steadily, a round trip may pass.
-            self.detour_at = self.detour_at.max(now + self.timing.suspect_after() / 2);
+    fn grace(&self, relay: Option<Incarnation>) -> Grace {
+        match relay {
+            Some(_) if self.peer.may_rest() && self.is_witnessed() => Grace::Witness,
+            _ if self.has_way_around() => Grace::WayAround,
+            _ => Grace::None,
+        }
+    }
+
+    /// Returns the first hop of the best path, unless that is the direct link.
+    fn best_relay(&self) -> Option<Incarnation> {
+        let (me, node) = (self.mesh.me, self.node);
+        let sure = self.graph.first_hop(me, node, &|relay| self.is_sure(relay));
+        let mut hop = sure.or_else(|| self.graph.first_hop(me, node, &|relay| self.may_relay(relay)))?;
+        if !self.is_prompt(hop) {
+            // Other nodes may judge otherwise. Only a relay that needs no further one rules out a loop.
+            let is_better =
+                |relay| self.is_sure(relay) && self.is_prompt(relay) && self.mesh.links.is_good(relay, node);
+            hop = self.graph.detour(me, node, &is_better).unwrap_or(hop);
+        }
+        if hop == node { None } else { Some(hop) }
+    }
+
+    /// Returns the first hop of the best path that avoids the direct link.
+    fn any_relay(&self) -> Option<Incarnation> {
+        let (me, node) = (self.mesh.me, self.node);
+        self.graph
+            .detour(me, node, &|relay| self.is_sure(relay) && self.is_prompt(relay))
+            .or_else(|| self.graph.detour(me, node, &|relay| self.is_sure(relay)))
+            .or_else(|| self.graph.detour(me, node, &|relay| self.may_relay(relay)))
+    }
+
+    /// Whether proofs have stopped, either node rests, and a relay claims to hear the peer.
+    fn is_witnessed(&self) -> bool {
+        let involves_rest = self.peer.heartbeats.beats == Beats::OnDemand || self.peer.profile.rests;
+        involves_rest
+            && self.peer.contact.is_lapsed()
+            && self.graph.detour(self.node, self.mesh.me, &|relay| self.is_witness(relay)).is_some()
+    }
+
+    /// Whether proofs have stopped, and relays whose proofs have not lead around a bad link.
+    fn has_way_around(&self) -> bool {
+        let is_sure_witness = |relay| self.is_sure(relay) && self.is_witness(relay);
+        self.peer.contact.is_lapsed()
+            && !(self.is_outward_good() && self.peer.link.quality().is_usable())
+            && self.graph.has_good_path(self.mesh.me, self.node, &is_sure_witness)
+            && self.graph.has_good_path(self.node, self.mesh.me, &is_sure_witness)
+    }
+
+    fn has_good_links(&self) -> bool {
+        let has_path = |from, to| self.graph.has_good_path(from, to, &|relay| self.may_relay(relay));
+        (self.is_outward_good() || has_path(self.mesh.me, self.node))
+            && (self.peer.link.quality().is_usable() || has_path(self.node, self.mesh.me))
+    }
+
+    fn is_outward_good(&self) -> bool {
+        self.peer.routing.outward == Some(Quality::Good)
+    }
+
+    /// Whether a node may relay at all. The set of a suspected one is out of date, and serves only as a guess.
+    fn may_relay(&self, relay: Incarnation) -> bool {
+        self.peer.contact.is_away() || self.mesh.peers.get(&relay).is_none_or(|it| !it.contact.is_suspected())
+    }
+
+    /// Whether nothing suggests that a node's set is out of date.
+    fn is_sure(&self, relay: Incarnation) -> bool {
+        let state = self.mesh.peers.get(&relay).map(|it| it.contact.state());
+        matches!(state, None | Some(ContactState::New | ContactState::InTouch))
+    }
+
+    /// Whether a dead link of a relay would show before the peer is suspected.
+    fn is_prompt(&self, relay: Incarnation) -> bool {
+        self.peer.timing.is_sluggish()
+            || self.mesh.peers.get(&relay).is_none_or(|it| !it.timing.is_sluggish())
+    }
+
+    /// Whether a relay's claim counts. That of a slow one is old, and no proof over it would come in time for a quick peer.
+    fn is_witness(&self, relay: Incarnation) -> bool {
+        let is_timely = self.mesh.peers.get(&relay).is_none_or(|it| it.timing.is_timely());
+        self.may_relay(relay) && (is_timely || !self.peer.timing.is_timely())
+    }
+}
+
+impl Peer {
+    /// Notes what its set says about the link from this node.
+    fn follow_links(&mut self, now: Instant, node: Incarnation, links: &LinkState) {
+        let Some(link) = links.hears(node, links.me) else {
+            if self.routing.outward.is_some() {
+                self.routing.outward = Some(Quality::Dead);
+            }
+            return;
+        };
+        // The peer says which of its addresses works. A direct way that works in both directions stays.
+        if !self.is_direct() || !self.link.is_up() {
+            self.addresses.take_way(link.way % Neighbour::SLOW);
+        }
+        let was_usable = self.routing.is_outward_usable();
+        self.routing.outward = Some(Quality::of(link));
+        if !was_usable && self.routing.is_outward_usable() {
+            self.routing.prefer_direct();
+            let proven_at = now + USABLE_LINK_WAIT.of(self.timing.suspect_after());
+            self.routing.direct_until = self.routing.direct_until.max(proven_at);
             self.flood_all(now, node, links);
         }
-        link.is_heard_steadily()
+    }
+
+    /// Takes another route, and tries it at once.
+    fn change_relay(&mut self, now: Instant, node: Incarnation, relay: Option<Incarnation>) {
+        debug_assert_ne!(relay, Some(node), "no peer is its own relay");
+        self.routing.relay = relay;
+        if self.contact.is_wanted && self.contact.is_away() {
+            self.probe_soon(now);
+        }
+        self.wake(now);
+        let route = (relay, self.routing.outward);
+        self.copies.echoes_owed = if route == (None, Some(Quality::Good)) { ECHOES_AFTER_RETURN } else { 0 };
+        match route {
+            (None, Some(Quality::Good)) => logging::debug!("route to {node}: direct again"),
+            (None, _) => logging::debug!("route to {node}: no peer can relay any more"),
+            (Some(relay), None) => logging::debug!("route to {node}: via {relay}, as there is no link yet"),
+            (Some(relay), Some(link)) => {
+                logging::debug!("route to {node}: via {relay}, as the link is {link:?}")
+            }
+        }
     }
 }

@@ -5,27 +5,24 @@
 //! since two nodes could then each choose the other as their relay. A copy can, because it does no harm if it is lost.
 //!
 //! A link that has just come back gets copies too. A few lucky pings may have brought it up, and a longer proof would slow
-//! every healing.
-//!
-//! A node doesn't copy its heartbeats, so they still measure the direct link.
-//! The receiver drops the later of two datagrams, as it does any duplicate.
+//! every healing. Heartbeats get no copies, so they still measure the direct link.
 
 use std::net::SocketAddr;
 
-use super::Mesh;
-use super::keepalive;
-use super::peer::{Copied, Peer};
+use super::thresholds::{COPIED_FROM_LOSS, COPIED_MAX, KEEPALIVE_MIN, NEAR};
+use super::{Mesh, Peer};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 
-/// The percentage of loss that a peer must report: two of the last 64 rounds.
-const LOSS_MIN: u8 = 3;
-/// Number of echoes that end the copies for a link that has come back. A link that loses much is found out before.
-pub(super) const ECHOES_AFTER_RETURN: u8 = 8;
-/// The longest round trip of a link that gets copies or carries them, in heartbeats.
-const NEAR: u32 = 2;
-/// Bytes that are copied for one peer in the time of a heartbeat. A stream needs no copies, as later datagrams show its gaps.
-const COPIED_MAX: usize = 8 << 10;
+/// The copies for one peer.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Copies {
+    /// How many bytes have been copied, and since when.
+    bytes: usize,
+    since: Instant,
+    /// Number of direct heartbeats that it must still echo before a link that has come back needs no copies.
+    pub(super) echoes_owed: u8,
+}
 
 /// A datagram that may get a copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,29 +39,31 @@ pub(crate) enum Original {
 impl Peer {
     /// Whether it reports losses on the link from this node.
     pub(super) fn reports_losses(&self) -> bool {
-        self.reports.theirs.loss >= LOSS_MIN
+        self.reports.theirs.loss >= COPIED_FROM_LOSS
     }
 
     /// Whether its link may get copies even if this node doesn't rest.
     pub(super) fn may_need_copies(&self) -> bool {
-        self.reports_losses() || self.echoes_owed > 0
+        self.reports_losses() || self.copies.echoes_owed > 0
     }
 
     /// Whether its link has just come back or is being tested at rest, so that no report may have come yet.
     fn may_lose(&self, now: Instant) -> bool {
         let is_tested = self.may_rest() && now < self.rest.testing_until;
         // A recent proof rules out a mere delay.
-        self.echoes_owed > 0 || is_tested && self.is_mutual(now, self.timing.usual_pace() * NEAR)
+        self.copies.echoes_owed > 0
+            || is_tested && self.contact.is_mutual(now, self.timing.usual_pace() * NEAR)
     }
 
     /// Whether no router can have forgotten its link. A copy would hide that, and the keepalives would never adapt.
     fn is_in_use(&self, now: Instant) -> bool {
-        self.heard_at.is_some_and(|at| now.since(at) <= keepalive::SHORTEST)
+        self.contact.heard_at.is_some_and(|at| now.since(at) <= KEEPALIVE_MIN)
     }
 
-    /// Whether it is reached directly and quickly. With long round trips, losses are the sign of a full queue.
+    /// Whether it is reached directly and quickly.
     pub(super) fn is_near(&self) -> bool {
-        self.is_in_touch() && self.is_direct() && self.timing.trip() <= self.timing.usual_pace() * NEAR
+        let is_quick = self.timing.trip() <= self.timing.usual_pace() * NEAR;
+        self.contact.is_connected() && self.is_direct() && is_quick
     }
 }
 
@@ -84,26 +83,23 @@ impl Mesh {
         if peer.rest.awaited_since.is_some() {
             peer.wake(now);
         }
-        let copied = &mut peer.copied;
-        if now.since(copied.since) >= self.timing.usual_pace() {
-            *copied = Copied { bytes: 0, since: now };
+        let copies = &mut peer.copies;
+        if now.since(copies.since) >= self.timing.usual_pace() {
+            copies.bytes = 0;
+            copies.since = now;
         }
-        copied.bytes += bytes;
-        (copied.bytes <= COPIED_MAX).then_some(hop)
+        copies.bytes += bytes;
+        (copies.bytes <= COPIED_MAX).then_some(hop)
     }
 
     /// Whether new messages for a peer also take a second way.
+    #[inline]
     pub(crate) fn copies_to(&self, now: Instant, node: Incarnation) -> bool {
         self.second_way(now, node, Original::New).is_some()
     }
 
     #[inline]
-    pub(super) fn second_way(
-        &self,
-        now: Instant,
-        node: Incarnation,
-        original: Original,
-    ) -> Option<SocketAddr> {
+    fn second_way(&self, now: Instant, node: Incarnation, original: Original) -> Option<SocketAddr> {
         if self.may_need_copies || self.rests() { self.find_second_way(now, node, original) } else { None }
     }
 
@@ -112,18 +108,16 @@ impl Mesh {
     /// A link that loses heartbeats too may be thin, and gets no such load.
     pub(super) fn stand_in(&self, node: Incarnation) -> Option<SocketAddr> {
         let peer = self.peers.get(&node)?;
-        if !peer.is_in_touch() || !peer.is_direct() || peer.is_near() || peer.reports_losses() {
+        if !peer.contact.is_connected() || !peer.is_direct() || peer.is_near() || peer.reports_losses() {
             return None;
         }
-        self.quick_relays(node).next()?.path
+        self.quick_relays(node).next()?.addresses.path
     }
 
     /// Iterates over the near peers that have a good link to this one.
     fn quick_relays(&self, node: Incarnation) -> impl Iterator<Item = &Peer> {
-        let leads_there =
-            move |name| self.links.hears(node, name).is_some_and(|link| link.is_heard_steadily());
-        let relays = self.peers.iter().filter(move |&(&name, _)| leads_there(name));
-        relays.map(|(_, relay)| relay).filter(|relay| relay.is_near() && !relay.doubted)
+        let relays = self.peers.iter().filter(move |&(&name, _)| self.links.is_good(name, node));
+        relays.map(|(_, relay)| relay).filter(|relay| relay.is_near() && !relay.contact.is_lapsed())
     }
 
     fn find_second_way(&self, now: Instant, node: Incarnation, original: Original) -> Option<SocketAddr> {
@@ -134,7 +128,7 @@ impl Mesh {
         {
             return Some(relay);
         }
-        let first = match peer.relay {
+        let first = match peer.routing.relay {
             Some(relay) => self.peers.get(&relay)?,
             None => peer,
         };
@@ -151,11 +145,13 @@ impl Mesh {
         if !(first.reports_losses() || may_lose) || !first.is_near() {
             return None;
         }
-        let is_other =
-            |relay: &&Peer| relay.path != first.path && relay.path.map(Original::Relayed) != Some(original);
+        let is_other = |relay: &&Peer| {
+            relay.addresses.path != first.addresses.path
+                && relay.addresses.path.map(Original::Relayed) != Some(original)
+        };
         let relay = self.quick_relays(node).filter(is_other).min_by_key(|relay| relay.reports.theirs.loss)?;
         // If all links lose alike, copies would only add to the load. But at rest, the relay's figure may be minutes old.
         let is_better = relay.reports.theirs.loss <= first.reports.theirs.loss / 2;
-        if is_better || is_waiting { relay.path } else { None }
+        if is_better || is_waiting { relay.addresses.path } else { None }
     }
 }

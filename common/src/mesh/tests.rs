@@ -1,9 +1,10 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::base::address::outside_address;
 use crate::base::limits::HOPS_MAX;
-use crate::wire::Frame;
 use crate::wire::mesh::{Echo, Links};
+use crate::wire::{Frame, LINK_REPORTS};
 
 const A: Incarnation = Incarnation(1);
 const B: Incarnation = Incarnation(2);
@@ -644,13 +645,13 @@ fn patience(asked_at: &[u64], heartbeats: &[(u64, u64)]) -> Duration {
     let (start, mesh) = (net.now + ms(1), net.a());
     mesh.rest_when_idle();
     let peer = mesh.peers.get_mut(&B).unwrap();
-    peer.is_restful = true;
+    peer.heartbeats.beats = Beats::OnDemand;
     peer.rest.awaited_since = Some(start);
     let number = peer.sent.newest() + 1;
     for &at in asked_at {
         peer.hello(start + ms(at), true);
     }
-    let theirs = peer.echo(start).unwrap().number;
+    let theirs = peer.heartbeats.echo(start).unwrap().number;
     for (count, &(at, trip)) in (1..).zip(heartbeats) {
         let (now, echo) = (start + ms(at), Some(Echo { number, held_us: 1_000 * (at - trip) as u32 }));
         peer.handle_hello(now, &Hello { number: theirs + count, at: now, echo, probe: false });

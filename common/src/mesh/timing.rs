@@ -6,16 +6,11 @@
 
 use std::time::Duration;
 
+use super::thresholds::{
+    DEAD_AFTER, DOUBT_AFTER, FORGOTTEN_IN, LONGEST_TRIP, PACE, PACE_MAX, PACE_MIN, REPEAT_WITHIN,
+    RESTING_FORGOTTEN_IN, SLUGGISH, STRETCHED_MAX, STRETCHED_TRIPS,
+};
 use crate::base::time::Instant;
-
-/// Number of slow round trips that a stretched suspicion time lasts.
-const TRIPS: u32 = 10;
-/// The longest suspicion time that slow round trips cause, whatever a peer claims.
-const STRETCHED_MAX: Duration = Duration::from_secs(30);
-/// The time in which a slow round trip is forgotten.
-const FORGOTTEN_IN: Duration = Duration::from_secs(10);
-/// The same at a node that rests. It measures rarely, and a queue that has run empty fills again with the next burst.
-const RESTING_FORGOTTEN_IN: Duration = Duration::from_secs(60);
 
 /// The times for one peer, or for what concerns all peers.
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +30,7 @@ pub(super) struct Timing {
 
 impl Timing {
     pub(super) fn new(suspect_after: Duration) -> Timing {
-        let usual_pace = (suspect_after / 16).clamp(Duration::from_millis(10), Duration::from_millis(250));
+        let usual_pace = PACE.of(suspect_after).clamp(PACE_MIN, PACE_MAX);
         Timing {
             configured: suspect_after,
             usual_pace,
@@ -85,6 +80,11 @@ impl Timing {
         self.suspect_after > self.configured
     }
 
+    /// Whether they have lengthened it a lot.
+    pub(super) fn is_sluggish(&self) -> bool {
+        self.suspect_after > self.configured * SLUGGISH
+    }
+
     /// The slowest recent round trip.
     pub(super) fn trip(&self) -> Duration {
         self.trip
@@ -126,7 +126,7 @@ impl Timing {
 
     /// How much slow round trips add to the time between two heartbeats.
     fn extra(&self) -> Duration {
-        (self.suspect_after - self.configured) / 16
+        PACE.of(self.suspect_after - self.configured)
     }
 
     /// The shortest time between two datagrams with news about links.
@@ -135,44 +135,36 @@ impl Timing {
     }
 
     /// Silence after which a link is down.
-    ///
-    /// It is five heartbeats, so that the link is noticed and avoided before its peer is suspected. With a longer
-    /// suspicion time, a silent link gets more time as well.
     pub(super) fn silence(&self) -> Duration {
-        self.suspect_after * 5 / 16
+        DEAD_AFTER.of(self.suspect_after)
     }
 
     /// The same without the effect of slow round trips.
     pub(super) fn usual_silence(&self) -> Duration {
-        self.configured * 5 / 16
+        DEAD_AFTER.of(self.configured)
     }
 
     /// Time without proof after which other peers are preferred as relays.
     ///
-    /// The news of a dead link usually spreads faster. But between some of the nodes that need it, there may be none
-    /// to pass it on.
-    ///
     /// Even the newest proof is as old as a round trip, which is no reason for doubt.
     pub(super) fn doubt_after(&self) -> Duration {
-        (self.trip + self.silence()).clamp(self.suspect_after * 7 / 16, self.suspect_after)
+        (self.trip + self.silence()).clamp(DOUBT_AFTER.of(self.suspect_after), self.suspect_after)
     }
 
     /// Returns the wait before a repetition: at least `usual`, and long enough for an answer.
     pub(super) fn repeat_after(&self, usual: Duration) -> Duration {
-        usual.max((self.trip * 5 / 4).min(self.suspect_after / 8))
+        usual.max((self.trip * 5 / 4).min(REPEAT_WITHIN.of(self.suspect_after)))
     }
 }
 
 /// Returns the suspicion time that a slow round trip calls for.
 pub(super) fn stretched_by(trip: Duration) -> Duration {
-    STRETCHED_MAX.min(trip.saturating_mul(TRIPS))
+    STRETCHED_MAX.min(trip.saturating_mul(STRETCHED_TRIPS))
 }
 
 /// Returns the longest round trip that proves life reliably within a suspicion time.
-///
-/// A proof is as old as its round trip. The remaining quarter is for the heartbeats at both ends, and for two lost ones.
 pub fn longest_trip(suspect_after: Duration) -> Duration {
-    suspect_after * 3 / 4
+    LONGEST_TRIP.of(suspect_after)
 }
 
 #[cfg(test)]

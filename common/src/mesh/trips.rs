@@ -3,14 +3,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use super::thresholds::BURST;
 use crate::base::time::Instant;
 
 /// Number of heartbeats that are remembered at most. At their greatest rate, they cover a round trip of half a minute.
 const SENT_MAX: usize = 1_024;
 /// Number of heartbeats that are remembered before the newest one with an echo.
 const ANSWERED_MAX: u64 = 128;
-/// A stopped process reads all that has waited for it within this time.
-pub(super) const BURST: Duration = Duration::from_millis(50);
 
 /// A heartbeat or ping that has left.
 #[derive(Clone, Copy, Debug)]
