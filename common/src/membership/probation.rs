@@ -2,13 +2,13 @@
 //!
 //! In these orders every message waits for every member. One who loses nine datagrams in ten is seldom silent for the whole
 //! suspicion time, and would hold the others up without end. So he is left out once they have waited for him that long in all.
-//! He returns when good links have led to him for a while, which doubles each time that he drops out (Suresh et al., *Stable and
-//! consistent membership at scale with Rapid*, 2018).
+//! He returns when good links have led to him for a while, which doubles each time that he drops out.
 //!
 //! `fifo` and `causal` wait for him only when he returns with earlier messages, or their windows are full. They give up after the
 //! same time, but take him back without good links.
 //!
 //! Only a member that is well connected with another one does any of this. If all links are bad, there is no one to protect.
+//! Nor is there if the good links lose about as much as his, and have only been luckier.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,6 +32,10 @@ const LISTED_FOR: Duration = Duration::from_secs(30);
 const REPORTED_LOSS: u8 = 20;
 /// Number of suspicion times within which two waits for a member with bad links add up.
 const WAITS_ADD_UP: u32 = 4;
+/// The percentage of loss on the best link from which all links count as lossy.
+const SHARED_LOSS_MIN: u8 = 10;
+/// The most that is then tolerated on another one. A link that loses more is poor, whatever the others do.
+const SHARED_LOSS_MAX: u8 = 50;
 
 /// The reason why two nodes of a group that hear each other are not in one view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,8 +118,9 @@ impl Holdup {
 
 impl Membership {
     /// Decides whether this node keeps badly connected ones out.
-    pub(super) fn update_guard(&mut self, mesh: &Mesh) {
+    pub(super) fn update_guard(&mut self, now: Instant, mesh: &Mesh) {
         self.roster.is_guarding = self.is_ordered() && self.is_well_connected(mesh);
+        self.roster.tolerated_loss = self.tolerated_loss(now, mesh);
         // A resting node waits for any slow peer. But a member that does not rest would expel him after each return.
         self.roster.too_slow.clear();
         if !mesh.rests() {
@@ -137,6 +142,17 @@ impl Membership {
         self.peers.iter().any(|&node| mesh.health(node).good_since().is_some())
     }
 
+    /// Returns the loss up to which a link is as good as those that count as good, if even these are lossy.
+    fn tolerated_loss(&self, now: Instant, mesh: &Mesh) -> Option<u8> {
+        let good = self.peers.iter().filter(|&&node| mesh.health(node).good_since().is_some());
+        let least = good.map(|&node| mesh.loss(now, node).unwrap_or(0)).min()?;
+        if least < SHARED_LOSS_MIN {
+            return None;
+        }
+        // Two links with the same loss differ by less than that, in the 64 heartbeats that are counted.
+        Some(SHARED_LOSS_MAX.min(least + least / 2))
+    }
+
     fn is_ordered(&self) -> bool {
         matches!(self.order, Order::Total | Order::Safe)
     }
@@ -144,7 +160,10 @@ impl Membership {
     /// Handles that the group has waited for this member since this time.
     pub fn handle_wait(&mut self, now: Instant, mesh: &Mesh, member: MemberId, since: Instant) {
         let node = member.incarnation;
-        if !mesh.is_failing(now, node) || !self.is_well_connected(mesh) {
+        if !mesh.is_failing(now, node)
+            || !self.is_well_connected(mesh)
+            || self.roster.tolerates(now, mesh, node)
+        {
             return;
         }
         let suspect_after = mesh.suspect_after_of(node);

@@ -110,6 +110,8 @@ pub(super) struct Roster {
     places: Vec<(UserName, Instant)>,
     /// Whether a node that has dropped out must have good links to return.
     pub(super) is_guarding: bool,
+    /// The percentage of loss that is no reason to keep a node out, because all links lose about as much.
+    pub(super) tolerated_loss: Option<u8>,
     /// The nodes that are too slow for another member of the view, with their round trips.
     pub(super) too_slow: BTreeMap<Incarnation, Duration>,
 }
@@ -350,7 +352,13 @@ impl Roster {
             return true;
         }
         let Some(wait) = self.probation(node) else { return false };
-        self.is_guarding && mesh.health(node).good_since().is_none_or(|since| now < since + wait)
+        let is_unproven = mesh.health(node).good_since().is_none_or(|since| now < since + wait);
+        self.is_guarding && is_unproven && !self.tolerates(now, mesh, node)
+    }
+
+    /// Whether the link to a peer is lossy, but no more than the others are.
+    pub(super) fn tolerates(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
+        self.tolerated_loss.is_some_and(|most| mesh.loss(now, node).is_some_and(|loss| loss <= most))
     }
 
     /// Notes a successful merge with this peer.
