@@ -15,6 +15,7 @@ use crate::base::limits::MEMBERS_MAX;
 use crate::base::logging;
 use crate::base::time::Instant;
 use crate::identity::Member;
+use crate::mesh::Health;
 use crate::wire::Frame;
 use crate::wire::PEOPLE;
 use crate::wire::membership::{
@@ -506,8 +507,10 @@ impl Membership {
         let limit = limit.max(self.suspect_after * 3 / 4);
         // A participant cannot fetch from a holder that has just failed. The suspicion of the holder must come first.
         let is_fetching = attempt.lacks.values().any(|&missing| missing > 0);
-        let is_excused = is_fetching
-            && attempt.prepare.participants.iter().any(|m| cx.mesh.health(m.id.incarnation).is_in_doubt());
+        let is_in_doubt = |member: &Member| {
+            matches!(cx.mesh.health(member.id.incarnation), Health::Doubted { .. } | Health::Suspected)
+        };
+        let is_excused = is_fetching && attempt.prepare.participants.iter().any(is_in_doubt);
         let until = attempt.progress_at + if is_excused { limit * 2 } else { limit };
         if !is_gone && cx.now < until {
             let until = expected_until.map_or(until, |at| at.min(until));

@@ -23,7 +23,7 @@ struct PathChallenge {
 #[derive(Clone, Debug, Default)]
 pub(super) struct PeerAddresses {
     /// Where it may be, as it or others say.
-    known: Addresses,
+    pub(super) known: Addresses,
     /// Where direct datagrams go.
     pub(super) path: Option<SocketAddr>,
     /// Where its newest direct datagram came from.
@@ -46,11 +46,6 @@ impl PeerAddresses {
     /// Whether this is the path, or the address that its datagrams come from.
     pub(super) fn is_at(&self, address: SocketAddr) -> bool {
         [self.path, self.source].contains(&Some(address))
-    }
-
-    /// Whether it is at this address, or is said to be.
-    pub(super) fn may_be_at(&self, address: SocketAddr) -> bool {
-        self.is_at(address) || self.known.contains(&address)
     }
 
     /// Iterates over all addresses, each with the number that pings use for it: its *way*.

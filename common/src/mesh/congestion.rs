@@ -21,7 +21,7 @@ impl Peer {
             return None;
         }
         let trip = self.least_trip(now, echo)?;
-        if trip <= proof.trip + self.timing.usual_pace() {
+        if trip <= proof.trip + self.timing.usual_pace {
             return None;
         }
         // A pause of this node can, but then it has not repeated its question meanwhile.
@@ -45,7 +45,7 @@ impl Peer {
     }
 
     fn is_new(&self, now: Instant) -> bool {
-        let is_recent = now.since(self.contact.wanted_at) < self.timing.configured();
+        let is_recent = now.since(self.contact.wanted_at) < self.timing.configured;
         self.timing.rests && self.contact.is_wanted && is_recent
     }
 }
@@ -57,7 +57,7 @@ impl Mesh {
     pub(super) fn assume_shared_queue(&mut self, now: Instant, node: Incarnation, echo: Echo) {
         let new = self.peers.get(&node).filter(|peer| peer.is_new(now));
         let Some(trip) = new.and_then(|peer| peer.least_trip(now, echo)) else { return };
-        if !(self.timing.usual_pace()..self.timing.configured()).contains(&trip) {
+        if !(self.timing.usual_pace..self.timing.configured).contains(&trip) {
             return;
         }
         self.timing.note_trip(now, trip);
@@ -73,7 +73,7 @@ impl Mesh {
         if let Some(peer) = self.peers.get_mut(&node) {
             peer.round_trip.change(Trust::Overruled, Trust::Unconfirmed);
         }
-        if trip > self.timing.usual_pace() {
+        if trip > self.timing.usual_pace {
             return;
         }
         for peer in self.peers.values_mut().filter(|peer| peer.round_trip.trust == Trust::Overruled) {

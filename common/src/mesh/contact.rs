@@ -4,9 +4,9 @@
 
 use std::time::Duration;
 
-use self::ContactState::{Doubted, InTouch, New, Suspected, Unreached};
+use self::ContactState::{Doubted, InTouch, New, Suspected};
 use super::route::Route;
-use super::thresholds::WITNESSED_FOR;
+use super::thresholds::{DETOUR_TRIPS, WITNESSED_FOR};
 use super::{Mesh, MeshEvent, Peer, Timing};
 use crate::base::logging;
 use crate::base::time::Instant;
@@ -14,7 +14,7 @@ use crate::base::time::Instant;
 /// How far the proofs are behind. Only a wanted peer moves to a worse state, as no other one gets heartbeats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ContactState {
-    /// There has been no proof yet. The first one leads to `InTouch`, and the suspicion time to `Unreached`.
+    /// There has been no proof yet. The first one leads to `InTouch`, and the suspicion time to `Suspected`.
     New,
     /// Proofs come in time. If they stop, the peer is `Doubted`.
     InTouch,
@@ -22,8 +22,6 @@ pub(super) enum ContactState {
     Doubted(Grace),
     /// A proof within the suspicion time leads to `Doubted`, and a fresh one to `InTouch`.
     Suspected { since: Instant },
-    /// It is suspected, and was never in touch. A proof within the suspicion time leads to `InTouch`.
-    Unreached { since: Instant },
 }
 
 /// A reason to give a doubted peer more than the suspicion time.
@@ -65,9 +63,8 @@ impl Contact {
 
     fn enter(&mut self, next: ContactState) {
         let is_allowed = match (self.state, next) {
-            (New, Unreached { .. }) | (Doubted(_), Suspected { .. }) => self.is_wanted,
-            (InTouch, Doubted(_)) => self.is_wanted,
-            (New | Unreached { .. } | Doubted(_) | Suspected { .. }, InTouch) => self.has_met(),
+            (InTouch, Doubted(_)) | (New | Doubted(_), Suspected { .. }) => self.is_wanted,
+            (New | Doubted(_) | Suspected { .. }, InTouch) => self.has_met(),
             (Suspected { .. }, Doubted(_)) => self.has_met(),
             _ => false,
         };
@@ -89,13 +86,13 @@ impl Contact {
     }
 
     /// Ends a doubt or a suspicion if the last proof is recent enough. Returns whether the state has changed.
-    pub(super) fn recover(&mut self, now: Instant, timing: &Timing) -> bool {
-        let is_fresh = || self.is_mutual(now, timing.doubt_after());
-        let is_valid = || self.is_mutual(now, timing.suspect_after());
+    pub(super) fn recover(&mut self, now: Instant, timing: &Timing, hops: u32) -> bool {
+        let is_fresh = || self.is_mutual(now, timing.doubt_after(hops));
+        let is_valid = || self.is_mutual(now, timing.suspect_after_over(hops));
         let next = match self.state {
             Doubted(_) | Suspected { .. } if is_fresh() => InTouch,
             Suspected { .. } if is_valid() => Doubted(Grace::None),
-            Unreached { .. } if is_valid() => InTouch,
+
             _ => return false,
         };
         self.enter(next);
@@ -146,7 +143,7 @@ impl Contact {
     }
 
     pub(super) fn is_suspected(&self) -> bool {
-        matches!(self.state, Suspected { .. } | Unreached { .. })
+        matches!(self.state, Suspected { .. })
     }
 }
 
@@ -171,16 +168,13 @@ impl Mesh {
             if let Some(at) = peer.suspect_at().filter(|&at| at <= now) {
                 logging::debug!(
                     "suspecting {node}: no proof of contact for {:?}; {}",
-                    peer.timing.suspect_after(),
+                    peer.suspect_after(),
                     match peer.contact.heard_at {
                         Some(at) => format!("its last datagram came {:?} ago", now.since(at)),
                         None => "none of its datagrams has arrived".to_owned(),
                     }
                 );
-                peer.contact.enter(match peer.contact.state {
-                    New => Unreached { since: at },
-                    _ => Suspected { since: at },
-                });
+                peer.contact.enter(Suspected { since: at });
                 peer.routing.prefer_outside();
                 peer.probe_soon(now);
                 suspected.push(node);
@@ -198,7 +192,7 @@ impl Mesh {
     pub(super) fn update_isolation(&mut self) {
         let is_isolated =
             !self.peers.values().any(|peer| peer.contact.is_connected() && peer.timing.is_timely());
-        if is_isolated != self.timing.is_isolated() {
+        if is_isolated != self.timing.is_isolated {
             self.timing.set_isolated(is_isolated);
             for peer in self.peers.values_mut() {
                 peer.timing.set_isolated(is_isolated);
@@ -208,6 +202,11 @@ impl Mesh {
 }
 
 impl Peer {
+    /// The time without proof after which it is suspected.
+    pub(super) fn suspect_after(&self) -> Duration {
+        self.timing.suspect_after_over(self.routing.hops)
+    }
+
     /// Since when proof has been missing that both reach each other, or `None` while it rests.
     pub(super) fn unproven_since(&self) -> Option<Instant> {
         self.alert_since().map(|since| self.contact.mutual_at.max(since))
@@ -227,7 +226,7 @@ impl Peer {
         if !self.contact.is_wanted || self.contact.state != InTouch {
             return None;
         }
-        Some(self.unproven_since()? + self.timing.doubt_after())
+        Some(self.unproven_since()? + self.timing.doubt_after(self.routing.hops))
     }
 
     /// When it becomes suspected, unless there is proof before.
@@ -235,13 +234,17 @@ impl Peer {
         if !self.contact.is_wanted {
             return None;
         }
-        let suspect_after = self.timing.suspect_after();
+        let suspect_after = self.suspect_after();
         let limit = match self.contact.state {
             New | InTouch | Doubted(Grace::None) => suspect_after,
             // A detour begins only after the silence, and may be as slow as any good link.
-            Doubted(Grace::WayAround) => suspect_after + self.timing.silence(),
+            Doubted(Grace::WayAround) => {
+                suspect_after
+                    + self.timing.silence()
+                    + self.timing.trip().min(self.timing.longest_trip()) * DETOUR_TRIPS
+            }
             Doubted(Grace::Witness) => suspect_after * WITNESSED_FOR,
-            Suspected { .. } | Unreached { .. } => return None,
+            Suspected { .. } => return None,
         };
         let since = self.unproven_since()?;
         match self.excused_until(since) {

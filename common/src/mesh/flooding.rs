@@ -73,8 +73,18 @@ impl Peer {
         self.heartbeats.are_brief() && self.link.quality().is_usable()
     }
 
+    /// Whether sets of links may ride on a datagram that leaves now.
+    pub(super) fn may_flood(&self, now: Instant) -> bool {
+        self.flood.at.is_some_and(|at| at <= now) || self.flood.sent_at + self.timing.back_off() <= now
+    }
+
     /// Makes all sets of links due that it does not get from their origins.
     pub(super) fn flood_all(&mut self, now: Instant, node: Incarnation, links: &LinkState) {
-        self.flood.add_all(now, self.timing.flood_gap(), links, self.reports_links().then_some(node));
+        for &origin in links.sets().keys() {
+            let is_told = self.reports_links() && (origin == node || links.is_told_by(node, origin));
+            if !is_told {
+                self.flood.add_once(now, self.timing.flood_gap(), origin);
+            }
+        }
     }
 }

@@ -42,39 +42,39 @@ impl<'a> Graph<'a> {
     ///
     /// It is `to` itself if that node receives from `from`.
     pub(super) fn first_hop(&self, from: Incarnation, to: Incarnation, via: Via<'_>) -> Option<Incarnation> {
-        let steadily = self.first_hop_by(Neighbour::is_heard_steadily, from, to, via, true);
-        steadily.or_else(|| self.first_hop_by(Neighbour::is_heard, from, to, via, true))
+        let steadily = self.search(Neighbour::is_heard_steadily, from, to, via, true);
+        Some(steadily.or_else(|| self.search(Neighbour::is_heard, from, to, via, true))?.0)
     }
 
-    /// Whether good links lead from one node to another.
-    pub(super) fn has_good_path(&self, from: Incarnation, to: Incarnation, via: Via<'_>) -> bool {
-        self.first_hop_by(Neighbour::is_heard_steadily, from, to, via, true).is_some()
+    /// Returns how many good links lead from one node to another, if any do.
+    pub(super) fn good_hops(&self, from: Incarnation, to: Incarnation, via: Via<'_>) -> Option<u32> {
+        Some(self.search(Neighbour::is_heard_steadily, from, to, via, true)?.1)
     }
 
     /// Returns the first hop of a path that avoids the direct link.
     pub(super) fn detour(&self, from: Incarnation, to: Incarnation, via: Via<'_>) -> Option<Incarnation> {
-        self.first_hop_by(Neighbour::is_heard_steadily, from, to, via, false)
+        Some(self.search(Neighbour::is_heard_steadily, from, to, via, false)?.0)
     }
 
-    /// Searches backward from the end. Each path carries the set of nodes that know all of it.
-    fn first_hop_by(
+    /// Returns the first hop and the length of a path. It searches backward from the end, and each path carries the set of nodes that know all of it.
+    fn search(
         &self,
         counts: fn(&Neighbour) -> bool,
         from: Incarnation,
         to: Incarnation,
         via: Via<'_>,
         may_be_direct: bool,
-    ) -> Option<Incarnation> {
+    ) -> Option<(Incarnation, u32)> {
         let mut ways: BTreeMap<Incarnation, Vec<BTreeSet<Incarnation>>> = BTreeMap::new();
-        let mut reached = VecDeque::from([(to, self.wanted_by.get(&to)?.clone())]);
-        while let Some((node, knowers)) = reached.pop_front() {
+        let mut reached = VecDeque::from([(to, self.wanted_by.get(&to)?.clone(), 1)]);
+        while let Some((node, knowers, hops)) = reached.pop_front() {
             let peers = self.sets.get(&node).into_iter().flat_map(|links| &links.peers);
             for before in peers.filter(|peer| counts(peer)).map(|peer| peer.node) {
                 if before == from && node == to && !may_be_direct {
                     continue;
                 }
                 if before == from {
-                    return Some(node);
+                    return Some((node, hops));
                 }
                 let Some(wanted_by) = self.wanted_by.get(&before) else { continue };
                 if !knowers.contains(&before) || !via(before) {
@@ -84,7 +84,7 @@ impl<'a> Graph<'a> {
                 let known = ways.entry(before).or_default();
                 if known.len() < WAYS_MAX && !known.iter().any(|known| known.is_superset(&further)) {
                     known.push(further.clone());
-                    reached.push_back((before, further));
+                    reached.push_back((before, further, hops + 1));
                 }
             }
         }

@@ -132,7 +132,7 @@ impl Peer {
 
     /// Returns the next regular heartbeat.
     pub(super) fn hello(&mut self, now: Instant, probe: bool) -> Hello {
-        self.heartbeats.due_at = now + self.timing.usual_pace();
+        self.heartbeats.due_at = now + self.timing.usual_pace;
         self.heartbeats.answers += u32::from(self.heartbeats.owes_answer);
         self.heartbeats.owes_answer = false;
         self.probing.has_beaten = true;
@@ -173,7 +173,7 @@ impl Mesh {
     #[inline]
     fn needs_heartbeat(&self, now: Instant, peer: &Peer, may_ride: bool) -> bool {
         let is_early = may_ride && peer.heartbeats.are_brief() && !peer.may_rest();
-        let early = if is_early { self.timing.usual_pace() / 2 } else { Duration::ZERO };
+        let early = if is_early { self.timing.usual_pace / 2 } else { Duration::ZERO };
         peer.hello_due().is_some_and(|due| due <= now + early)
     }
 
@@ -233,7 +233,7 @@ impl Mesh {
     pub fn confirmation_delay(&self, node: Incarnation) -> Option<Duration> {
         match self.peers.get(&node)?.heartbeats.beats {
             Beats::Whole => None,
-            Beats::Brief => Some(self.timing.usual_pace()),
+            Beats::Brief => Some(self.timing.usual_pace),
             Beats::OnDemand => Some(RESTING_DELAY),
         }
     }

@@ -53,13 +53,7 @@ impl Peer {
     }
 
     /// Adds a heartbeat or ping that has come directly to the link's record. Call this before the link handles it.
-    pub(super) fn judge_link(
-        &mut self,
-        now: Instant,
-        number: u64,
-        report: Option<LinkReport>,
-        echo: Option<Echo>,
-    ) {
+    pub(super) fn judge_link(&mut self, now: Instant, number: u64, round: Option<u16>, echo: Option<Echo>) {
         let is_late = echo.and_then(|echo| self.is_late(now, echo));
         let lapse_memory = self.lapse_memory();
         // A paused peer's first answer is late. That is still its outage, and not a second lapse.
@@ -67,7 +61,7 @@ impl Peer {
         if let (Some(is_late), Some(record)) = (is_late, &mut self.link.record) {
             record.handle_trip(now, is_late, memory);
         }
-        self.link.count_round(now, self.timing.pace(), number, report.map(|report| report.round));
+        self.link.count_round(now, self.timing.pace(), number, round);
         // Long round trips and losses together are the signs of a full queue. A detour would only add to it.
         if let (true, Some(record)) = (self.timing.is_stretched(), &mut self.link.record) {
             record.pardon(now, lapse_memory);
@@ -83,7 +77,7 @@ impl Peer {
         let trip = sent.least_trip(now, Duration::from_micros(u64::from(echo.held_us)));
         let limit = self.timing.longest_trip();
         // If a relay carries the other direction, both links may be used again at the same moment. So each gets half.
-        let half = longest_trip(self.timing.configured()) / 2;
+        let half = longest_trip(self.timing.configured) / 2;
         // A slow route stretches the limit, but is no reason to change to a link that is many times as slow.
         let margin = self.timing.trip().clamp(half, limit / 2);
         let route = self.round_trip.rtt.map_or(trip, |rtt| rtt.smoothed);
@@ -103,7 +97,7 @@ impl Peer {
 
     /// Whether its answers take too long for this node's suspicion time.
     pub(super) fn is_too_slow(&self) -> bool {
-        let limit = self.timing.longest_trip();
+        let limit = longest_trip(self.suspect_after());
         self.timing.trip() > limit && self.round_trip.rtt.is_some_and(|rtt| rtt.smoothed > limit)
     }
 }

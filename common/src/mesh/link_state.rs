@@ -1,9 +1,7 @@
 //! Link state: which peers each node wants, and from which of these it receives directly.
 //!
-//! Each node numbers its own set of links and raises the number with each change. A node that receives a newer set
-//! passes it on to all other peers. It waits a little, so that several sets can go together, and repeats the set with
-//! each of the next heartbeats. After that, each heartbeat carries one of the known sets in turn, forever. So every
-//! loss heals without an acknowledgement.
+//! Each node raises the number of its own set with each change. A node that receives a newer set passes it on, and repeats it
+//! with the next heartbeats. After that, heartbeats carry the known sets in turn, so every loss heals without an acknowledgement.
 //!
 //! A peer that reads brief heartbeats gets a set until it has echoed a heartbeat that carried it. So other nodes pass it
 //! on only to peers without a direct link to its origin, and to those that they do not hear.
@@ -15,7 +13,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::time::Duration;
 
-use super::Carriers;
+use super::{Carriers, Quality};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
 use crate::wire::mesh::{Links, Neighbour};
@@ -119,13 +117,13 @@ impl LinkState {
     /// Returns the nodes whose links a set gives up and the known one does not, each with whether it has fallen silent.
     pub(super) fn newly_avoided(&self, links: &Links) -> Vec<(Incarnation, bool)> {
         let known = self.sets.get(&links.origin).map_or(&[][..], |known| &known.peers);
-        let is_avoided = |link: &Neighbour| !link.is_heard() || link.is_heard_poorly();
+        let is_avoided = |link: &Neighbour| !Quality::of(*link).is_usable();
         let mut avoided = Vec::new();
         for link in links.peers.iter().filter(|link| is_avoided(link)) {
             let former = known.iter().find(|former| former.node == link.node);
             if !former.is_some_and(is_avoided) {
-                avoided
-                    .push((link.node, !link.is_heard() && former.is_some_and(Neighbour::is_heard_steadily)));
+                let is_silent = !link.is_heard() && former.is_some_and(Neighbour::is_heard_steadily);
+                avoided.push((link.node, is_silent));
             }
         }
         avoided
@@ -151,7 +149,8 @@ pub(super) struct LinkFlood {
     due: BTreeMap<Incarnation, u8>,
     /// When to send them without waiting for a heartbeat.
     pub(super) at: Option<Instant>,
-    sent_at: Instant,
+    /// When a set left last.
+    pub(super) sent_at: Instant,
     /// Origin of the set that had its turn last.
     turn: Option<Incarnation>,
     /// The heartbeats that have carried all due sets.
@@ -168,24 +167,6 @@ impl LinkFlood {
     /// Adds one set, unless it is due anyway.
     pub(super) fn add_once(&mut self, now: Instant, gap: Duration, origin: Incarnation) {
         self.due.entry(origin).or_insert(1);
-        self.hurry(now, gap);
-    }
-
-    /// Adds all sets, for a peer that has just begun to receive from this node.
-    ///
-    /// If `to` names it, those are left out that it gets from their origins.
-    pub(super) fn add_all(
-        &mut self,
-        now: Instant,
-        gap: Duration,
-        state: &LinkState,
-        to: Option<Incarnation>,
-    ) {
-        for &origin in state.sets.keys() {
-            if to.is_none_or(|node| node != origin && !state.is_told_by(node, origin)) {
-                self.due.entry(origin).or_insert(1);
-            }
-        }
         self.hurry(now, gap);
     }
 
@@ -216,23 +197,13 @@ impl LinkFlood {
         }
     }
 
-    /// Returns the sets that go with this heartbeat, like [`LinkFlood::take`]. They stay due until its echo.
-    pub(super) fn take_until_echo(
-        &mut self,
-        now: Instant,
-        state: &LinkState,
-        room: usize,
-        number: u64,
-    ) -> Vec<Links> {
-        let sets = self.take(now, state, room);
+    /// Keeps the sets that were just taken due, until the heartbeat with this number has an echo.
+    pub(super) fn keep_until_echo(&mut self, sets: &[Links], number: u64) {
         // Sets that need several datagrams are only repeated.
         if self.at.is_none() {
-            for links in &sets {
-                self.due.insert(links.origin, TIMES);
-            }
+            self.due.extend(sets.iter().map(|links| (links.origin, TIMES)));
             self.carriers.set(number, true);
         }
-        sets
     }
 
     /// Returns the sets to send now, up to `room` bytes. If some don't fit, they are due at once.
@@ -251,7 +222,9 @@ impl LinkFlood {
             *times -= 1;
             *times > 0
         });
-        self.sent_at = now;
+        if !sets.is_empty() {
+            self.sent_at = now;
+        }
         self.at = if all { None } else { Some(now) };
         sets
     }
@@ -355,7 +328,7 @@ mod tests {
         let mut state = LinkState::new(ME);
         (1..=4).for_each(|origin| _ = state.take(&set(origin, 1, &[1, 2, 3])));
         let mut flood = LinkFlood::default();
-        flood.add_all(at(100), GAP, &state, None);
+        state.sets().keys().for_each(|&origin| flood.add_once(at(100), GAP, origin));
         let room = 2 * Links::frame_max(3);
         assert_eq!(origins(&flood.take(at(100), &state, room)), [1, 2]);
         assert_eq!(flood.at, Some(at(100)));

@@ -1,22 +1,25 @@
-//! Finds out which peers can be reached, and how: heartbeats, round trips, clocks, links, routes, suspicion.
+//! Finds out which peers can be reached, and how. `docs/internals/mesh.md` has an example, and `thresholds.rs` every number.
 //!
-//! A node *wants* a peer while one of its groups or conversations needs it. Every node sends each peer that it wants
-//! a numbered [`Hello`] at a steady pace, and repeats in it the newest number received from that peer. When a number
-//! comes back, both directions work. A node **suspects** a peer when the last such proof is older than the suspicion
-//! time. So it is not enough to receive a peer's datagrams; the peer must receive this node's too. A peer that does not
-//! answer is probed at all its addresses, less and less often, but at least every two seconds. That is how the sides of
-//! a partition find each other again.
+//! A node *wants* a peer while one of its groups or conversations needs it. It sends that peer numbered heartbeats, and each
+//! heartbeat echoes the newest number from the other side. An echo is a *proof* that both directions work. At `rest`, a peer
+//! gets heartbeats only while it owes an answer. These are the usual changes of state, with the default times:
 //!
-//! A node may also let silent peers `rest`. They then get heartbeats only while they owe an answer.
+//! ```text
+//! contact   New ── first proof ──> InTouch ── last proof 0.9 s old ──> Doubted ── 2 s old, or more ──> Suspected
+//!                                     ^───────────── a proof younger than 0.9 s ───────────────────────────┘
 //!
-//! Heartbeats travel with everything else that leaves for the peer in the same turn, along the peer's *route*. It is
-//! direct if the peer is known to receive from this node; otherwise it leads over other peers, which pass the datagrams
-//! on. So if two nodes reach each other, both are in one strongly connected part of the graph of links. The graph is
-//! known from sets of `Links`, which all nodes pass on. These sets, and the pings that test whether a link works
-//! again, only travel directly.
+//! link      Dead ── heartbeats or pings ──> Good ── losses, or two lapses ──> Poor ── probation ──> Good
+//!            └── a probe ──> Unproven ── heartbeat ──^     Silence leads to Dead, and a probation outlasts it.
 //!
-//! Each direction of a link is good, poor or dead, as its receiver judges (`link`, `record`, `judgement`). Routes avoid poor
-//! links where good ones lead around. Relayed peers keep getting direct pings, which show when a link has recovered.
+//! route     Relay <── link there is bad, or good again ──> Direct <── in turn, at each doubt ──> Outside (tracker)
+//! ```
+//!
+//! 1. The receiver judges each direction of a direct `link`, by its `record` of heartbeats and pings.
+//! 2. Each node floods its judgements (`link_state`), so all know the `graph` of links.
+//! 3. The `route` to a peer follows from that graph (`routing`), so from the peer's judgement. Pings go on testing an avoided link.
+//! 4. `contact` depends on the age of the last proof, by any route. A peer without proofs gets a `probe` at all its addresses,
+//!    less and less often. That is how the sides of a partition find each other again.
+//! 5. The layers above read the result as [`Health`].
 
 mod addresses;
 mod audit;
@@ -24,14 +27,11 @@ mod carriers;
 mod clock_offset;
 mod congestion;
 mod contact;
-mod departed;
-mod figures;
 mod flooding;
 mod graph;
 mod health;
 mod heartbeat;
 mod judgement;
-mod keepalive;
 mod link;
 mod link_state;
 mod narrow_path;
@@ -47,7 +47,6 @@ mod rtt;
 mod second_way;
 mod thresholds;
 mod timing;
-mod trips;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -57,8 +56,7 @@ use std::time::Duration;
 use arrayvec::ArrayVec;
 
 pub use clock_offset::{ClockOffset, Latency};
-pub use figures::Slowness;
-pub use health::Health;
+pub use health::{Health, Slowness};
 pub use heartbeat::Heartbeat;
 pub use probe::Probe;
 pub use rtt::Rtt;
@@ -82,10 +80,9 @@ use link::Quality;
 use link_state::LinkState;
 use peer::Peer;
 use record::Record;
-use rtt::Trust;
+use rtt::{Sent, Trust};
 use thresholds::{NEW_LINK_WAIT, RESTING_KEPT, UNWANTED_KEPT};
 use timing::Timing;
-use trips::Sent;
 
 /// The way on which a datagram has arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,6 +130,8 @@ pub struct Mesh {
     me: Incarnation,
     peers: BTreeMap<Incarnation, Peer>,
     links: LinkState,
+    /// The most good links that the route to any peer has.
+    hops_max: u32,
     is_outside_down: bool,
     /// False only if no peer may need copies, which saves a search for each datagram.
     may_need_copies: bool,
@@ -157,6 +156,7 @@ impl Mesh {
             me,
             peers: BTreeMap::new(),
             links: LinkState::new(me),
+            hops_max: 0,
             is_outside_down: false,
             may_need_copies: false,
             probes: VecDeque::new(),
@@ -173,10 +173,8 @@ impl Mesh {
             return;
         }
         let number = self.first_number();
-        let peer = self
-            .peers
-            .entry(node)
-            .or_insert_with(|| Peer::new(now, number, self.timing, self.is_outside_down));
+        let new = || Peer::new(now, number, self.timing, self.is_outside_down);
+        let peer = self.peers.entry(node).or_insert_with(new);
         let was_wanted = peer.contact.is_wanted;
         peer.contact.set_wanted(now, true);
         for &address in addresses.iter().filter(|address| outside_node(address).is_none()) {
@@ -192,9 +190,7 @@ impl Mesh {
         }
     }
 
-    /// Returns the number after which the heartbeats to a new peer begin.
-    ///
-    /// No other node can guess it, and it is above all numbers sent before.
+    /// Returns the number after which the heartbeats to a new peer begin. No one can guess it, and it is above all earlier ones.
     fn first_number(&mut self) -> u64 {
         self.forgotten.saturating_add(self.rng.below(1 << 32))
     }
@@ -295,7 +291,7 @@ impl Mesh {
         // 2. A heartbeat that has come directly shows how good the link is.
         let Some(peer) = self.peers.get_mut(&node) else { return };
         if arrival.address().is_some() && !is_backlog {
-            peer.judge_link(now, hello.number, report, hello.echo);
+            peer.judge_link(now, hello.number, report.map(|it| it.round), hello.echo);
             peer.link.handle_hello(now, peer.timing.pace(), hello.number);
             if peer.link.needs_test() {
                 peer.test_link(now);
@@ -315,7 +311,7 @@ impl Mesh {
         // 3. The proof may be the first one, or end a doubt or a suspicion.
         let is_first = !had_met && peer.contact.has_met();
         let was_suspected = peer.contact.is_suspected();
-        let has_recovered = peer.contact.recover(now, &peer.timing);
+        let has_recovered = peer.contact.recover(now, &peer.timing, peer.routing.hops);
         let is_back = was_suspected && has_recovered;
         if is_first {
             logging::debug!("met {node}: {arrival:?}");
@@ -351,7 +347,7 @@ impl Mesh {
         let was_overruled = peer.round_trip.trust == Trust::Overruled;
         let trip = peer.handle_hello(now, hello);
         // A peer that is too slow for this node is none of its other timers' concern.
-        if let Some(trip) = trip.filter(|&trip| trip <= peer.timing.longest_trip()) {
+        if let Some(trip) = trip.filter(|&trip| trip <= longest_trip(peer.suspect_after())) {
             self.timing.note_trip(now, trip);
             if was_overruled {
                 self.review_shared_queue(node, trip);
@@ -365,7 +361,7 @@ impl Mesh {
     /// Handles a ping from this peer. It came directly, and says which address of this node it was sent to.
     pub fn handle_ping(&mut self, now: Instant, node: Incarnation, ping: Ping, report: Option<LinkReport>) {
         let Some(peer) = self.peers.get_mut(&node) else { return };
-        peer.judge_link(now, ping.number, report, report.and_then(|report| report.echo));
+        peer.judge_link(now, ping.number, report.map(|it| it.round), report.and_then(|it| it.echo));
         peer.link.handle_ping(now, peer.timing.pace(), ping);
         if peer.link.needs_test() {
             peer.test_link(now);
@@ -385,12 +381,13 @@ impl Mesh {
                 None => peer.timing = self.timing,
             }
             if peer.link_expires_at().is_some_and(|at| at <= now) {
-                if peer.reports_links() && peer.contact.is_connected() {
-                    // It may lack sets that were left to their origins.
-                    peer.flood.add_all(now, peer.timing.flood_gap(), &self.links, None);
-                }
-                has_lost_link |= peer.contact.is_connected() && peer.link.quality().is_usable();
+                let was_usable = peer.contact.is_connected() && peer.link.quality().is_usable();
+                has_lost_link |= was_usable;
                 peer.lose_link(now);
+                if was_usable && peer.heartbeats.are_brief() {
+                    // It may lack sets that were left to their origins.
+                    peer.flood_all(now, node, &self.links);
+                }
                 peer.note_proof(now, self.me < node);
             }
         }
@@ -423,7 +420,8 @@ impl Mesh {
 
     /// The peers at this address: those whose last datagram came from it, and those said to be there.
     pub fn nodes_at(&self, address: SocketAddr) -> impl Iterator<Item = Incarnation> + '_ {
-        let there = move |peer: &Peer| peer.addresses.may_be_at(address);
+        let there =
+            move |peer: &Peer| peer.addresses.is_at(address) || peer.addresses.known.contains(&address);
         self.peers.iter().filter(move |(_, peer)| there(peer)).map(|(&node, _)| node)
     }
 

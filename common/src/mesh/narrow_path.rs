@@ -20,7 +20,7 @@ use std::time::Duration;
 use arrayvec::ArrayVec;
 
 use super::Mesh;
-use super::thresholds::{Evidence, FAR_EVIDENCE, NEAR_EVIDENCE};
+use super::thresholds::{FAR_EVIDENCE, NEAR_EVIDENCE};
 use crate::base::id::Incarnation;
 use crate::base::limits::DATAGRAM_MAX;
 use crate::base::logging;
@@ -53,14 +53,14 @@ struct Watched {
 
 impl Watched {
     /// Counts a repetition. Returns whether there have been too many.
-    fn count(&mut self, now: Instant, mutual_at: Instant, needed: Evidence) -> bool {
+    fn count(&mut self, now: Instant, mutual_at: Instant, (failures, proofs): (u32, u32)) -> bool {
         self.repetitions += 1;
         // Without an echo in between, the link may just be down.
         if mutual_at > self.at {
             self.proofs += 1;
             self.at = now;
         }
-        self.repetitions > needed.failures && self.proofs >= needed.proofs
+        self.repetitions > failures && self.proofs >= proofs
     }
 }
 

@@ -16,10 +16,9 @@ use super::profile::Profile;
 use super::record::Reports;
 use super::rest::Rest;
 use super::route::Routing;
-use super::rtt::RttEstimator;
+use super::rtt::{PauseFilter, RttEstimator, SentLog};
 use super::second_way::Copies;
 use super::thresholds::ECHO_WITHIN;
-use super::trips::{PauseFilter, SentLog};
 use crate::base::time::Instant;
 use crate::wire::Frame;
 use crate::wire::mesh::{Echo, Hello};
@@ -76,9 +75,8 @@ impl Peer {
     /// Whether a direct datagram from this address is no news.
     #[inline]
     pub(super) fn is_heard_as_usual(&self, from: SocketAddr) -> bool {
-        self.contact.is_connected()
-            && self.addresses.path == Some(from)
-            && self.addresses.source == Some(from)
+        let PeerAddresses { path, source, .. } = self.addresses;
+        self.contact.is_connected() && path == Some(from) && source == Some(from)
     }
 
     /// Notes the address that a direct datagram came from. Returns a probe for it, if it may be the better path.
@@ -124,7 +122,7 @@ impl Peer {
         self.size.handle_echo(echo.number, self.is_direct() && self.routing.hears_me());
         self.addresses.handle_echo(echo.number);
         self.round_trip.clock.update(RoundTrip { left: sent.at, back: now, returned: at, held });
-        self.rest.handle_echo(sent.at);
+        self.confirm_groups(sent.at);
 
         let proof = Proof { number: echo.number, trip: sent.least_trip(now, held) };
         if !self.contact.prove(sent.at, proof) {
@@ -134,7 +132,7 @@ impl Peer {
         self.copies.echoes_owed = self.copies.echoes_owed.saturating_sub(u8::from(sent.is_direct));
         self.probing.wait = Duration::ZERO;
 
-        let may_be_drift = held > self.timing.usual_pace() * 2 && proof.trip.is_zero();
+        let may_be_drift = held > self.timing.usual_pace * 2 && proof.trip.is_zero();
         if may_be_drift && self.round_trip.rtt.is_some() {
             // It is no sample, but it was quick. Otherwise the next pause would confirm the last one.
             self.round_trip.pauses = PauseFilter::default();
@@ -201,7 +199,7 @@ mod tests {
         assert!(peer.timing.is_stretched());
 
         for question in 0..3 {
-            let now = Instant::ZERO + peer.timing.usual_pace() * question;
+            let now = Instant::ZERO + peer.timing.usual_pace * question;
             assert_eq!(peer.ping_due(), None, "no ping is due without a heartbeat");
             peer.hello(now, false);
             assert_eq!(peer.ping_due(), Some(now));

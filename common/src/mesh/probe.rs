@@ -68,8 +68,9 @@ impl Peer {
         if !self.contact.is_wanted || self.addresses.is_empty() {
             return None;
         }
-        let late_at = self.late_at(PROBE_AFTER.of(self.timing.suspect_after()))?;
-        Some(self.probing.probe_at.max(late_at))
+        let late_at = self.late_at(PROBE_AFTER.of(self.suspect_after()))?;
+        let may_probe_at = self.probing.probed_at + self.timing.back_off();
+        Some(self.probing.probe_at.max(late_at).max(may_probe_at))
     }
 
     /// When to send links to a peer that has no heartbeats. It may lack them because it does not know the links.
@@ -119,7 +120,7 @@ impl Peer {
         self.reports.begin_round();
         // The peer may not have stretched its times, and would take each longer gap for an outage. One that rests gets a
         // ping only after a heartbeat, so its own questions set the pace.
-        self.probing.ping_at = now + if self.timing.rests { self.timing.usual_pace() } else { pace };
+        self.probing.ping_at = now + if self.timing.rests { self.timing.usual_pace } else { pace };
         self.probing.has_beaten = false;
         let ways = Vec::from_iter(self.addresses.ways());
         self.probing.pinged = (self.probing.pinged + 1) % ways.len().max(1);
@@ -165,13 +166,15 @@ impl Mesh {
             let is_due = beats && is_former && Links::frame_max(0) <= room;
             return if is_due { Vec::from_iter(self.links.withdrawal()) } else { Vec::new() };
         }
+        let is_due = if beats { peer.may_flood(now) } else { peer.flood.at.is_some_and(|at| at <= now) };
+        if !is_due {
+            return Vec::new();
+        }
+        let sets = peer.flood.take(now, &self.links, room);
         if beats && peer.heartbeats.are_brief() {
-            return peer.flood.take_until_echo(now, &self.links, room, peer.sent.newest());
+            peer.flood.keep_until_echo(&sets, peer.sent.newest());
         }
-        match beats || peer.flood.at.is_some_and(|at| at <= now) {
-            true => peer.flood.take(now, &self.links, room),
-            false => Vec::new(),
-        }
+        sets
     }
 
     /// Pings the next peer that is due, at one of its addresses. Returns false if there is none.
@@ -179,7 +182,7 @@ impl Mesh {
         let due = |peer: &Peer| peer.ping_due().is_some_and(|at| at <= now);
         let Some((&node, peer)) = self.peers.iter_mut().find(|(_, peer)| due(peer)) else { return false };
         let mut sets = Vec::new();
-        if !peer.takes_links() {
+        if !peer.takes_links() && peer.may_flood(now) {
             if peer.probing.ping_at <= now && !peer.may_rest() {
                 peer.flood.heartbeat(&self.links, node);
             }

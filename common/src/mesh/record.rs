@@ -141,7 +141,7 @@ impl Record {
 /// The record of the heartbeats that relays bring. It only explains a bad route, and decides nothing.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RouteRecord {
-    record: Record,
+    pub(super) record: Record,
     /// The number of the newest heartbeat, and the peer's round on the direct link at that time.
     newest: Option<(u64, u16)>,
 }
@@ -160,10 +160,6 @@ impl RouteRecord {
         let sent = (number - last_number).saturating_sub(rounds).max(rounds).min(u64::BITS.into());
         self.newest = Some((number, round));
         self.record.handle_round(self.record.newest.unwrap_or(0).wrapping_add(sent as u16));
-    }
-
-    pub(super) fn loss(&self, missed: u32) -> u8 {
-        self.record.loss(missed)
     }
 }
 

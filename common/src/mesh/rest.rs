@@ -3,8 +3,11 @@
 //! A node that rests sends a peer no regular heartbeats. It *asks* with one when it has waited for the peer for a while,
 //! when it has news, and as a keepalive. The suspicion time runs from the beginning of the wait.
 
-use super::keepalive::Keepalive;
-use super::thresholds::{ASK_EVERY, TEST_PAUSE, TESTED_FOR};
+use std::time::Duration;
+
+use super::thresholds::{
+    ASK_EVERY, DEAD_AFTER, KEEPALIVE, KEEPALIVE_MIN, REOPENS_WITHIN, SHORTENED_FOR, TEST_PAUSE, TESTED_FOR,
+};
 use super::{Beats, Mesh, Peer, Trust};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
@@ -27,15 +30,6 @@ pub(super) struct Rest {
     groups_at: Instant,
     pub(super) keepalive: Keepalive,
     keepalive_at: Instant,
-}
-
-impl Rest {
-    /// Handles the echo of a heartbeat that left at this time, which may answer the question for the groups.
-    pub(super) fn handle_echo(&mut self, sent_at: Instant) {
-        if self.asked_since.is_some_and(|since| sent_at >= since.max(self.groups_at)) {
-            self.needs_groups = false;
-        }
-    }
 }
 
 impl Peer {
@@ -83,6 +77,13 @@ impl Peer {
         is_asked
     }
 
+    /// Handles the echo of a heartbeat that left at this time, which may answer that question.
+    pub(super) fn confirm_groups(&mut self, sent_at: Instant) {
+        if self.rest.asked_since.is_some_and(|since| sent_at >= since.max(self.rest.groups_at)) {
+            self.rest.needs_groups = false;
+        }
+    }
+
     /// Keeps heartbeats and pings going for a while, so that the direct link can come up.
     pub(super) fn test_link(&mut self, now: Instant) {
         let pace = self.timing.pace();
@@ -126,7 +127,7 @@ impl Peer {
     pub(super) fn link_expires_at(&self) -> Option<Instant> {
         // A peer that does not rest, and is timely, keeps its suspicion time. It must learn within that of a dead link.
         let is_patient = self.profile.rests || !self.timing.is_timely();
-        let silence = if is_patient { self.timing.silence() } else { self.timing.usual_silence() };
+        let silence = if is_patient { self.timing.silence() } else { DEAD_AFTER.of(self.timing.configured) };
         let since = if self.may_rest() { self.rest.asked_since? } else { Instant::ZERO };
         self.link.expires_at(since, silence)
     }
@@ -225,11 +226,76 @@ impl Mesh {
         if !self.rests() {
             return None;
         }
-        let peer = self
-            .peers
-            .get(&node)
-            .filter(|peer| peer.may_rest() || self.rests_with(node) && !peer.contact.is_wanted)?;
-        let limit = peer.timing.longest_trip();
-        Some(peer.contact.is_wanted && peer.unproven_since().is_some_and(|since| now.since(since) >= limit))
+        let peer = self.peers.get(&node)?;
+        if peer.may_rest() {
+            return Some(peer.late_at(peer.timing.longest_trip()).is_some_and(|at| at <= now));
+        }
+        if peer.profile.rests && !peer.contact.is_wanted { Some(false) } else { None }
+    }
+}
+
+/// The time between two keepalives to a resting peer, which follows the router between the two.
+///
+/// A router lets datagrams in only for a while after the last one has gone out. If it forgets early, a question from outside is
+/// lost, and the link is down until the node inside sends its own keepalive. This node then asks twice as often as that silence.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Keepalive {
+    /// When the link went down, and the silence before the question that was lost.
+    loss: Option<(Instant, Duration)>,
+    /// The shorter time, and until when it holds.
+    shortened: Option<(Duration, Instant)>,
+}
+
+impl Keepalive {
+    /// Returns when the next one is due. The node with the higher id waits longer, so that one exchange serves both.
+    pub(super) fn next_after(&self, now: Instant, is_lower: bool) -> Instant {
+        let interval = match self.shortened {
+            Some((interval, until)) if now < until => interval,
+            _ => KEEPALIVE,
+        };
+        if is_lower { now + interval } else { now + interval + interval / 5 }
+    }
+
+    /// Notes that the link went down over a question that followed this silence.
+    pub(super) fn handle_loss(&mut self, now: Instant, silence: Duration) {
+        // A link that breaks while it is in use says nothing about routers.
+        if silence > KEEPALIVE_MIN {
+            self.loss = Some((now, silence));
+        }
+    }
+
+    /// Notes that the link is up. Returns the new time between keepalives, if that changes it.
+    pub(super) fn handle_return(&mut self, now: Instant) -> Option<Duration> {
+        let (lost_at, silence) = self.loss.take()?;
+        if now.since(lost_at) > REOPENS_WITHIN {
+            return None;
+        }
+        let interval = (silence / 2).clamp(KEEPALIVE_MIN, KEEPALIVE / 2);
+        self.shortened = Some((interval, now + SHORTENED_FOR));
+        Some(interval)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the seconds between keepalives, some time after a link was down.
+    fn interval(silence: u64, down_for: u64, later: u64) -> u64 {
+        let seconds = Duration::from_secs;
+        let mut keepalive = Keepalive::default();
+        keepalive.handle_loss(Instant::ZERO, seconds(silence));
+        keepalive.handle_return(Instant::ZERO + seconds(down_for));
+        let now = Instant::ZERO + seconds(down_for + later);
+        keepalive.next_after(now, true).since(now).as_secs()
+    }
+
+    #[test]
+    fn only_a_brief_loss_after_silence_shortens_the_time_and_only_for_a_day() {
+        assert_eq!(interval(20, 4, 0), 10);
+        assert_eq!(interval(6, 4, 0), 4);
+        assert_eq!(interval(1, 4, 0), 20, "the link was in use");
+        assert_eq!(interval(20, 60, 0), 20, "the peer was away");
+        assert_eq!(interval(20, 4, 25 * 60 * 60), 20);
     }
 }

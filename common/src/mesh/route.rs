@@ -45,6 +45,8 @@ pub(super) struct Routing {
     pub(super) is_outside_down: bool,
     /// The relay's address from which its newest relayed datagram came.
     pub(super) relayed_by: Option<SocketAddr>,
+    /// Number of good links to it, or back if those are more. It is zero if none lead there and back.
+    pub(super) hops: u32,
     /// Since when it has been in reach over good links in both directions.
     pub(super) good_since: Option<Instant>,
 }

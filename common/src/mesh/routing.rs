@@ -1,7 +1,7 @@
 //! Chooses each peer's route, whenever a link or the state of contact has changed.
 
-use super::thresholds::{ECHOES_AFTER_RETURN, USABLE_LINK_WAIT};
-use super::{Beats, ContactState, Grace, Graph, LinkState, Mesh, Peer, Quality};
+use super::thresholds::{ECHOES_AFTER_RETURN, SLUGGISH, USABLE_LINK_WAIT};
+use super::{Beats, Grace, Graph, LinkState, Mesh, Peer, Quality};
 use crate::base::id::Incarnation;
 use crate::base::logging;
 use crate::base::time::Instant;
@@ -17,22 +17,24 @@ impl Mesh {
         for node in Vec::from_iter(self.peers.keys().copied()) {
             let search = RouteSearch { mesh: self, graph: &graph, node, peer: &self.peers[&node] };
             let (relay, reroute_at) = search.choose(now);
-            let (grace, has_good_links) = (search.grace(relay), search.has_good_links());
+            let (grace, hops) = (search.grace(relay), search.good_hops());
             let Some(peer) = self.peers.get_mut(&node) else { continue };
             if relay != peer.routing.relay {
                 peer.change_relay(now, node, relay);
                 self.may_need_copies |= peer.may_need_copies();
             }
             peer.routing.reroute_at = reroute_at;
+            peer.routing.hops = hops.unwrap_or(0);
             peer.contact.grant(grace);
             // Nothing is known about the links to an outside relay, except that proofs come.
             let is_good_outside = peer.uses_outside() && !peer.contact.is_lapsed();
-            if !peer.contact.is_suspected() && (has_good_links || is_good_outside) {
+            if !peer.contact.is_suspected() && (hops.is_some() || is_good_outside) {
                 peer.routing.good_since.get_or_insert(now);
             } else {
                 peer.routing.good_since = None;
             }
         }
+        self.hops_max = self.peers.values().map(|peer| peer.routing.hops).max().unwrap_or(0);
     }
 }
 
@@ -103,19 +105,18 @@ impl RouteSearch<'_> {
     fn has_way_around(&self) -> bool {
         let is_sure_witness = |relay| self.is_sure(relay) && self.is_witness(relay);
         self.peer.contact.is_lapsed()
-            && !(self.is_outward_good() && self.peer.link.quality().is_usable())
-            && self.graph.has_good_path(self.mesh.me, self.node, &is_sure_witness)
-            && self.graph.has_good_path(self.node, self.mesh.me, &is_sure_witness)
+            && !(self.peer.routing.outward == Some(Quality::Good) && self.peer.link.quality().is_usable())
+            && self.graph.good_hops(self.mesh.me, self.node, &is_sure_witness).is_some()
+            && self.graph.good_hops(self.node, self.mesh.me, &is_sure_witness).is_some()
     }
 
-    fn has_good_links(&self) -> bool {
-        let has_path = |from, to| self.graph.has_good_path(from, to, &|relay| self.may_relay(relay));
-        (self.is_outward_good() || has_path(self.mesh.me, self.node))
-            && (self.peer.link.quality().is_usable() || has_path(self.node, self.mesh.me))
-    }
-
-    fn is_outward_good(&self) -> bool {
-        self.peer.routing.outward == Some(Quality::Good)
+    /// Returns how many good links lead to the peer, or back if those are more.
+    fn good_hops(&self) -> Option<u32> {
+        let hops = |from, to| self.graph.good_hops(from, to, &|relay| self.may_relay(relay));
+        let is_direct = self.peer.routing.outward == Some(Quality::Good);
+        let there = if is_direct { 1 } else { hops(self.mesh.me, self.node)? };
+        let back = if self.peer.link.quality().is_usable() { 1 } else { hops(self.node, self.mesh.me)? };
+        Some(there.max(back))
     }
 
     /// Whether a node may relay at all. The set of a suspected one is out of date, and serves only as a guess.
@@ -125,14 +126,13 @@ impl RouteSearch<'_> {
 
     /// Whether nothing suggests that a node's set is out of date.
     fn is_sure(&self, relay: Incarnation) -> bool {
-        let state = self.mesh.peers.get(&relay).map(|it| it.contact.state());
-        matches!(state, None | Some(ContactState::New | ContactState::InTouch))
+        self.mesh.peers.get(&relay).is_none_or(|it| !it.contact.is_lapsed())
     }
 
     /// Whether a dead link of a relay would show before the peer is suspected.
     fn is_prompt(&self, relay: Incarnation) -> bool {
-        self.peer.timing.is_sluggish()
-            || self.mesh.peers.get(&relay).is_none_or(|it| !it.timing.is_sluggish())
+        let is_sluggish = |it: &Peer| it.timing.suspect_after() > it.timing.configured * SLUGGISH;
+        is_sluggish(self.peer) || !self.mesh.peers.get(&relay).is_some_and(is_sluggish)
     }
 
     /// Whether a relay's claim counts. That of a slow one is old, and no proof over it would come in time for a quick peer.

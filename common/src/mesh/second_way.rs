@@ -51,8 +51,7 @@ impl Peer {
     fn may_lose(&self, now: Instant) -> bool {
         let is_tested = self.may_rest() && now < self.rest.testing_until;
         // A recent proof rules out a mere delay.
-        self.copies.echoes_owed > 0
-            || is_tested && self.contact.is_mutual(now, self.timing.usual_pace() * NEAR)
+        self.copies.echoes_owed > 0 || is_tested && self.contact.is_mutual(now, self.timing.usual_pace * NEAR)
     }
 
     /// Whether no router can have forgotten its link. A copy would hide that, and the keepalives would never adapt.
@@ -62,7 +61,7 @@ impl Peer {
 
     /// Whether it is reached directly and quickly.
     pub(super) fn is_near(&self) -> bool {
-        let is_quick = self.timing.trip() <= self.timing.usual_pace() * NEAR;
+        let is_quick = self.timing.trip() <= self.timing.usual_pace * NEAR;
         self.contact.is_connected() && self.is_direct() && is_quick
     }
 }
@@ -84,7 +83,7 @@ impl Mesh {
             peer.wake(now);
         }
         let copies = &mut peer.copies;
-        if now.since(copies.since) >= self.timing.usual_pace() {
+        if now.since(copies.since) >= self.timing.usual_pace {
             copies.bytes = 0;
             copies.since = now;
         }
@@ -133,7 +132,7 @@ impl Mesh {
             None => peer,
         };
         let is_waiting =
-            peer.rest.awaited_since.is_some_and(|since| now.since(since) >= self.timing.usual_pace() / 2);
+            peer.rest.awaited_since.is_some_and(|since| now.since(since) >= self.timing.usual_pace / 2);
         // At rest, too few heartbeats flow for a timely report.
         let may_lose = match original {
             Original::New | Original::Relayed(_) => first.may_lose(now),

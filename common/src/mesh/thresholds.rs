@@ -41,6 +41,8 @@ pub(super) const PROBE_FIRST: Duration = Duration::from_millis(50);
 pub(super) const PROBE_LAST: Duration = Duration::from_secs(2);
 /// Suspicion times for a peer that a relay claims to hear, at rest. Dead links are then found one after the other.
 pub(super) const WITNESSED_FOR: u32 = 2;
+/// Number of its round trips that a doubted peer gets for a way around: one for the news of the dead link, and two for a proof.
+pub(super) const DETOUR_TRIPS: u32 = 3;
 /// How long a suspect whom another peer reaches is expected back (1 s). By then there is a route, or that peer is suspected too.
 pub(super) const EXPECTED_FOR: Sixteenths = Sixteenths(8);
 /// Silence that is too long for a living peer, even for one that shares no group with this node.
@@ -83,6 +85,8 @@ pub(super) const NEAR: u32 = 2;
 /// The longest round trip of a *timely* peer, and of a good link (1.5 s). A proof is as old as its round trip, and the rest of
 /// the suspicion time is for the heartbeats at both ends, and for two lost ones.
 pub(super) const LONGEST_TRIP: Sixteenths = Sixteenths(12);
+/// Number of round trips that a peer behind relays gets, up to a suspicion time for each link of its route.
+pub(super) const RELAYED_TRIPS: u32 = 2;
 /// Number of slow round trips that a *stretched* suspicion time lasts.
 pub(super) const STRETCHED_TRIPS: u32 = 10;
 /// The longest suspicion time that slow round trips cause, whatever a peer claims.
@@ -112,19 +116,10 @@ pub(super) const COPIED_FROM_LOSS: u8 = 3;
 pub(super) const ECHOES_AFTER_RETURN: u8 = 8;
 /// Bytes that are copied for one peer in the time of a heartbeat. A stream needs no copies, as later datagrams show its gaps.
 pub(super) const COPIED_MAX: usize = 8 << 10;
-/// What begins a trial of a near path for large datagrams. A needless one costs only a few padded datagrams.
-pub(super) const NEAR_EVIDENCE: Evidence = Evidence { failures: 2, proofs: 1 };
+/// The failed repetitions of a large fragment, and the proofs between them, before a near path is tried. A trial is cheap there.
+pub(super) const NEAR_EVIDENCE: (u32, u32) = (2, 1);
 /// The same for a slow path, which padding may fill. With a loss of one tenth, one fragment in 100,000 fails as often.
-pub(super) const FAR_EVIDENCE: Evidence = Evidence { failures: 5, proofs: 3 };
-
-/// What must happen to one large fragment before a trial.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Evidence {
-    /// Repetitions that have failed.
-    pub(super) failures: u32,
-    /// Repetitions that follow a new proof of contact. On a quick link, the first ones all leave between two heartbeats.
-    pub(super) proofs: u32,
-}
+pub(super) const FAR_EVIDENCE: (u32, u32) = (5, 3);
 
 // Rest
 

@@ -7,22 +7,23 @@
 use std::time::Duration;
 
 use super::thresholds::{
-    DEAD_AFTER, DOUBT_AFTER, FORGOTTEN_IN, LONGEST_TRIP, PACE, PACE_MAX, PACE_MIN, REPEAT_WITHIN,
-    RESTING_FORGOTTEN_IN, SLUGGISH, STRETCHED_MAX, STRETCHED_TRIPS,
+    DEAD_AFTER, DOUBT_AFTER, FORGOTTEN_IN, LONGEST_TRIP, PACE, PACE_MAX, PACE_MIN, RELAYED_TRIPS,
+    REPEAT_WITHIN, RESTING_FORGOTTEN_IN, STRETCHED_MAX, STRETCHED_TRIPS,
 };
 use crate::base::time::Instant;
 
 /// The times for one peer, or for what concerns all peers.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Timing {
-    configured: Duration,
-    usual_pace: Duration,
+    pub(super) configured: Duration,
+    /// The time between two heartbeats to a peer that expects them unasked.
+    pub(super) usual_pace: Duration,
     /// The suspicion time in force.
     suspect_after: Duration,
     /// Whether this node lets silent peers rest.
     pub(super) rests: bool,
     /// Whether no peer answers this node in time.
-    is_isolated: bool,
+    pub(super) is_isolated: bool,
     /// The slowest recent round trip, as of `at`.
     trip: Duration,
     at: Instant,
@@ -65,10 +66,6 @@ impl Timing {
         self.stretch();
     }
 
-    pub(super) fn is_isolated(&self) -> bool {
-        self.is_isolated
-    }
-
     fn stretch(&mut self) {
         let may_stretch = self.rests || self.is_isolated && !self.is_timely();
         let needed = if may_stretch { stretched_by(self.trip) } else { Duration::ZERO };
@@ -80,9 +77,10 @@ impl Timing {
         self.suspect_after > self.configured
     }
 
-    /// Whether they have lengthened it a lot.
-    pub(super) fn is_sluggish(&self) -> bool {
-        self.suspect_after > self.configured * SLUGGISH
+    /// Returns the suspicion time on a route of so many good links. Each may take a good round trip.
+    pub(super) fn suspect_after_over(&self, hops: u32) -> Duration {
+        let relayed = || (self.trip * RELAYED_TRIPS).min(self.configured * hops);
+        if hops > 1 { self.suspect_after.max(relayed()) } else { self.suspect_after }
     }
 
     /// The slowest recent round trip.
@@ -100,10 +98,6 @@ impl Timing {
         trip.min(self.configured.max(STRETCHED_MAX))
     }
 
-    pub(super) fn configured(&self) -> Duration {
-        self.configured
-    }
-
     pub(super) fn suspect_after(&self) -> Duration {
         self.suspect_after
     }
@@ -113,25 +107,22 @@ impl Timing {
         longest_trip(self.suspect_after)
     }
 
-    /// The time between two heartbeats to a peer that expects them unasked.
-    pub(super) fn usual_pace(&self) -> Duration {
-        self.usual_pace
-    }
-
     /// The time between two heartbeats that this node needs for itself.
     #[inline]
     pub(super) fn pace(&self) -> Duration {
-        if self.is_stretched() { self.usual_pace + self.extra() } else { self.usual_pace }
+        if self.is_stretched() { self.usual_pace + self.back_off() } else { self.usual_pace }
     }
 
-    /// How much slow round trips add to the time between two heartbeats.
-    fn extra(&self) -> Duration {
-        PACE.of(self.suspect_after - self.configured)
+    /// The least time between two probes, or two datagrams with sets of links. It is zero for a quick peer.
+    ///
+    /// Long round trips may be the sign of a full queue, and this node must not keep it full, stretched or not.
+    pub(super) fn back_off(&self) -> Duration {
+        PACE.of(stretched_by(self.trip).saturating_sub(self.configured))
     }
 
     /// The shortest time between two datagrams with news about links.
     pub(super) fn flood_gap(&self) -> Duration {
-        self.pace() / 4 + self.extra()
+        (self.usual_pace + self.back_off()) / 4 + self.back_off()
     }
 
     /// Silence after which a link is down.
@@ -139,16 +130,9 @@ impl Timing {
         DEAD_AFTER.of(self.suspect_after)
     }
 
-    /// The same without the effect of slow round trips.
-    pub(super) fn usual_silence(&self) -> Duration {
-        DEAD_AFTER.of(self.configured)
-    }
-
-    /// Time without proof after which other peers are preferred as relays.
-    ///
-    /// Even the newest proof is as old as a round trip, which is no reason for doubt.
-    pub(super) fn doubt_after(&self) -> Duration {
-        (self.trip + self.silence()).clamp(DOUBT_AFTER.of(self.suspect_after), self.suspect_after)
+    /// Time without proof after which a peer is doubted. Even the newest proof is as old as a round trip.
+    pub(super) fn doubt_after(&self, hops: u32) -> Duration {
+        (self.trip + self.silence()).clamp(DOUBT_AFTER.of(self.suspect_after), self.suspect_after_over(hops))
     }
 
     /// Returns the wait before a repetition: at least `usual`, and long enough for an answer.
@@ -179,7 +163,7 @@ mod tests {
         timing.rests = true;
         timing.note_trip(Instant::ZERO, ms(800));
         assert_eq!((timing.suspect_after(), timing.repeat_after(ms(100))), (ms(8_000), ms(1_000)));
-        assert_eq!((timing.pace(), timing.usual_pace()), (ms(500), ms(125)));
+        assert_eq!((timing.pace(), timing.usual_pace), (ms(500), ms(125)));
         for second in 1..=120 {
             timing.note_trip(Instant::ZERO + ms(1_000) * second, ms(1));
         }

@@ -6,7 +6,7 @@ use decury::endpoint::Reached;
 use decury::order::Order;
 use decury_tests::sim::host::Habits;
 use decury_tests::sim::host_event::Noticed;
-use decury_tests::sim::network::{Fault, Hosts, NetworkRule, Ratio};
+use decury_tests::sim::network::{Effect, Fault, Hosts, NetworkRule, Ratio};
 use decury_tests::sim::plan::Plan;
 use decury_tests::sim::plan::ailment::{Ailment, BadLink, Defect, Direction, Lasting};
 use decury_tests::sim::scripted_world::GroupStage;
@@ -222,4 +222,92 @@ fn a_slow_member_does_not_delay_the_detection_of_a_crash() {
     let crashed = Noticed::Suspected("n1".parse().unwrap());
     stage.until("the crash is noticed", |stage| stage.noticed(N[0])[known..].contains(&crashed));
     assert!(stage.world.now().since(killed_at) <= millis(2_300), "{}", stage.world.now());
+}
+
+/// Lets these members write in turn, four lines a second.
+fn talk(stage: &mut GroupStage, members: usize, time: Duration) {
+    for line in 0..time.as_millis() as usize / 250 {
+        stage.says(N[line % members]);
+        stage.pass(millis(250));
+    }
+}
+
+fn is_whole(stage: &GroupStage, members: usize) -> bool {
+    N[..members].iter().all(|&host| stage.members(host).len() == members)
+}
+
+/// Checks that all members are in one view after this time, and that it stays.
+fn settles_within(stage: &mut GroupStage, members: usize, limit: Duration) {
+    talk(stage, members, limit);
+    assert!(is_whole(stage, members), "apart at {}", stage.world.now());
+    let view = stage.view_id(N[0]);
+    talk(stage, members, seconds(20));
+    assert!(N[..members].iter().all(|&host| stage.view_id(host) == view));
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn two_halves_merge_after_an_outage_of_their_satellite_link() {
+    let mut stage = GroupStage::of_habits(&[Habits::default(); 10], Order::Total);
+    stage.gather();
+    let halves = [Hosts::of(&N[..5]), Hosts::of(&N[5..10])];
+    for (from, to) in [(halves[0], halves[1]), (halves[1], halves[0])] {
+        // This line carries no headers, so it has less than 1 Mbit/s.
+        let line = Effect::Narrow { carries: 90, queue: 90_000 };
+        for effect in [Fault::Loss(Ratio(1, 100)).into(), line] {
+            stage.world.add_rule(NetworkRule { from, to, effect });
+        }
+        delay(&mut stage, from, to, millis(300));
+    }
+    talk(&mut stage, 10, seconds(5));
+    let outage = stage.partition(&[&N[..5], &N[5..10]]);
+    talk(&mut stage, 10, seconds(3));
+    assert!(!is_whole(&stage, 10));
+    stage.release_all(outage);
+    settles_within(&mut stage, 10, seconds(20));
+    stage.ends_well();
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_member_returns_on_links_that_lose_as_much_as_the_others() {
+    let mut stage = GroupStage::of_habits(&[Habits::default(); 5], Order::Total);
+    stage.gather();
+    stage.world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(30, 100))));
+    for _ in 0..4 {
+        talk(&mut stage, 5, seconds(10));
+        let outage = stage.isolate(N[4]);
+        talk(&mut stage, 4, seconds(3));
+        stage.release_all(outage);
+        talk(&mut stage, 4, seconds(20));
+        assert!(is_whole(&stage, 5), "apart at {}", stage.world.now());
+    }
+    stage.ends_well();
+}
+
+#[test]
+fn a_route_may_take_a_good_round_trip_for_each_hop() {
+    let mut stage = GroupStage::of_habits(&[Habits::default(); 3], Order::Causal);
+    delay(&mut stage, Hosts::ALL, Hosts::ALL, millis(500));
+    stage.cut_both(N[0], N[2]);
+    for &host in &N[..3] {
+        stage.join(host);
+    }
+    settles_within(&mut stage, 3, seconds(30));
+
+    // The relay's word ends that patience.
+    stage.kill(N[2]);
+    stage.pass(seconds(2));
+    assert!(stage.noticed(N[0]).ends_with(&[Noticed::Suspected("n2".parse().unwrap())]));
+}
+
+#[test]
+fn a_view_stays_while_a_slow_relay_takes_over() {
+    let mut stage = GroupStage::of_habits(&[Habits::default(); 3], Order::Total);
+    delay(&mut stage, Hosts::ALL, Hosts::ALL, millis(500));
+    stage.gather();
+    stage.pass(seconds(10));
+    stage.cut_both(N[0], N[2]);
+    settles_within(&mut stage, 3, Duration::ZERO);
+    stage.ends_well();
 }

@@ -12,7 +12,7 @@
 //! places for one more lease, since it will usually connect again: [`Leases::await_return`].
 //!
 //! This decides only whom the tracker lists. The members of a group watch each other with heartbeats of their own, over
-//! UDP (`common/src/mesh/suspicion.rs`), and go on without a tracker.
+//! UDP (`common/src/mesh/contact.rs`), and go on without a tracker.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
