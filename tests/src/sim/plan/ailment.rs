@@ -242,7 +242,20 @@ pub(crate) fn delays(links: &[BadLink]) -> impl Iterator<Item = Duration> {
     })
 }
 
-/// Returns the sum of the delays that the suspicion time allows. Routes need not avoid those.
+/// Returns the sum of the delays that routes need not avoid.
+///
+/// Promised: "If its round trip takes over 1.5 s, or it loses datagrams, a good path around it carries the messages"
 pub(crate) fn allowed_delay(links: &[BadLink]) -> Duration {
-    delays(links).filter(|&delay| delay < SUSPECT_AFTER).sum()
+    // A clock may be slow by a twentieth.
+    let longest_trip = Duration::from_millis(1_500) * 20 / 19;
+    let mut allowed = Duration::ZERO;
+    for link in links {
+        let Defect::Slow(delay) = link.defect else { continue };
+        let back = links.iter().find(|other| (other.from, other.to) == (link.to, link.from));
+        let trip = delay + delays(back.copied().as_slice()).sum::<Duration>();
+        if trip <= longest_trip {
+            allowed += delay;
+        }
+    }
+    allowed
 }

@@ -47,6 +47,7 @@ fn run_with(seed: u64, is_printed: bool, choice: Choice) -> (RunOutcome, Reached
         voters: names(hosts),
         changing: Vec::new(),
         suspect_after: SUSPECT_AFTER,
+        // Promised: "Replicas need a longer `give_up_after`."
         patience: Duration::from_secs(600),
         pause: Duration::from_millis(400),
         open_max: 2,

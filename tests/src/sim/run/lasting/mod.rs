@@ -179,7 +179,8 @@ impl Phase<'_> {
             self.gather();
         }
         let trip = delays(links).max().unwrap_or_default() + self.hop();
-        self.talk(trip * 2 * 10);
+        // Promised: "the members form one view within fifteen round trips, and keep it"
+        self.talk(trip * 2 * 15);
         self.share_view()?;
         let formed_at = self.world.now();
         // The messages from the time apart come first.
@@ -216,10 +217,7 @@ impl Phase<'_> {
         if defect == Defect::Narrow {
             return self.delivers_within(SUSPECT_AFTER * 2 + self.latency(self.hop()), self.began);
         }
-        if !is_ordered {
-            // He may come and go.
-            return self.delivers_within(SUSPECT_AFTER * 5, self.began);
-        }
+        // Promised: "In `fifo` and `causal` he may come and go, and the others wait as rarely."
         self.waits_rarely(self.latency(self.hop()))
     }
 
