@@ -217,7 +217,10 @@ impl Phase<'_> {
         if defect == Defect::Narrow {
             return self.delivers_within(SUSPECT_AFTER * 2 + self.latency(self.hop()), self.began);
         }
-        // Promised: "In `fifo` and `causal` he may come and go, and the others wait as rarely."
+        if !is_ordered {
+            // Promised: "he may come and go, and holds the others up for at most three suspicion times at once"
+            return self.delivers_within(SUSPECT_AFTER * 3, self.began);
+        }
         self.waits_rarely(self.latency(self.hop()))
     }
 
