@@ -72,15 +72,21 @@ use crate::base::rng::Rng;
 use crate::base::time::Instant;
 use crate::machine::{Earliest, Wakeup};
 use crate::wire::mesh::{Hello, LinkReport, Ping};
+use addresses::PeerAddresses;
 use carriers::Carriers;
-use contact::{ContactState, Grace};
+use contact::{Contact, ContactState, Grace};
 use graph::Graph;
-use heartbeat::Beats;
-use link::Quality;
-use link_state::LinkState;
-use peer::Peer;
-use record::Record;
-use rtt::{Sent, Trust};
+use heartbeat::{Beats, Heartbeats};
+use link::{Link, Quality};
+use link_state::{LinkFlood, LinkState};
+use narrow_path::PathSize;
+use probe::Probing;
+use profile::Profile;
+use record::{Record, Reports};
+use rest::Rest;
+use route::Routing;
+use rtt::{RttEstimator, Sent, SentLog, Trust};
+use second_way::Copies;
 use thresholds::{NEW_LINK_WAIT, RESTING_KEPT, UNWANTED_KEPT};
 use timing::Timing;
 
@@ -121,6 +127,57 @@ pub enum MeshEvent {
     Suspected(Incarnation),
     /// This node and a suspected peer reach each other again.
     Back(Incarnation),
+}
+
+/// All that a node knows about one peer. Each part has a module, which has the methods that concern it.
+#[derive(Clone, Debug)]
+struct Peer {
+    /// Whether it and this node reach each other.
+    contact: Contact,
+    /// Whether this node receives from it directly.
+    link: Link,
+    /// Which way its datagrams go.
+    routing: Routing,
+    addresses: PeerAddresses,
+    round_trip: RttEstimator,
+    /// The times in force for it, which slow round trips may stretch.
+    timing: Timing,
+    heartbeats: Heartbeats,
+    /// This node's recent heartbeats and pings.
+    sent: SentLog,
+    probing: Probing,
+    rest: Rest,
+    reports: Reports,
+    /// Sets of links that it must still get.
+    flood: LinkFlood,
+    copies: Copies,
+    size: PathSize,
+
+    profile: Profile,
+}
+
+impl Peer {
+    /// Creates a peer whose heartbeats continue after `number`. `timing` holds until a round trip is measured.
+    fn new(now: Instant, number: u64, timing: Timing, is_outside_down: bool) -> Peer {
+        Peer {
+            contact: Contact::new(now),
+            link: Link::default(),
+            routing: Routing { is_outside_down, ..Routing::default() },
+            addresses: PeerAddresses::default(),
+            round_trip: RttEstimator::default(),
+            timing,
+            heartbeats: Heartbeats::default(),
+            sent: SentLog::after(number),
+            probing: Probing::default(),
+            rest: Rest::default(),
+            reports: Reports::default(),
+            flood: LinkFlood::default(),
+            copies: Copies::default(),
+            size: PathSize::default(),
+
+            profile: Profile::default(),
+        }
+    }
 }
 
 /// All peers of one node.

@@ -1,77 +1,18 @@
-//! One peer: its parts, and what a datagram or a heartbeat of it means for them.
+//! What a datagram or a heartbeat of one peer means for its parts.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::Timing;
-use super::addresses::PeerAddresses;
 use super::clock_offset::RoundTrip;
-use super::contact::{Contact, Proof};
-use super::heartbeat::Heartbeats;
-use super::link::Link;
-use super::link_state::LinkFlood;
-use super::narrow_path::PathSize;
-use super::probe::Probing;
-use super::profile::Profile;
-use super::record::Reports;
-use super::rest::Rest;
-use super::route::Routing;
-use super::rtt::{PauseFilter, RttEstimator, SentLog};
-use super::second_way::Copies;
+use super::contact::Proof;
+use super::rtt::PauseFilter;
 use super::thresholds::ECHO_WITHIN;
+use super::{Peer, PeerAddresses};
 use crate::base::time::Instant;
 use crate::wire::Frame;
 use crate::wire::mesh::{Echo, Hello};
 
-#[derive(Clone, Debug)]
-pub(super) struct Peer {
-    /// Whether it and this node reach each other.
-    pub(super) contact: Contact,
-    /// Whether this node receives from it directly.
-    pub(super) link: Link,
-    /// Which way its datagrams go.
-    pub(super) routing: Routing,
-    pub(super) addresses: PeerAddresses,
-    pub(super) round_trip: RttEstimator,
-    /// The times in force for it, which slow round trips may stretch.
-    pub(super) timing: Timing,
-    pub(super) heartbeats: Heartbeats,
-    /// This node's recent heartbeats and pings.
-    pub(super) sent: SentLog,
-    pub(super) probing: Probing,
-    pub(super) rest: Rest,
-    pub(super) reports: Reports,
-    /// Sets of links that it must still get.
-    pub(super) flood: LinkFlood,
-    pub(super) copies: Copies,
-    pub(super) size: PathSize,
-
-    pub(super) profile: Profile,
-}
-
 impl Peer {
-    /// Creates a peer whose heartbeats continue after `number`. `timing` holds until a round trip is measured.
-    pub(super) fn new(now: Instant, number: u64, timing: Timing, is_outside_down: bool) -> Peer {
-        Peer {
-            contact: Contact::new(now),
-            link: Link::default(),
-            routing: Routing { is_outside_down, ..Routing::default() },
-            addresses: PeerAddresses::default(),
-            round_trip: RttEstimator::default(),
-            timing,
-            heartbeats: Heartbeats::default(),
-            sent: SentLog::after(number),
-            probing: Probing::default(),
-            rest: Rest::default(),
-            reports: Reports::default(),
-            flood: LinkFlood::default(),
-            copies: Copies::default(),
-            size: PathSize::default(),
-
-            profile: Profile::default(),
-        }
-    }
-
     /// Whether a direct datagram from this address is no news.
     #[inline]
     pub(super) fn is_heard_as_usual(&self, from: SocketAddr) -> bool {
@@ -152,8 +93,8 @@ mod tests {
     use crate::base::address::outside_address;
     use crate::base::id::Incarnation;
     use crate::base::limits::{PEERS_MAX, SUSPECT_AFTER};
-    use crate::mesh::Mesh;
     use crate::mesh::heartbeat::Beats;
+    use crate::mesh::{Mesh, Timing};
 
     fn meet(peer: &mut Peer) {
         peer.contact.prove(Instant::ZERO, Proof { number: 0, trip: Duration::ZERO });
