@@ -1,4 +1,16 @@
-//! The messages of one view: multicast and order, from one install to the next.
+//! Connects the multicast and the order, for one view of a group.
+//!
+//! The [`Multicast`] gets every message to every member, in each sender's own order. The [`DeliveryOrder`] decides when the
+//! application gets it. Neither calls the other, and a message passes through both:
+//!
+//! 1. The order stamps it, with a vector clock or a first priority, and the multicast numbers it: [`ActiveView::send`].
+//! 2. Both write their frames for each member: data and acknowledgements, proposals and decisions: [`ActiveView::write`].
+//! 3. At a receiver, each frame goes to the one that it is for: [`ActiveView::handle_traffic`].
+//! 4. A complete message moves from the multicast to the order, which holds it back until its turn: [`ActiveView::take`].
+//! 5. It is then queued for the application, and the multicast learns of the room that this makes: [`ActiveView::deliver`].
+//!
+//! When members come or go, the membership freezes the view, and has it fetch what it lacks ([`EndingView`]).
+//! [`ActiveView::finish`] delivers its last messages, and the next view begins with a new multicast and a new order.
 
 use std::sync::Arc;
 
@@ -24,6 +36,7 @@ use crate::wire::membership::{Holdings, PriorCut};
 use crate::wire::multicast::Head;
 use crate::wire::{EncodedSection, Frame, Outgoing, Packer, Section, Traffic};
 
+/// The messages of one view, from its install to the next.
 #[derive(Clone, Debug)]
 pub(crate) struct ActiveView {
     pub(crate) view: ViewId,
@@ -138,6 +151,7 @@ impl ActiveView {
         }
     }
 
+    /// Step 3: hands a frame to the multicast or to the order.
     #[inline(always)]
     pub(super) fn handle_traffic(&mut self, now: Instant, from: Rank, frame: Traffic<'_>) {
         match frame {
@@ -152,7 +166,7 @@ impl ActiveView {
         self.multicast.can_send(len) && self.order.can_send()
     }
 
-    /// Sends a batch, with this member's signature if there is one.
+    /// Step 1: sends a batch, with this member's signature if there is one.
     pub(crate) fn send(&mut self, now: Instant, queued: Queued, proof: Option<Box<AuthorProof>>) {
         let Queued { count, sent_at, payloads } = queued;
         let OrderStamp { deps, proposal } = self.order.stamp(payloads.len() as u64);
@@ -168,6 +182,7 @@ impl ActiveView {
             || self.casting.as_ref().is_some_and(|casting| casting.is_due(to))
     }
 
+    /// Step 2: writes the frames that are due for one member. Returns whether more is due than fitted.
     pub(crate) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         if self.casting.as_mut().is_some_and(|casting| casting.write(out)) {
             return true;
@@ -209,7 +224,7 @@ impl ActiveView {
         Wakeup::earliest(Wakeup::earliest(self.multicast.poll_timeout(), self.order.poll_timeout()), casting)
     }
 
-    /// Delivers messages while fewer than `max` fragments wait for the application.
+    /// Step 5: delivers messages while fewer than `max` fragments wait for the application.
     ///
     /// Returns whether any message was delivered.
     pub(super) fn deliver(
@@ -240,7 +255,7 @@ impl ActiveView {
         has_delivered
     }
 
-    /// Returns the next deliverable message. The acknowledgements do not yet say that the application has it.
+    /// Step 4: returns the next deliverable message. The acknowledgements do not yet say that the application has it.
     ///
     /// The order gets all messages that have arrived before it is asked again. That takes less time than asking it
     /// after each.

@@ -1,10 +1,47 @@
 //! Flow control: who keeps this member from sending, whether they move, and how much room it gives them.
 
+use super::receive_window::ReceiveWindow;
 use super::{Multicast, credit, fragments};
 use crate::base::id::Rank;
 use crate::base::time::Instant;
 
 impl Multicast {
+    /// Sets how many fragments of former views wait for each member's application, by rank.
+    ///
+    /// They count as if they had been sent in this view. So an application that does not read slows the senders down
+    /// across views.
+    pub fn carry(&mut self, backlogs: impl Iterator<Item = u64>) {
+        for (rank, backlog) in backlogs.enumerate().take(self.windows.len()) {
+            match rank == self.me {
+                true => self.backlog = backlog,
+                false => self.stability.carry(rank, backlog),
+            }
+        }
+    }
+
+    /// Updates how many fragments of former views wait for the application.
+    ///
+    /// If the number has fallen, the other members are informed soon.
+    pub fn set_backlog(&mut self, now: Instant, backlog: u64) {
+        if backlog < self.backlog {
+            self.acks.read(now);
+        }
+        self.backlog = backlog;
+    }
+
+    /// Updates how many fragments of this view wait behind earlier events. Acknowledgements count them as undelivered.
+    pub(crate) fn set_deferred(&mut self, now: Instant, fragments: u64) {
+        if fragments < self.deferred {
+            self.acks.read(now);
+        }
+        self.deferred = fragments;
+    }
+
+    /// Returns the number of fragments that wait to be delivered.
+    pub fn undelivered(&self) -> u64 {
+        self.windows.iter().map(ReceiveWindow::undelivered).sum()
+    }
+
     /// Returns the members that keep this one from sending a message of `len` bytes.
     ///
     /// Their applications have not read enough, or the window is full and they have not acknowledged its beginning.

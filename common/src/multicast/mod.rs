@@ -34,6 +34,7 @@ mod flow;
 mod flush;
 mod fragments;
 mod loss_detection;
+mod progress;
 mod ranges;
 mod receive_window;
 mod repair_queue;
@@ -49,6 +50,7 @@ mod transmit;
 mod undelivered;
 
 pub use flush::{cut, messages};
+pub use progress::{Counters, Spread};
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -66,7 +68,6 @@ use stability::StabilityMatrix;
 
 use crate::base::id::Rank;
 use crate::base::limits::RECEIVE_BUFFER;
-use crate::base::protocol_counts::ProtocolCounts;
 use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
 use crate::machine::{Earliest, Wakeup};
@@ -90,44 +91,6 @@ pub struct Arrived {
     pub payload: Bytes,
     /// Whether another member has sent a part of it in the sender's place.
     pub is_repair: bool,
-}
-
-/// How far a message has come at another member, as far as this member knows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Spread {
-    /// The message is on its way.
-    Sent,
-    /// The member is away, and the application has stored the message for it. The protocol never reports this.
-    Stored,
-    /// The member has received the message and not delivered it yet.
-    Held,
-    /// The member's application has the message.
-    Delivered,
-}
-
-/// Counters since the view began.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counters {
-    /// `DataFrame` frames sent for the first time, counted once for each peer.
-    pub sent: u64,
-    /// `DataFrame` frames sent again, by their sender or as a repair for another member.
-    pub repeated: u64,
-    /// Received `DataFrame` frames that were already held.
-    pub duplicates: u64,
-    /// Frames, or entries of frames, that no correct member would send, and `DataFrame` outside the window.
-    pub refused: u64,
-}
-
-impl Counters {
-    /// Returns the sum of both.
-    pub fn plus(self, other: Counters) -> Counters {
-        Counters {
-            sent: self.sent + other.sent,
-            repeated: self.repeated + other.repeated,
-            duplicates: self.duplicates + other.duplicates,
-            refused: self.refused + other.refused,
-        }
-    }
 }
 
 /// The view's phase.
@@ -223,119 +186,33 @@ impl Multicast {
         }
     }
 
-    /// Sets how many fragments of former views wait for each member's application, by rank.
+    /// Step 1: sends a message or a batch to all members, this one included.
     ///
-    /// They count as if they had been sent in this view. So an application that does not read slows the senders down
-    /// across views.
-    pub fn carry(&mut self, backlogs: impl Iterator<Item = u64>) {
-        for (rank, backlog) in backlogs.enumerate().take(self.windows.len()) {
-            match rank == self.me {
-                true => self.backlog = backlog,
-                false => self.stability.carry(rank, backlog),
-            }
+    /// The caller must check [`Multicast::can_send`] before. A message that does not fit is a caller's error and is
+    /// not sent.
+    pub fn send(&mut self, now: Instant, head: Head, payload: Bytes) {
+        let fits = self.can_send(payload.len());
+        debug_assert!(fits, "send without can_send");
+        if !fits {
+            return;
         }
-    }
-
-    /// Updates how many fragments of former views wait for the application.
-    ///
-    /// If the number has fallen, the other members are informed soon.
-    pub fn set_backlog(&mut self, now: Instant, backlog: u64) {
-        if backlog < self.backlog {
-            self.acks.read(now);
+        let messages = head.messages();
+        let first = self.send.last() + 1;
+        for slot in fragments::split(head, payload.clone()) {
+            let len = slot.payload.len();
+            let seq = self.send.push(len);
+            // The sender receives its own message at once. This is also the copy from which it retransmits.
+            self.windows[self.me].accept(seq, len, || slot);
         }
-        self.backlog = backlog;
+        self.windows[self.me].note_joined(first, payload);
+        self.unread.insert(self.me);
+        self.send.end_batch(messages);
+        debug_assert_eq!(self.windows[self.me].contiguous(), self.send.last(), "a sender holds all it sends");
+        // In a view of one, the message is stable already.
+        self.update_stability(now, self.me);
     }
 
-    /// Updates how many fragments of this view wait behind earlier events. Acknowledgements count them as undelivered.
-    pub(crate) fn set_deferred(&mut self, now: Instant, fragments: u64) {
-        if fragments < self.deferred {
-            self.acks.read(now);
-        }
-        self.deferred = fragments;
-    }
-
-    /// Returns the number of fragments that wait to be delivered.
-    pub fn undelivered(&self) -> u64 {
-        self.windows.iter().map(ReceiveWindow::undelivered).sum()
-    }
-
-    /// Returns the fragment up to which every member is known to hold all of this sender's.
-    pub fn stable(&self, sender: Rank) -> u64 {
-        self.windows.get(sender).map_or(0, |window| self.stability.stable(sender, window.contiguous()))
-    }
-
-    /// Returns the fragment up to which this member holds all of this sender's.
-    pub fn contiguous(&self, sender: Rank) -> u64 {
-        self.windows.get(sender).map_or(0, ReceiveWindow::contiguous)
-    }
-
-    /// Returns the members not known to hold all of the sender's fragments up to `upto`.
-    ///
-    /// This member and the sender are left out.
-    pub fn behind(&self, sender: Rank, upto: u64) -> impl Iterator<Item = Rank> + '_ {
-        let others = (0..self.windows.len()).filter(move |&rank| rank != self.me && rank != sender);
-        others.filter(move |&rank| self.stability.contiguous(rank, sender) < upto)
-    }
-
-    /// Returns how far a sender's message has come at the others, by rank. This member and the sender are left out.
-    ///
-    /// Returns `None` unless the message is one of the sender's latest in this view, and delivered here.
-    pub fn spread(&self, sender: Rank, count: u64) -> Option<impl Iterator<Item = (Rank, Spread)> + '_> {
-        let end = self.windows.get(sender)?.end(count)?;
-        let spread = move |rank| match &self.stability {
-            stability if stability.delivered(rank, sender) >= end => Spread::Delivered,
-            stability if stability.contiguous(rank, sender) >= end => Spread::Held,
-            _ => Spread::Sent,
-        };
-        Some(self.others().filter(move |&rank| rank != sender).map(move |rank| (rank, spread(rank))))
-    }
-
-    /// Returns the last fragment that this member has sent, or 0 if there is none.
-    pub fn sent(&self) -> u64 {
-        self.send.last()
-    }
-
-    /// Whether every member holds everything that this member has sent.
-    pub fn is_all_stable(&self) -> bool {
-        self.send.is_all_stable()
-    }
-
-    /// Returns the fragment up to which all other applications are known to have taken this member's.
-    pub fn delivered_by_others(&self) -> u64 {
-        self.stability.delivered_by_others()
-    }
-
-    /// Returns the fragment after which a sender's stream waits, if it does: the next one of this member is not held by
-    /// all, or that of another sender is missing here although it exists.
-    pub fn awaited_after(&self, sender: Rank) -> Option<u64> {
-        if sender == self.me {
-            return (!self.is_all_stable()).then(|| self.send.stable());
-        }
-        let window = &self.windows[sender];
-        let is_behind = window.has_gap() || window.contiguous() < self.stability.claimed(sender);
-        is_behind.then(|| window.contiguous())
-    }
-
-    /// Returns a measure of how much has arrived and become stable. It changes with every progress.
-    pub fn progress(&self) -> u64 {
-        self.windows.iter().fold(self.send.stable(), |sum, window| sum.wrapping_add(window.held()))
-    }
-
-    /// Returns the counters since the view began.
-    pub fn counters(&self) -> Counters {
-        let malformed: u64 = self.windows.iter().map(ReceiveWindow::malformed).sum();
-        Counters { refused: self.counters.refused + malformed, ..self.counters }
-    }
-
-    /// Returns the messages that the multicast has sent since the view began.
-    pub(crate) fn protocol_counts(&self) -> ProtocolCounts {
-        ProtocolCounts {
-            data: self.counters.sent,
-            acknowledgements: self.acknowledgements,
-            retransmissions: self.counters.repeated,
-            ..ProtocolCounts::default()
-        }
-    }
+    // Steps 2 and 4 are `write`, in `transmit`.
 
     /// Step 3: handles a fragment from the member with rank `from`, which is its sender or a holder.
     pub fn handle_data(&mut self, now: Instant, from: Rank, data: &DataFrame<'_>) {
@@ -364,22 +241,6 @@ impl Multicast {
         }
     }
 
-    /// Whether other members may repair what this one has sent.
-    ///
-    /// As long as it can do so itself, others could forge its messages.
-    fn may_repair(&self, sender: Rank) -> bool {
-        self.is_suspected(sender) || self.fetch.as_ref().is_some_and(|fetch| !fetch.has_source(sender))
-    }
-
-    /// Handles the packet number of a datagram with messages from the member with rank `from`.
-    pub fn handle_packet(&mut self, now: Instant, from: Rank, PacketNumber(number): PacketNumber) {
-        if let Some(peer) = self.peers.get_mut(from)
-            && peer.newest.is_none_or(|(newest, at)| newest < number || now.since(at) > PACKET_HOLDS)
-        {
-            peer.newest = Some((number, now));
-        }
-    }
-
     /// Step 5: handles a receive vector.
     pub fn handle_acks<'a>(&mut self, now: Instant, from: Rank, acks: impl Into<AckList<'a>>) {
         let acks = acks.into();
@@ -405,6 +266,58 @@ impl Multicast {
                 self.peers[from].flight.acknowledge(now, ack.contiguous, beyond, acks.newest);
             }
             self.update_stability(now, sender);
+        }
+    }
+
+    /// Step 5: marks what is overdue, so that the next `write` sends it again or asks for it.
+    pub fn handle_timeout(&mut self, now: Instant) {
+        if self.is_released() {
+            return;
+        }
+        for rank in self.others() {
+            self.peers[rank].flight.handle_timeout(now);
+        }
+        match self.phase {
+            MulticastPhase::Live => self.request_missing(now),
+            _ => self.request_cut(now),
+        }
+    }
+
+    /// Step 6: returns the next complete message.
+    ///
+    /// The messages of each sender come in order and without gaps, this member's own included. Returns `None` while
+    /// frozen. After [`Multicast::release`], messages come only up to the cut.
+    pub fn poll_message(&mut self) -> Option<Arrived> {
+        match &self.phase {
+            MulticastPhase::Live => self.unread.clone().find_map(|sender| {
+                let arrived = self.windows[sender].poll(u64::MAX);
+                if arrived.is_none() {
+                    self.unread.remove(sender);
+                }
+                arrived
+            }),
+            // This member has reported what it has delivered, and the view change relies on that report.
+            MulticastPhase::Frozen => None,
+            MulticastPhase::Released(cut) => {
+                let mut windows = self.windows.iter_mut().zip(cut);
+                windows.find_map(|(window, &upto)| window.poll(upto))
+            }
+        }
+    }
+
+    /// Whether other members may repair what this one has sent.
+    ///
+    /// As long as it can do so itself, others could forge its messages.
+    fn may_repair(&self, sender: Rank) -> bool {
+        self.is_suspected(sender) || self.fetch.as_ref().is_some_and(|fetch| !fetch.has_source(sender))
+    }
+
+    /// Handles the packet number of a datagram with messages from the member with rank `from`.
+    pub fn handle_packet(&mut self, now: Instant, from: Rank, PacketNumber(number): PacketNumber) {
+        if let Some(peer) = self.peers.get_mut(from)
+            && peer.newest.is_none_or(|(newest, at)| newest < number || now.since(at) > PACKET_HOLDS)
+        {
+            peer.newest = Some((number, now));
         }
     }
 
@@ -444,28 +357,6 @@ impl Multicast {
         self.watches[sender].update(now, contiguous, claimed, is_suspected);
     }
 
-    /// Step 6: returns the next complete message.
-    ///
-    /// The messages of each sender come in order and without gaps, this member's own included. Returns `None` while
-    /// frozen. After [`Multicast::release`], messages come only up to the cut.
-    pub fn poll_message(&mut self) -> Option<Arrived> {
-        match &self.phase {
-            MulticastPhase::Live => self.unread.clone().find_map(|sender| {
-                let arrived = self.windows[sender].poll(u64::MAX);
-                if arrived.is_none() {
-                    self.unread.remove(sender);
-                }
-                arrived
-            }),
-            // This member has reported what it has delivered, and the view change relies on that report.
-            MulticastPhase::Frozen => None,
-            MulticastPhase::Released(cut) => {
-                let mut windows = self.windows.iter_mut().zip(cut);
-                windows.find_map(|(window, &upto)| window.poll(upto))
-            }
-        }
-    }
-
     /// Handles that the application has taken this sender's messages up to number `index`.
     pub fn delivered(&mut self, now: Instant, sender: Rank, index: u64) {
         let Some(window) = self.windows.get_mut(sender) else { return };
@@ -494,14 +385,6 @@ impl Multicast {
         self.acks.confirm_within(rank, delay);
     }
 
-    /// Whether a member has not delivered all that this one has sent, or a fragment of it is missing here.
-    pub fn awaits(&self, rank: Rank) -> bool {
-        let window = &self.windows[rank];
-        self.stability.delivered(rank, self.me) < self.send.last()
-            || window.has_gap()
-            || window.contiguous() < self.stability.claimed(rank)
-    }
-
     /// Sets the smoothed round-trip time to a member and its variation, as the mesh measures them.
     pub fn set_rtt(&mut self, rank: Rank, smoothed: Duration, variation: Duration) {
         let is_far = self.is_far(smoothed);
@@ -520,11 +403,6 @@ impl Multicast {
         }
     }
 
-    /// Whether several retransmissions in a row to a member have had no answer.
-    pub fn has_timeouts(&self, rank: Rank) -> bool {
-        self.peers.get(rank).is_some_and(|peer| peer.flight.has_timeouts())
-    }
-
     /// Sets whether a member is suspected.
     ///
     /// A suspected member is sent hardly anything, and other members repair what it had sent.
@@ -532,20 +410,6 @@ impl Multicast {
         if self.is_other(rank) {
             self.peers[rank].flight.suspect(suspected);
             self.watch(now, rank);
-        }
-    }
-
-    /// Step 5: marks what is overdue, so that the next `write` sends it again or asks for it.
-    pub fn handle_timeout(&mut self, now: Instant) {
-        if self.is_released() {
-            return;
-        }
-        for rank in self.others() {
-            self.peers[rank].flight.handle_timeout(now);
-        }
-        match self.phase {
-            MulticastPhase::Live => self.request_missing(now),
-            _ => self.request_cut(now),
         }
     }
 

@@ -1,8 +1,5 @@
-//! The sending half of B-multicast: messages enter this member's stream, and frames enter datagrams.
+//! The sending half of B-multicast: the frames that are due for a member enter datagrams.
 
-use bytes::Bytes;
-
-use super::fragments;
 use super::loss_detection::Flight;
 use super::ring::Slot;
 use super::stability::credit;
@@ -11,7 +8,7 @@ use crate::base::id::Rank;
 use crate::base::limits::PAYLOAD_MAX;
 use crate::base::rank_set::RankSet;
 use crate::base::time::Instant;
-use crate::wire::multicast::{DataFrame, Head, Newest};
+use crate::wire::multicast::{DataFrame, Newest};
 use crate::wire::{Frame, Outgoing, Traffic};
 
 /// Approximate size of a fragment on the wire, without its payload.
@@ -44,32 +41,6 @@ impl Multicast {
         let credit = credit(mine.contiguous(), mine.undelivered().saturating_add(self.backlog));
         let credit = credit.min(self.stability.credit());
         self.phase == MulticastPhase::Live && len <= PAYLOAD_MAX && self.send.fits(len, credit)
-    }
-
-    /// Step 1: sends a message or a batch to all members, this one included.
-    ///
-    /// The caller must check [`Multicast::can_send`] before. A message that does not fit is a caller's error and is
-    /// not sent.
-    pub fn send(&mut self, now: Instant, head: Head, payload: Bytes) {
-        let fits = self.can_send(payload.len());
-        debug_assert!(fits, "send without can_send");
-        if !fits {
-            return;
-        }
-        let messages = head.messages();
-        let first = self.send.last() + 1;
-        for slot in fragments::split(head, payload.clone()) {
-            let len = slot.payload.len();
-            let seq = self.send.push(len);
-            // The sender receives its own message at once. This is also the copy from which it retransmits.
-            self.windows[self.me].accept(seq, len, || slot);
-        }
-        self.windows[self.me].note_joined(first, payload);
-        self.unread.insert(self.me);
-        self.send.end_batch(messages);
-        debug_assert_eq!(self.windows[self.me].contiguous(), self.send.last(), "a sender holds all it sends");
-        // In a view of one, the message is stable already.
-        self.update_stability(now, self.me);
     }
 
     /// Adds the receive vector to the heartbeat that is about to leave for this member.
