@@ -4,7 +4,6 @@
 //! affected.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::path::PathBuf;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
@@ -188,59 +187,12 @@ impl<S: DirectoryStore> Server<S> {
         self.directory.plan_post(session(stream), at_us, to, part, budget)
     }
 
-    /// Lets a request wait for its change, if it needs one.
-    ///
-    /// Returns it if it can be carried out at once.
-    pub(super) fn store_first(
-        &mut self,
-        now: Instant,
-        stream: StreamId,
-        asked: TrackerRequestFrame,
-    ) -> Option<TrackerRequestFrame> {
-        let at_us = self.time_of_day(now);
-        let change = match &asked.body {
-            TrackerRequest::SignIn(sign_in) => {
-                let change = self.directory.plan_registration(session(stream), at_us, sign_in);
-                change.filter(|_| self.is_proven(stream, sign_in))
-            }
-            TrackerRequest::MoveAccount(change) => self.directory.plan_move(change),
-            TrackerRequest::Recall { to } => self.directory.plan_recall(session(stream), *to),
-            TrackerRequest::RecallFrom { to, senders } => {
-                self.directory.plan_recall_of(session(stream), *to, |id| senders.contains(&id.sender))
-            }
-            TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
-            TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
-            TrackerRequest::Ban { user } if self.is_operator(stream) => self.directory.plan_ban(*user, at_us),
-            TrackerRequest::Unban { user } if self.is_operator(stream) => {
-                self.directory.plan_unban(*user, at_us)
-            }
-            TrackerRequest::Backup { path } if self.is_operator(stream) => {
-                let copy_to = std::str::from_utf8(path).ok().map(PathBuf::from);
-                copy_to.map(|path| StoreChange { copy_to: Some(path), ..StoreChange::default() })
-            }
-            TrackerRequest::Post { to, part } => self.plan_post(now, stream, *to, part).ok().flatten(),
-            TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
-                self.directory.plan_look_up(session(stream), *user)
-            }
-            TrackerRequest::Join { group, .. } if self.is_store_reached => {
-                self.directory.plan_join(session(stream), *group)
-            }
-            TrackerRequest::Mail { after } => self.directory.plan_read(session(stream), *after),
-            TrackerRequest::TakeMail { numbers } => {
-                self.directory.plan_take(session(stream), at_us, numbers, true)
-            }
-            TrackerRequest::DropMail { numbers } => {
-                self.directory.plan_take(session(stream), at_us, numbers, false)
-            }
-            _ => None,
-        };
-        let change = change.filter(|_| self.take_quota(now, stream, &asked.body));
-        let Some(change) = change else { return Some(asked) };
+    /// Lets a request wait until its change is stored. [`Server::handle_stored`] goes on with it.
+    pub(super) fn await_store(&mut self, stream: StreamId, asked: TrackerRequestFrame, change: StoreChange) {
         if let Some(connection) = self.connections.get_mut(&stream) {
             connection.unhandled = Some(Vec::new());
             self.changes.add(Purpose::Request { stream, asked: Box::new(asked) }, change);
         }
-        None
     }
 
     /// Keeps the bytes behind a request that waits. Returns whether there is such a request.

@@ -1,12 +1,15 @@
 //! The tracker's TCP server: it answers the nodes' requests to join, leave and list groups, and expects their heartbeats.
 //!
-//! Bytes and the time go in, and answers, notices and deadlines come out. `tcp` has the sockets. `Server::carry_out` has a
-//! line for each request, the `directory` knows who is in which group, and `heartbeats` finds the nodes that are gone.
+//! Bytes and the time go in, and answers, notices and deadlines come out. `tcp` has the sockets, the `directory` knows who is
+//! in which group, and `heartbeats` finds the nodes that are gone.
+//!
+//! Two tables have a line for each request. Joining, leaving and listing happen in memory: `Server::carry_out`. Accounts and
+//! mailboxes go to the store: `Server::change_for`. The server never waits for the store, and answers those once they are durable.
+//!
 //! The tracker never sees a group's messages, unless it relays them, sealed, for nodes without a direct path.
 //!
 //! If a client sends too much, or data that does not decode, one last frame gives the reason. The server never waits
-//! for a client: a driver closes a connection whose client does not read. Nor does it wait for its store: what concerns
-//! accounts is answered later, once it is durable.
+//! for a client: a driver closes a connection whose client does not read.
 
 mod access;
 mod activity;
@@ -21,6 +24,7 @@ mod sign_in;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::limits::{HEARTBEAT, LEASE, QUEUED_MAX, TrackerLimits};
@@ -41,7 +45,7 @@ use decury::machine::Wakeup;
 
 use crate::directory::{Directory, DirectoryChange, DirectoryCommand, DirectoryOutcome, SessionId};
 use crate::store::memory::MemoryStore;
-use crate::store::{DirectoryStore, KeyValue};
+use crate::store::{DirectoryStore, KeyValue, StoreChange};
 use access::ShownToken;
 pub(crate) use activity::ACTIVITY;
 use admission::{Admission, AdmissionVerdict};
@@ -163,6 +167,169 @@ impl<S: DirectoryStore> Server<S> {
             actions: VecDeque::new(),
             origin_us: 0,
             counted: TrackerStatus::default(),
+        }
+    }
+
+    /// Renews the client's lease, and handles a request if it is within the limits.
+    fn handle_request(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
+        let at_us = self.time_of_day(now);
+        let Some(connection) = self.connections.get_mut(&stream) else { return };
+        self.leases.renew(now, stream);
+        if let Some(name) = connection.name.filter(|_| std::mem::take(&mut connection.is_sought)) {
+            self.directory.note_heard(name, at_us);
+        }
+        self.counted.requests += 1;
+        // Relayed datagrams have limits of their own. Those beyond these are dropped, and count as requests.
+        if let TrackerRequest::Relay { to, datagram } = &asked.body
+            && connection.name.is_some()
+            && connection.relayed.take(now, datagram.len())
+        {
+            return self.relay(stream, *to, datagram.clone());
+        }
+        if !connection.allowance.take(now, 1) || connection.queued > QUEUED_MAX {
+            return self.close(now, stream, Closing::TooFast);
+        }
+        self.proceed(now, stream, asked);
+    }
+
+    /// Carries out a request, now or once the store has made it possible.
+    fn proceed(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
+        if let Err(refusal) = self.check_access(stream, &asked.body) {
+            return self.answer(stream, asked.request, Err(refusal));
+        }
+        if let Some(change) = self.change_for(now, stream, &asked.body) {
+            let is_within_quota = self.take_quota(now, stream, &asked.body);
+            if is_within_quota {
+                return self.await_store(stream, asked, change);
+            }
+        }
+        let TrackerRequestFrame { request, body } = asked;
+        let is_sign_out = body == TrackerRequest::SignOut;
+        let looks_up = matches!(
+            body,
+            TrackerRequest::Groups { .. } | TrackerRequest::Members { .. } | TrackerRequest::Users { .. }
+        );
+        let Some(result) = self.carry_out(now, stream, body) else { return };
+        let is_signed_out = is_sign_out && result.is_ok();
+        if (looks_up || result == Err(TrackerRefusal::NoSuchUser)) && !self.is_store_reached {
+            self.send(stream, &TrackerFrame::Notice(TrackerNotice::Outdated));
+        }
+        self.answer(stream, request, result);
+        if is_signed_out {
+            self.close(now, stream, Closing::SignedOut);
+        }
+    }
+
+    /// Carries out a request that needs no store. Returns its answer, if it gets one.
+    fn carry_out(
+        &mut self,
+        now: Instant,
+        stream: StreamId,
+        body: TrackerRequest,
+    ) -> Option<Result<TrackerAnswer, TrackerRefusal>> {
+        let is_operator = self.is_operator(stream);
+        let connection = self.connections.get_mut(&stream)?;
+        Some(match body {
+            TrackerRequest::SignIn(sign_in) => self.sign_in(now, stream, *sign_in),
+            TrackerRequest::Runs { after } => Ok(self.directory.runs(after)),
+            TrackerRequest::Status => Ok(TrackerAnswer::Status(self.status(now))),
+            TrackerRequest::Token(_) => {
+                Ok(TrackerAnswer::Admitted { is_closed: self.config.token.is_some() })
+            }
+            // `change_for` has found no account that this may move.
+            TrackerRequest::MoveAccount(_) => Ok(TrackerAnswer::Done),
+
+            // The operator's requests. Those that change something get here only if there is nothing to change.
+            _ if body.needs_operator() && !is_operator => Err(TrackerRefusal::NotOperator),
+            TrackerRequest::Roster { after } => Ok(self.directory.roster(after)),
+            TrackerRequest::Forget { .. } => Err(self.refusal_of_unknown_account()),
+            TrackerRequest::Backup { .. } => Err(TrackerRefusal::NotOperator),
+            TrackerRequest::Ban { user } => self.confirm_ban(now, user),
+            TrackerRequest::Unban { .. } => Err(self.refusal_of_unknown_ban()),
+
+            // Groups and users. A heartbeat has renewed the lease, as every request does.
+            _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
+            TrackerRequest::Heartbeat => Ok(TrackerAnswer::Done),
+            TrackerRequest::Join { group, order } => {
+                self.enter_group(now, stream, group, DirectoryChange::Join { group, order })
+            }
+            TrackerRequest::Leave { group } => self.apply(now, stream, DirectoryChange::Leave { group }),
+            TrackerRequest::Groups { after } => Ok(self.directory.groups(after)),
+            TrackerRequest::Members { group } => self.directory.members_of(group),
+            TrackerRequest::Users { after } => Ok(self.directory.users(after)),
+            TrackerRequest::Find { user } => self.find(now, stream, user),
+            // The id follows from the name and the order, so that no client can take over a name with a lower one.
+            TrackerRequest::Report(report) if report.id != GroupId::of(report.group, report.order) => {
+                Err(TrackerRefusal::NoSuchGroup)
+            }
+            TrackerRequest::Report(report) => {
+                self.enter_group(now, stream, report.group, DirectoryChange::Report(report))
+            }
+            TrackerRequest::Run(figures) => self.apply(now, stream, DirectoryChange::Run(figures)),
+            TrackerRequest::CountedRun(figures, counts) => {
+                self.apply(now, stream, DirectoryChange::Run(figures.with_counts(&counts)))
+            }
+            TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
+
+            // The relay. A datagram gets here only if it is beyond the limit, and is dropped.
+            TrackerRequest::Relay { .. } => return None,
+            TrackerRequest::Confirm { read } => {
+                connection.relayed.handle_read(read);
+                Ok(TrackerAnswer::Done)
+            }
+
+            // Accounts and mailboxes. `change_for` has found nothing to write, read or remove.
+            TrackerRequest::DeleteAccount => Err(self.refusal_of_unknown_account()),
+            TrackerRequest::Post { to, part } => match self.plan_post(now, stream, to, &part) {
+                // The part would have gone to the store, had the quotas allowed it.
+                Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
+                known => known.map(|_| TrackerAnswer::Done),
+            },
+            TrackerRequest::Mail { after } => Ok(self.directory.mail(session(stream), after, &[])),
+            TrackerRequest::TakeMail { .. } | TrackerRequest::DropMail { .. } => Ok(TrackerAnswer::Done),
+            TrackerRequest::Recall { .. } | TrackerRequest::RecallFrom { .. } => Ok(TrackerAnswer::Done),
+        })
+    }
+
+    /// Returns what a request needs of the store, if anything.
+    fn change_for(&mut self, now: Instant, stream: StreamId, body: &TrackerRequest) -> Option<StoreChange> {
+        let at_us = self.time_of_day(now);
+        match body {
+            TrackerRequest::SignIn(sign_in) => {
+                let change = self.directory.plan_registration(session(stream), at_us, sign_in)?;
+                if self.is_proven(stream, sign_in) { Some(change) } else { None }
+            }
+            TrackerRequest::MoveAccount(change) => self.directory.plan_move(change),
+            TrackerRequest::Recall { to } => self.directory.plan_recall(session(stream), *to),
+            TrackerRequest::RecallFrom { to, senders } => {
+                self.directory.plan_recall_of(session(stream), *to, |id| senders.contains(&id.sender))
+            }
+            TrackerRequest::DeleteAccount => self.directory.plan_deletion(session(stream), at_us),
+            TrackerRequest::Forget { user } if self.is_operator(stream) => self.directory.plan_removal(*user),
+            TrackerRequest::Ban { user } if self.is_operator(stream) => self.directory.plan_ban(*user, at_us),
+            TrackerRequest::Unban { user } if self.is_operator(stream) => {
+                self.directory.plan_unban(*user, at_us)
+            }
+            TrackerRequest::Backup { path } if self.is_operator(stream) => {
+                let copy_to = std::str::from_utf8(path).ok().map(PathBuf::from);
+                copy_to.map(|path| StoreChange { copy_to: Some(path), ..StoreChange::default() })
+            }
+            TrackerRequest::Post { to, part } => self.plan_post(now, stream, *to, part).ok().flatten(),
+            // The trackers of a cluster learn of each other's users and members through the store.
+            TrackerRequest::Find { user } if self.is_store_reached && self.store.shared_as().is_some() => {
+                self.directory.plan_look_up(session(stream), *user)
+            }
+            TrackerRequest::Join { group, .. } if self.is_store_reached => {
+                self.directory.plan_join(session(stream), *group)
+            }
+            TrackerRequest::Mail { after } => self.directory.plan_read(session(stream), *after),
+            TrackerRequest::TakeMail { numbers } => {
+                self.directory.plan_take(session(stream), at_us, numbers, true)
+            }
+            TrackerRequest::DropMail { numbers } => {
+                self.directory.plan_take(session(stream), at_us, numbers, false)
+            }
+            _ => None,
         }
     }
 
@@ -315,114 +482,6 @@ impl<S: DirectoryStore> Server<S> {
         if let Some(mut connection) = self.forget(stream) {
             self.end(stream, &mut connection.frames, Closing::SignedInElsewhere);
         }
-    }
-
-    fn handle_request(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
-        let at_us = self.time_of_day(now);
-        let Some(connection) = self.connections.get_mut(&stream) else { return };
-        self.leases.renew(now, stream);
-        if let Some(name) = connection.name.filter(|_| std::mem::take(&mut connection.is_sought)) {
-            self.directory.note_heard(name, at_us);
-        }
-        self.counted.requests += 1;
-        // Relayed datagrams have limits of their own. Those beyond these are dropped, and count as requests.
-        if let TrackerRequest::Relay { to, datagram } = &asked.body
-            && connection.name.is_some()
-            && connection.relayed.take(now, datagram.len())
-        {
-            return self.relay(stream, *to, datagram.clone());
-        }
-        if !connection.allowance.take(now, 1) || connection.queued > QUEUED_MAX {
-            return self.close(now, stream, Closing::TooFast);
-        }
-        self.proceed(now, stream, asked);
-    }
-
-    /// Carries out a request, now or once the store has made it possible.
-    fn proceed(&mut self, now: Instant, stream: StreamId, asked: TrackerRequestFrame) {
-        if let Err(refusal) = self.check_access(stream, &asked.body) {
-            return self.answer(stream, asked.request, Err(refusal));
-        }
-        if let Some(TrackerRequestFrame { request, body }) = self.store_first(now, stream, asked) {
-            let is_sign_out = body == TrackerRequest::SignOut;
-            let looks_up = matches!(
-                body,
-                TrackerRequest::Groups { .. } | TrackerRequest::Members { .. } | TrackerRequest::Users { .. }
-            );
-            if let Some(result) = self.carry_out(now, stream, body) {
-                let is_signed_out = is_sign_out && result.is_ok();
-                if (looks_up || result == Err(TrackerRefusal::NoSuchUser)) && !self.is_store_reached {
-                    self.send(stream, &TrackerFrame::Notice(TrackerNotice::Outdated));
-                }
-                self.answer(stream, request, result);
-                if is_signed_out {
-                    self.close(now, stream, Closing::SignedOut);
-                }
-            }
-        }
-    }
-
-    /// Returns the answer to a request, if it gets one.
-    fn carry_out(
-        &mut self,
-        now: Instant,
-        stream: StreamId,
-        body: TrackerRequest,
-    ) -> Option<Result<TrackerAnswer, TrackerRefusal>> {
-        let is_operator = self.is_operator(stream);
-        let connection = self.connections.get_mut(&stream)?;
-        Some(match body {
-            TrackerRequest::SignIn(sign_in) => self.sign_in(now, stream, *sign_in),
-            TrackerRequest::Runs { after } => Ok(self.directory.runs(after)),
-            TrackerRequest::Status => Ok(TrackerAnswer::Status(self.status(now))),
-            TrackerRequest::Token(_) => {
-                Ok(TrackerAnswer::Admitted { is_closed: self.config.token.is_some() })
-            }
-            _ if body.needs_operator() && !is_operator => Err(TrackerRefusal::NotOperator),
-            TrackerRequest::Forget { .. } => Err(self.refusal_of_unknown_account()),
-            TrackerRequest::Backup { .. } => Err(TrackerRefusal::NotOperator),
-            TrackerRequest::Roster { after } => Ok(self.directory.roster(after)),
-            TrackerRequest::Ban { user } => self.confirm_ban(now, user),
-            TrackerRequest::Unban { .. } => Err(self.refusal_of_unknown_ban()),
-            TrackerRequest::MoveAccount(_) => Ok(TrackerAnswer::Done),
-            _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
-            TrackerRequest::Relay { .. } => return None,
-            TrackerRequest::Confirm { read } => {
-                connection.relayed.handle_read(read);
-                Ok(TrackerAnswer::Done)
-            }
-            TrackerRequest::Heartbeat | TrackerRequest::Recall { .. } | TrackerRequest::RecallFrom { .. } => {
-                Ok(TrackerAnswer::Done)
-            }
-            TrackerRequest::Groups { after } => Ok(self.directory.groups(after)),
-            TrackerRequest::Members { group } => self.directory.members_of(group),
-            TrackerRequest::Users { after } => Ok(self.directory.users(after)),
-            // The id follows from the name and the order, so that no client can take over a name with a lower one.
-            TrackerRequest::Report(report) if report.id != GroupId::of(report.group, report.order) => {
-                Err(TrackerRefusal::NoSuchGroup)
-            }
-            TrackerRequest::Report(report) => {
-                self.enter_group(now, stream, report.group, DirectoryChange::Report(report))
-            }
-            TrackerRequest::Join { group, order } => {
-                self.enter_group(now, stream, group, DirectoryChange::Join { group, order })
-            }
-            TrackerRequest::Leave { group } => self.apply(now, stream, DirectoryChange::Leave { group }),
-            TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
-            TrackerRequest::DeleteAccount => Err(self.refusal_of_unknown_account()),
-            TrackerRequest::Post { to, part } => match self.plan_post(now, stream, to, &part) {
-                // The part would have gone to the store, had the quotas allowed it.
-                Ok(Some(_)) => Err(TrackerRefusal::MailboxFull),
-                known => known.map(|_| TrackerAnswer::Done),
-            },
-            TrackerRequest::Mail { after } => Ok(self.directory.mail(session(stream), after, &[])),
-            TrackerRequest::TakeMail { .. } | TrackerRequest::DropMail { .. } => Ok(TrackerAnswer::Done),
-            TrackerRequest::Find { user } => self.find(now, stream, user),
-            TrackerRequest::Run(figures) => self.apply(now, stream, DirectoryChange::Run(figures)),
-            TrackerRequest::CountedRun(figures, counts) => {
-                self.apply(now, stream, DirectoryChange::Run(figures.with_counts(&counts)))
-            }
-        })
     }
 }
 
