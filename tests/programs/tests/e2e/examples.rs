@@ -8,6 +8,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::harness::TestWorld;
+
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// An address where no node answers. With it, an example does not look for others in the local network, where it would
@@ -142,6 +144,68 @@ fn chat_carries_lines_both_ways_and_ends_with_its_input() {
     ann.until("bob: me");
     bob.finish();
     ann.until_line(|line| line == "here now: ann");
+}
+
+#[test]
+fn small_nodes_meet_at_the_tracker_and_talk_with_a_node() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = world.node("ann", &["--tracker", &tracker.address]);
+    ann.types("!j lobby");
+    ann.sees("lobby", &["ann"]);
+    let [mut bob, mut cid] =
+        ["bob", "cid"].map(|name| Example::start("small_node", &[name, &tracker.address]));
+    for member in [&mut bob, &mut cid] {
+        member.type_line("!j lobby");
+    }
+    for member in [&mut bob, &mut cid] {
+        member.until_line(|line| ["now has", "ann", "bob", "cid"].iter().all(|word| line.contains(word)));
+    }
+    ann.types("hello, 世界");
+    bob.until("#lobby ann: hello, 世界");
+    bob.type_line("hi\u{1b}[2J\r");
+    ann.hears("lobby", "bob", "hi\u{fffd}[2J");
+    cid.until("#lobby bob: hi [2J");
+    bob.type_line("!p cid two  spaces");
+    cid.until("[private] bob: two  spaces");
+
+    // A second group has another order, and `!w` leads back.
+    bob.type_line("!j vote total");
+    bob.until("#vote now has bob");
+    bob.type_line("!lm");
+    bob.until("#vote (total): bob");
+    cid.type_line("!j vote");
+    cid.until("!j vote total");
+    bob.type_line("!w lobby");
+    bob.type_line("back");
+    ann.hears("lobby", "bob", "back");
+
+    bob.type_line("!e");
+    bob.until("you have left #lobby");
+    cid.until_line(|line| line.starts_with("#lobby now has") && !line.contains("bob"));
+    bob.type_line("anyone?");
+    bob.until("you are talking to no group");
+    bob.type_line("!q");
+    assert!(bob.child.wait().unwrap().success());
+    cid.finish();
+}
+
+#[test]
+fn a_small_node_says_in_one_line_what_is_wrong() {
+    let mut ann = Example::start("small_node", &["ann", NOBODY]);
+    ann.until("cannot use the tracker at 127.0.0.1:9");
+    for (line, answer) in [
+        ("!x", "the commands are"),
+        ("!j", "the commands are"),
+        ("!j vote isis", "total"),
+        ("!w lobby", "you are not in #lobby"),
+        ("!p bob hi", "bob is in none of your groups"),
+    ] {
+        ann.type_line(line);
+        ann.until("");
+        assert!(ann.seen.last().unwrap().contains(answer), "{:?}", ann.seen);
+    }
+    ann.finish();
 }
 
 /// Returns a function that starts the voter with a number, which knows the addresses of all three.

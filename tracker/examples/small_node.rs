@@ -1,0 +1,256 @@
+//! A whole node in one file: `small_node NAME [TRACKER]`. It talks in groups with other small nodes, and with `node`.
+//!
+//! ```sh
+//! cargo run -p decury-tracker --no-default-features --features meeting --example small_node -- cid
+//! ```
+//!
+//! This is how a line that Ann types reaches Bob:
+//!
+//! 1. At the start, [`Meeting`] signs in at the tracker, over TCP.
+//! 2. `!j lobby` opens a [`Group`]. The tracker names its members, and they agree on a new *view* that includes Ann.
+//! 3. [`Chat::say`] hands her line to [`Group::send`]. The library sends each member a copy over UDP, and repeats it until
+//!    they acknowledge it. The tracker never sees it.
+//! 4. Bob's library holds the message back until its turn has come: by vector clocks in `causal` order, by ISIS in `total`.
+//! 5. It then comes out of [`Group::next`], and [`show`] prints it. Ann gets her own line in the same way.
+//!
+//! `!p` works only between small nodes that share a group: `node` has its own format for private messages. Nothing is stored.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::io::{self, BufRead};
+use std::process::ExitCode;
+use std::sync::mpsc::{SyncSender, sync_channel};
+use std::thread;
+use std::time::Duration;
+
+use decury::{Group, GroupError, GroupEvent, GroupName, Node, Order, UserName, chat};
+use decury_tracker::meeting::{Meeting, MeetingError};
+
+const USAGE: &str = "usage: small_node NAME [TRACKER]";
+const COMMANDS: &str = "!j GROUP [ORDER], !w GROUP, !p NAME TEXT, !lm, !e [GROUP] and !q";
+const NO_GROUP: &str = "you are talking to no group; join one with !j GROUP, or choose one with !w GROUP";
+
+type Outcome<T = ()> = Result<T, Box<dyn Error>>;
+
+/// What the main thread waits for. The keyboard and each group have a thread that passes it on.
+enum Input {
+    Line(String),
+    /// The keyboard has no more lines.
+    End,
+    Event(GroupName, GroupEvent),
+    /// A group has no more events, for this reason.
+    Closed(GroupName, GroupError),
+}
+
+fn main() -> ExitCode {
+    let arguments = Vec::from_iter(std::env::args_os().skip(1).map(|it| it.to_string_lossy().into_owned()));
+    let outcome = match &arguments[..] {
+        [option, ..] if option.starts_with('-') => Err(USAGE.into()),
+        [name] => run(name, "127.0.0.1:7400"),
+        [name, tracker] => run(name, tracker),
+        _ => Err(USAGE.into()),
+    };
+    let Err(error) = outcome else { return ExitCode::SUCCESS };
+    eprintln!("{error}");
+    ExitCode::FAILURE
+}
+
+fn run(name: &str, tracker: &str) -> Outcome {
+    let node = Node::builder(name).start()?;
+    let meeting = Meeting::start(&node, tracker)?;
+    let (sender, inputs) = sync_channel(64);
+    read_keyboard(sender.clone());
+    let mut chat = Chat { node, groups: BTreeMap::new(), current: None, sender };
+    println!("you are {name}; the commands are {COMMANDS}");
+
+    let mut has_trouble = false;
+    loop {
+        // The time limit lets this loop look at the tracker while nothing else happens.
+        let outcome = match inputs.recv_timeout(Duration::from_millis(200)) {
+            Ok(Input::Line(line)) if line.trim() == "!q" => break,
+            Ok(Input::End) => break,
+            Ok(Input::Line(line)) => chat.obey(line.trim()),
+            Ok(Input::Event(group, event)) => {
+                show(group, event);
+                Ok(())
+            }
+            Ok(Input::Closed(group, reason)) => chat.close(group, reason),
+            Err(_) => Ok(()),
+        };
+        if let Err(error) = outcome {
+            println!("{error}");
+        }
+        match meeting.status() {
+            Ok(address) if has_trouble => println!("the tracker at {address} answers now"),
+            Err(trouble @ MeetingError::Trouble(_)) if !has_trouble => println!("{trouble}"),
+            Err(stopped @ MeetingError::Stopped(_)) => return Err(stopped.into()),
+            _ => continue,
+        }
+        has_trouble = !has_trouble;
+    }
+
+    // This waits until the other members hold all that was sent.
+    for given_up in chat.node.shutdown()? {
+        println!("some of your lines may not have reached #{}", given_up.group);
+    }
+    Ok(())
+}
+
+fn read_keyboard(sender: SyncSender<Input>) {
+    thread::spawn(move || {
+        for line in io::stdin().lock().split(b'\n').map_while(Result::ok) {
+            _ = sender.send(Input::Line(String::from_utf8_lossy(&line).into_owned()));
+        }
+        _ = sender.send(Input::End);
+    });
+}
+
+struct Chat {
+    node: Node,
+    groups: BTreeMap<GroupName, Group>,
+    /// The group that plain lines go to.
+    current: Option<GroupName>,
+    sender: SyncSender<Input>,
+}
+
+impl Chat {
+    /// Handles a typed line. A new command needs an arm here, and a place in [`COMMANDS`].
+    fn obey(&mut self, line: &str) -> Outcome {
+        let words = Vec::from_iter(line.split_whitespace());
+        match words[..] {
+            [] => Ok(()),
+            ["!j", group] => self.join(parse_group(group)?, Order::Causal),
+            ["!j", group, order] => self.join(parse_group(group)?, order.parse()?),
+            ["!w", group] => self.switch(parse_group(group)?),
+            ["!p", name, _, ..] => self.whisper(name.parse()?, skip_word(skip_word(line))),
+            ["!lm"] => self.list_members(),
+            ["!e"] => self.leave(self.current.ok_or(NO_GROUP)?),
+            ["!e", group] => self.leave(parse_group(group)?),
+            _ if line.starts_with('!') => {
+                Err(format!("cannot follow that; the commands are {COMMANDS}").into())
+            }
+            _ => self.say(line),
+        }
+    }
+
+    /// Joins a group, or founds it if no one is there.
+    fn join(&mut self, name: GroupName, order: Order) -> Outcome {
+        if self.groups.contains_key(&name) {
+            return Err(format!("you are in #{name} already; !w {name} talks there").into());
+        }
+        let group = self.node.open(name.as_str(), order)?;
+        self.groups.insert(name, group.clone());
+        let sender = self.sender.clone();
+        thread::spawn(move || {
+            let reason = loop {
+                match group.next().wait() {
+                    Ok(event) => _ = sender.send(Input::Event(name, event)),
+                    Err(reason) => break reason,
+                }
+            };
+            _ = sender.send(Input::Closed(name, reason));
+        });
+        self.switch(name)
+    }
+
+    fn switch(&mut self, name: GroupName) -> Outcome {
+        self.group(name)?;
+        self.current = Some(name);
+        println!("you are talking to #{name}");
+        Ok(())
+    }
+
+    /// Sends a line to all members, in the format that `node` reads. It waits in a queue until the group is joined.
+    fn say(&self, text: &str) -> Outcome {
+        self.group(self.current.ok_or(NO_GROUP)?)?.send(chat::text(text)).wait()?;
+        Ok(())
+    }
+
+    /// Sends a line to one member of any group.
+    fn whisper(&self, to: UserName, text: &str) -> Outcome {
+        let is_there = |group: &&Group| group.view().is_some_and(|view| view.names().any(|name| name == to));
+        let group = self.groups.values().find(is_there).ok_or(format!("{to} is in none of your groups"))?;
+        group.send_to(to, text).wait()?;
+        println!("sent to {to}, who sees it only in a small node");
+        Ok(())
+    }
+
+    fn list_members(&self) -> Outcome {
+        let name = self.current.ok_or(NO_GROUP)?;
+        let view = self.group(name)?.view().ok_or(format!("you are still joining #{name}"))?;
+        println!("#{name} ({}): {}", view.order, listed(view.names()));
+        Ok(())
+    }
+
+    /// Leaves a group, once the others hold all that was sent to it.
+    fn leave(&mut self, name: GroupName) -> Outcome {
+        let given_up = self.group(name)?.shutdown().wait()?;
+        self.forget(name);
+        println!("you have left #{name}");
+        if !given_up.is_empty() {
+            println!("some of your lines may not have reached #{name}");
+        }
+        Ok(())
+    }
+
+    /// Handles the end of a group's events.
+    fn close(&mut self, name: GroupName, reason: GroupError) -> Outcome {
+        // After `!e`, the name may already belong to a new stay in the group.
+        if matches!(reason, GroupError::Left(_)) {
+            return Ok(());
+        }
+        self.forget(name);
+        Err(reason.into())
+    }
+
+    fn forget(&mut self, name: GroupName) {
+        self.groups.remove(&name);
+        if self.current == Some(name) {
+            self.current = None;
+        }
+    }
+
+    fn group(&self, name: GroupName) -> Outcome<&Group> {
+        Ok(self.groups.get(&name).ok_or(format!("you are not in #{name}; !j {name} joins it"))?)
+    }
+}
+
+/// Prints an event of a group.
+fn show(name: GroupName, event: GroupEvent) {
+    match event {
+        GroupEvent::Message(message) | GroupEvent::History(message) => {
+            // `node` also sends files and reactions, which are no text.
+            if let Some(line) = chat::read(&message.payload) {
+                println!("#{name} {}: {}", message.from, printable(&line.text()));
+            }
+        }
+        GroupEvent::Direct(message) => println!("[private] {}: {}", message.from, printable(&message.text())),
+        GroupEvent::View(view) => println!("#{name} now has {}", listed(view.names())),
+        GroupEvent::HistoryGap => println!("#{name} has earlier lines that you did not get"),
+        GroupEvent::Undelivered { to, .. } => println!("your last private lines may not have reached {to}"),
+        GroupEvent::OrderConflict(order) => {
+            println!(
+                "others are in another #{name}, in {order} order; to meet them: !e {name}, then !j {name} {order}"
+            );
+        }
+        _ => {}
+    }
+}
+
+fn parse_group(word: &str) -> Outcome<GroupName> {
+    Ok(word.trim_start_matches('#').parse()?)
+}
+
+/// Returns what follows the first word.
+fn skip_word(text: &str) -> &str {
+    text.split_once(char::is_whitespace).map_or("", |(_, rest)| rest.trim_start())
+}
+
+fn listed(names: impl Iterator<Item = UserName>) -> String {
+    Vec::from_iter(names.map(|name| name.to_string())).join(", ")
+}
+
+/// Replaces control characters, with which another member could command this terminal, or forge a line.
+fn printable(text: &str) -> String {
+    text.replace(char::is_control, " ")
+}
