@@ -56,7 +56,7 @@ const HELP: [(&str, &str); 13] = [
     (
         "notify",
         "Messages for which the bell rings and the desktop notifies: none, private ones and those that name you, or all \
-         [default: your last choice with !notify, or mentions]",
+         [default: your last choice with !notify, else mentions, or all if you began in the browser]",
     ),
     (
         "name",
@@ -100,7 +100,7 @@ const HELP: [(&str, &str); 13] = [
     (
         "web",
         "Also talk in your browser, and open it unless --stay is given. Only this computer can open the page, unless \
-         ADDR says otherwise [default ADDR: 127.0.0.1, with the port of the last start]",
+         ADDR says otherwise or you let phones in [default ADDR: 127.0.0.1, with the port of the last start]",
     ),
 ];
 

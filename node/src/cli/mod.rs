@@ -253,7 +253,7 @@ pub struct NodeArgs {
     pub config: Option<PathBuf>,
 
     /// Also serve a page for your browser, and print its address. Only this computer can open it, unless ADDR says
-    /// otherwise. If you name no tracker or peer, this also runs a tracker when one is needed
+    /// otherwise or you let phones in. If you name no tracker or peer, this also runs a tracker when one is needed
     /// [default ADDR: 127.0.0.1:0]
     #[arg(long, env = "DECURY_WEB", value_name = "ADDR", num_args = 0..=1,
         default_missing_value = PAGE_AT, value_parser = address)]

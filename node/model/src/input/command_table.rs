@@ -88,8 +88,8 @@ static COMMANDS: &[CommandSpec] = &[
         aliases: &["create"],
         usage: "!j GROUP [fifo|causal|total|safe]",
         about: "join a group, or create it with this order (default: causal); your text then goes there. With \
-                --secret at the end, only people with an invitation can join the new group. To accept an invitation, \
-                type !j decury:... A name with spaces or in any script becomes the title, and the group gets a short one for commands",
+                --secret at the end, only people with an invitation can join the new group. A name with spaces or in any \
+                script becomes the title, and the group gets a short one for commands. To accept an invitation, type !j decury:...",
         example: "!j lobby",
         everyday: Some(1),
         readers: Readers::NextLines,

@@ -214,10 +214,10 @@ impl Duty<'_> {
     ///
     /// The diary decides that, whatever the nodes believe. A node's own cutoff can only add to this duty.
     fn covers(&self, giver: &Store<'_>, taker: &Store<'_>, id: MessageId, time: u64) -> bool {
-        // Promised: "he gives her only what follows their first meeting, until he meets someone who knows better."
+        // Promised: "he gives her only what follows their first meeting, until he syncs with a member who saw her join."
         let is_later = self.meetings.get(&[giver.host, taker.host]).is_some_and(|meeting| {
             let is_written_later = self.diary.written.get(&id).is_some_and(|it| it.evening > meeting.evening);
-            // Promised: "One that appears before you joined may not reach you."
+            // Promised: "A message that a wrong clock dates before your joining may not reach you."
             time > meeting.sort_time || (is_written_later && !self.setup.has_wrong_clock())
         });
         giver.name == taker.name || is_later || self.cutoff(giver, taker).is_some_and(|cutoff| cutoff <= time)

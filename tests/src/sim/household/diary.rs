@@ -483,7 +483,7 @@ impl Diary {
 
     /// Checks that sync brings nothing that is older than the history which the user has got as a newcomer.
     fn check_floor(&self, setup: &Setup, host: HostId, id: MessageId) -> Verdict {
-        // Promised: "If those who are online when Dee joins have missed messages, she can get these later."
+        // Promised: "If those who are online when Dee joins have missed messages, she may later get those too, although they were written before she joined."
         let past = &self.users[setup.owner(host).0].past;
         // The user's other computer passes on all that it has.
         let is_own = |other: &HostId| *other != host && setup.owner(*other) == setup.owner(host);

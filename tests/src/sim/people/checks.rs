@@ -30,7 +30,7 @@ pub(super) fn one_view(journal: &Journal, members: &[HostId]) -> Result<(), Brok
 ///
 /// Promised: "A removal leaves out a newcomer whom the admin doesn't know, until an admin admits her."
 ///
-/// Promised: "If the founder removes Bob while he removes Eve, Eve stays, unless her computer has left already."
+/// Promised: "If Bob removes Eve while the founder removes Bob, Eve stays, unless her computer has left already."
 pub(super) fn members(setup: &Setup, journal: &Journal) -> Vec<HostId> {
     let (gone, newcomer) = (journal.gone(setup), setup.newcomer());
     let [invited, present] = [&journal.users[&newcomer].invitation, &journal.users[&FOUNDER].offers];
