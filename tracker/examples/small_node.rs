@@ -6,16 +6,18 @@
 //!
 //! This is how a line that Ann types reaches Bob:
 //!
-//! 1. At the start, [`Meeting`] signs in at the tracker, over TCP.
+//! 1. At the start, [`Meeting`] signs in at the tracker, over TCP. Its thread lists every group there that the node opens.
 //! 2. `!j lobby` opens a [`Group`]. The tracker names its members, and they agree on a new *view* that includes Ann.
-//! 3. [`Chat::say`] hands her line to [`Group::send`]. The library sends each member a copy over UDP, and repeats it until
+//! 3. [`Chat::say`] queues her line with [`Group::send`]. The library sends each member a copy over UDP, and repeats it until
 //!    they acknowledge it. The tracker never sees it.
-//! 4. Bob's library holds the message back until its turn has come: by vector clocks in `causal` order, by ISIS in `total`.
-//! 5. It then comes out of [`Group::next`], and [`show`] prints it. Ann gets her own line in the same way.
+//! 4. Bob's library holds the message back until its turn has come: in `causal` order by vector clocks, and in `total`
+//!    order by the priority that all members agree on (ISIS).
+//! 5. It then comes out of [`Group::next`], and [`Chat::show`] prints it. Ann gets her own line in the same way.
 //!
-//! `!p` works only between small nodes that share a group: `node` has its own format for private messages. Nothing is stored.
+//! `!p` works only between small nodes that share a group: `node` has its own format for private messages.
+//! Nothing is stored on disk. A newcomer gets the recent lines from the other members' memory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::io::{self, BufRead};
 use std::process::ExitCode;
@@ -23,7 +25,7 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread;
 use std::time::Duration;
 
-use decury::{Group, GroupError, GroupEvent, GroupName, Node, Order, UserName, chat};
+use decury::{Group, GroupError, GroupEvent, GroupName, Message, Node, Order, UserName, chat};
 use decury_tracker::meeting::{Meeting, MeetingError};
 
 const USAGE: &str = "usage: small_node NAME [TRACKER]";
@@ -60,7 +62,7 @@ fn run(name: &str, tracker: &str) -> Outcome {
     let meeting = Meeting::start(&node, tracker)?;
     let (sender, inputs) = sync_channel(64);
     read_keyboard(sender.clone());
-    let mut chat = Chat { node, groups: BTreeMap::new(), current: None, sender };
+    let mut chat = Chat { node, groups: BTreeMap::new(), guessed: BTreeSet::new(), current: None, sender };
     println!("you are {name}; the commands are {COMMANDS}");
 
     let mut has_trouble = false;
@@ -70,30 +72,36 @@ fn run(name: &str, tracker: &str) -> Outcome {
             Ok(Input::Line(line)) if line.trim() == "!q" => break,
             Ok(Input::End) => break,
             Ok(Input::Line(line)) => chat.obey(line.trim()),
-            Ok(Input::Event(group, event)) => {
-                show(group, event);
-                Ok(())
-            }
+            Ok(Input::Event(group, event)) => chat.show(group, event),
             Ok(Input::Closed(group, reason)) => chat.close(group, reason),
             Err(_) => Ok(()),
         };
         if let Err(error) = outcome {
             println!("{error}");
         }
-        match meeting.status() {
-            Ok(address) if has_trouble => println!("the tracker at {address} answers now"),
-            Err(trouble @ MeetingError::Trouble(_)) if !has_trouble => println!("{trouble}"),
-            Err(stopped @ MeetingError::Stopped(_)) => return Err(stopped.into()),
-            _ => continue,
-        }
-        has_trouble = !has_trouble;
+        has_trouble = watch_tracker(&meeting, has_trouble)?;
     }
 
-    // This waits until the other members hold all that was sent.
-    for given_up in chat.node.shutdown()? {
-        println!("some of your lines may not have reached #{}", given_up.group);
+    for name in Vec::from_iter(chat.groups.keys().copied()) {
+        chat.leave(name)?;
     }
+    // A script may have ended before any trouble has shown.
+    if !has_trouble && let Err(reason) = meeting.status() {
+        println!("you end without a tracker: {reason}");
+    }
+    chat.node.close();
     Ok(())
+}
+
+/// Says so if trouble with the tracker has begun or ended. Returns whether there is any.
+fn watch_tracker(meeting: &Meeting, had_trouble: bool) -> Outcome<bool> {
+    match meeting.status() {
+        Ok(address) if had_trouble => println!("the tracker at {address} answers now"),
+        Err(trouble @ MeetingError::Trouble(_)) if !had_trouble => println!("{trouble}"),
+        Err(stopped @ MeetingError::Stopped(_)) => return Err(stopped.into()),
+        _ => return Ok(had_trouble),
+    }
+    Ok(!had_trouble)
 }
 
 fn read_keyboard(sender: SyncSender<Input>) {
@@ -108,6 +116,8 @@ fn read_keyboard(sender: SyncSender<Input>) {
 struct Chat {
     node: Node,
     groups: BTreeMap<GroupName, Group>,
+    /// The groups that were opened in causal order only because no other was named.
+    guessed: BTreeSet<GroupName>,
     /// The group that plain lines go to.
     current: Option<GroupName>,
     sender: SyncSender<Input>,
@@ -119,26 +129,27 @@ impl Chat {
         let words = Vec::from_iter(line.split_whitespace());
         match words[..] {
             [] => Ok(()),
-            ["!j", group] => self.join(parse_group(group)?, Order::Causal),
-            ["!j", group, order] => self.join(parse_group(group)?, order.parse()?),
+            ["!j", group] => self.join(parse_group(group)?, None),
+            ["!j", group, order] => self.join(parse_group(group)?, Some(order.parse()?)),
             ["!w", group] => self.switch(parse_group(group)?),
             ["!p", name, _, ..] => self.whisper(name.parse()?, skip_word(skip_word(line))),
             ["!lm"] => self.list_members(),
             ["!e"] => self.leave(self.current.ok_or(NO_GROUP)?),
             ["!e", group] => self.leave(parse_group(group)?),
-            _ if line.starts_with('!') => {
-                Err(format!("cannot follow that; the commands are {COMMANDS}").into())
-            }
+            _ if line.starts_with('!') => Err(format!("the commands are {COMMANDS}").into()),
             _ => self.say(line),
         }
     }
 
     /// Joins a group, or founds it if no one is there.
-    fn join(&mut self, name: GroupName, order: Order) -> Outcome {
+    fn join(&mut self, name: GroupName, order: Option<Order>) -> Outcome {
         if self.groups.contains_key(&name) {
             return Err(format!("you are in #{name} already; !w {name} talks there").into());
         }
-        let group = self.node.open(name.as_str(), order)?;
+        let group = self.node.open(name.as_str(), order.unwrap_or(Order::Causal))?;
+        if order.is_none() {
+            self.guessed.insert(name);
+        }
         self.groups.insert(name, group.clone());
         let sender = self.sender.clone();
         thread::spawn(move || {
@@ -150,7 +161,9 @@ impl Chat {
             };
             _ = sender.send(Input::Closed(name, reason));
         });
-        self.switch(name)
+        self.current = Some(name);
+        println!("joining #{name}; your lines go there");
+        Ok(())
     }
 
     fn switch(&mut self, name: GroupName) -> Outcome {
@@ -205,6 +218,7 @@ impl Chat {
 
     fn forget(&mut self, name: GroupName) {
         self.groups.remove(&name);
+        self.guessed.remove(&name);
         if self.current == Some(name) {
             self.current = None;
         }
@@ -213,27 +227,41 @@ impl Chat {
     fn group(&self, name: GroupName) -> Outcome<&Group> {
         Ok(self.groups.get(&name).ok_or(format!("you are not in #{name}; !j {name} joins it"))?)
     }
+
+    /// Prints an event of a group.
+    fn show(&mut self, name: GroupName, event: GroupEvent) -> Outcome {
+        match event {
+            GroupEvent::Message(message) => print_line(name, "", &message),
+            GroupEvent::History(message) => print_line(name, " (earlier)", &message),
+            GroupEvent::Direct(direct) => {
+                println!("[private] {}: {}", direct.from, printable(&direct.text()))
+            }
+            GroupEvent::View(view) => println!("#{name} now has {}", listed(view.names())),
+            GroupEvent::HistoryGap => println!("#{name} has earlier lines that you did not get"),
+            GroupEvent::Undelivered { to, .. } => println!("{to} may have missed your last private lines"),
+            GroupEvent::OrderConflict(order) => self.meet_other_order(name, order)?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Handles that others use this name with another order, which makes it another group.
+    fn meet_other_order(&mut self, name: GroupName, order: Order) -> Outcome {
+        let is_alone = self.group(name)?.view().is_none_or(|view| view.members.len() == 1);
+        if !is_alone || !self.guessed.contains(&name) {
+            println!("there is another #{name}, in {order} order; its members don't see your lines");
+            return Ok(());
+        }
+        println!("#{name} has {order} order, so you join it anew; any lines so far have not reached it");
+        self.leave(name)?;
+        self.join(name, Some(order))
+    }
 }
 
-/// Prints an event of a group.
-fn show(name: GroupName, event: GroupEvent) {
-    match event {
-        GroupEvent::Message(message) | GroupEvent::History(message) => {
-            // `node` also sends files and reactions, which are no text.
-            if let Some(line) = chat::read(&message.payload) {
-                println!("#{name} {}: {}", message.from, printable(&line.text()));
-            }
-        }
-        GroupEvent::Direct(message) => println!("[private] {}: {}", message.from, printable(&message.text())),
-        GroupEvent::View(view) => println!("#{name} now has {}", listed(view.names())),
-        GroupEvent::HistoryGap => println!("#{name} has earlier lines that you did not get"),
-        GroupEvent::Undelivered { to, .. } => println!("your last private lines may not have reached {to}"),
-        GroupEvent::OrderConflict(order) => {
-            println!(
-                "others are in another #{name}, in {order} order; to meet them: !e {name}, then !j {name} {order}"
-            );
-        }
-        _ => {}
+fn print_line(group: GroupName, remark: &str, message: &Message) {
+    // `node` also sends files and reactions, which are no text.
+    if let Some(line) = chat::read(&message.payload) {
+        println!("#{group} {}{remark}: {}", message.from, printable(&line.text()));
     }
 }
 

@@ -169,13 +169,13 @@ fn small_nodes_meet_at_the_tracker_and_talk_with_a_node() {
     bob.type_line("!p cid two  spaces");
     cid.until("[private] bob: two  spaces");
 
-    // A second group has another order, and `!w` leads back.
+    // A second group has another order, which a joiner takes over. `!w` leads back.
     bob.type_line("!j vote total");
     bob.until("#vote now has bob");
     bob.type_line("!lm");
     bob.until("#vote (total): bob");
     cid.type_line("!j vote");
-    cid.until("!j vote total");
+    cid.until("#vote now has bob, cid");
     bob.type_line("!w lobby");
     bob.type_line("back");
     ann.hears("lobby", "bob", "back");
