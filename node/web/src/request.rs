@@ -8,7 +8,7 @@ use tungstenite::http::Uri;
 use super::access::Access;
 use super::head::Head;
 use super::response::HttpResponse;
-use super::site::{INDEX, Site, SiteFile};
+use super::site::{INDEX, Site, SiteFile, is_code};
 use super::transfer::{Resource, Transfer};
 
 /// The longest request in bytes, without its content. A browser also sends the cookies of all other programs at the same host.
@@ -109,8 +109,13 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
             let mut response = serve(site, file, head);
             if is_versioned {
                 response.cache_control = "max-age=31536000, immutable";
+                // There are dozens of these, so each header costs a thin link kilobytes. None of them can be opened as a page.
+                if is_code(file.name) {
+                    response.policy = None;
+                }
             } else {
                 response.cache_control = "no-cache";
+                response = response.header("ETag", format!("W/{}", tag(site)));
                 response = as_page(response, site, file, &access.socket_sources(host));
             }
             // Only for a client that asks for it, and that sends one request at a time.
@@ -123,8 +128,7 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
 }
 
 fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
-    let tag = format!("\"{}\"", site.version);
-    let is_cached = head.has_version(&tag);
+    let is_cached = head.has_version(&tag(site));
     let status = if is_cached { "304 Not Modified" } else { "200 OK" };
     let mut response = if head.lists("accept-encoding", "gzip") {
         HttpResponse::new(status, file.media_type(), file.compressed().to_vec())
@@ -133,18 +137,22 @@ fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
         HttpResponse::new(status, file.media_type(), file.content.clone())
     };
     response.is_head = is_cached;
-    response.header("ETag", format!("W/{tag}")).header("Vary", "Accept-Encoding")
+    response.header("Vary", "Accept-Encoding")
+}
+
+fn tag(site: &Site) -> String {
+    format!("\"{}\"", site.version)
 }
 
 /// Adds the rules for the page and its service worker: the browser must load nothing from elsewhere, run no script inside
 /// the page's text but the loader, tell no other site about the page, and never show it inside another one.
 fn as_page(mut response: HttpResponse, site: &Site, file: &SiteFile, sockets: &str) -> HttpResponse {
     let loader = if file.name == INDEX { format!(" 'sha256-{}'", site.loader_hash) } else { String::new() };
-    response.policy = format!(
+    response.policy = Some(format!(
         "default-src 'none'; script-src 'self'{loader}; style-src 'self'; img-src 'self' blob:; media-src blob:; \
          connect-src 'self'{sockets}; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
          frame-ancestors 'none'"
-    );
+    ));
     response.header("Cross-Origin-Opener-Policy", "same-origin").header("Referrer-Policy", "no-referrer")
 }
 

@@ -21,7 +21,7 @@ pub struct HttpResponse {
     pub(super) length: u64,
     pub(super) cache_control: &'static str,
     /// The content security policy. By default, content can do nothing if a browser opens it as a page.
-    pub(super) policy: String,
+    pub(super) policy: Option<String>,
     /// Whether only the headers are sent.
     pub(super) is_head: bool,
     pub(super) keeps_alive: bool,
@@ -35,7 +35,7 @@ impl HttpResponse {
             length: content.len() as u64,
             content,
             cache_control: "no-store",
-            policy: "default-src 'none'; sandbox; frame-ancestors 'none'".to_owned(),
+            policy: Some("default-src 'none'; sandbox; frame-ancestors 'none'".to_owned()),
             is_head: false,
             keeps_alive: false,
         }
@@ -57,9 +57,10 @@ impl HttpResponse {
         let date = Timestamp::from_microsecond(unix_us.cast_signed())
             .and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now));
         let date = date.map(|date| format!("Date: {date}\r\n")).unwrap_or_default();
+        let policy = policy.map(|it| format!("Content-Security-Policy: {it}\r\n")).unwrap_or_default();
         let connection = if keeps_alive { "keep-alive" } else { "close" };
         let mut bytes = format!(
-            "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {length}\r\nContent-Security-Policy: {policy}\r\n\
+            "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {length}\r\n{policy}\
              {HEADERS}Cache-Control: {cache_control}\r\nConnection: {connection}\r\n\r\n"
         )
         .into_bytes();

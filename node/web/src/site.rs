@@ -44,7 +44,7 @@ impl Site {
         for &(name, source) in sources {
             let content = match name {
                 INDEX => index(source, sources, &version),
-                _ if name.ends_with(".js") => without_comments(&String::from_utf8_lossy(source)).into_bytes(),
+                _ if is_code(name) => without_comments(&String::from_utf8_lossy(source)).into_bytes(),
                 _ => source.to_vec(),
             };
             files.push(SiteFile { name, content, compressed: OnceLock::new() });
@@ -65,11 +65,16 @@ impl Site {
     }
 }
 
+/// Whether a file is a script or a style sheet.
+pub(super) fn is_code(name: &str) -> bool {
+    name.ends_with(".js") || name.ends_with(".css")
+}
+
 /// Returns the page with its loader, and with the version in the addresses of scripts and styles.
 fn index(source: &[u8], sources: &[(&str, &[u8])], version: &str) -> Vec<u8> {
     let mut page = String::from_utf8_lossy(source).into_owned();
     for (name, _) in sources {
-        if name.ends_with(".js") || name.ends_with(".css") {
+        if is_code(name) {
             page = page.replace(&format!("=\"{name}\""), &format!("=\"{version}/{name}\""));
         }
     }
@@ -78,7 +83,8 @@ fn index(source: &[u8], sources: &[(&str, &[u8])], version: &str) -> Vec<u8> {
     page.into_bytes()
 }
 
-/// Empties the lines of a script that are only a comment, which saves a quarter of its compressed size. Line numbers stay true.
+/// Removes indentation, and empties the lines that are only a comment. That saves a quarter of the compressed size, and line
+/// numbers stay true.
 ///
 /// A minifier would need a build step. This needs no parser, because no string of our scripts spans lines.
 fn without_comments(script: &str) -> String {
@@ -92,7 +98,7 @@ fn without_comments(script: &str) -> String {
         }
         if !line.trim_start().starts_with("//") {
             debug_assert!(line.matches('`').count() % 2 == 0, "a template literal spans lines: {line}");
-            code.push_str(line);
+            code.push_str(line.trim_start());
         }
         code.push('\n');
     }
@@ -130,6 +136,6 @@ mod tests {
     #[test]
     fn a_script_loses_its_comments_and_keeps_its_code_and_lines() {
         let script = "// a\n/**\n * b\n */\nf('//', '/*');\n  /** @type {T} */ (x).y = 2\n  * 3;\n";
-        assert_eq!(without_comments(script), "\n\n\n\nf('//', '/*');\n (x).y = 2\n  * 3;\n");
+        assert_eq!(without_comments(script), "\n\n\n\nf('//', '/*');\n(x).y = 2\n* 3;\n");
     }
 }

@@ -331,7 +331,7 @@ fn a_browser_gets_compressed_files() {
     check(&String::from_utf8_lossy(&answer), 200, "Content-Encoding: gzip\r\n");
     let start = answer.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
     let styles = io::read_to_string(flate2::read::GzDecoder::new(&answer[start..])).unwrap();
-    assert_eq!(styles, include_str!("../../page/style.css"));
+    assert_eq!(styles, String::from_utf8_lossy(&crate::files::SITE.find("/style.css").unwrap().0.content));
 }
 
 #[test]
