@@ -204,7 +204,9 @@ impl Mesh {
         let is_own = !peer.is_too_slow();
         // The peer's word counts only if this node measures a long round trip too.
         let is_confirmed = peer.reports.theirs.is_too_slow && peer.timing.trip() > peer.timing.usual_pace;
-        (!is_own || is_confirmed).then_some(Slowness { round_trip: peer.timing.trip(), is_own })
+        // The slowest one fades between the rare probes of a suspect, which must not make a screen flicker.
+        let round_trip = peer.timing.trip().max(peer.round_trip.rtt?.smoothed);
+        (!is_own || is_confirmed).then_some(Slowness { round_trip, is_own })
     }
 
     /// Returns the round trip to a slow peer if a quick one with a fixed suspicion time does not put up with it.
