@@ -142,9 +142,19 @@ impl User {
         }
     }
 
-    /// Notes that the computer no longer has these messages.
-    pub(super) fn note_erased(&mut self, erasure: &Erasure) {
+    /// Notes that the computer no longer has these messages. A deletion can take effect just after a later one has come.
+    pub(super) fn note_erased(
+        &mut self,
+        erasure: &Erasure,
+        all_had: &mut BTreeMap<MessageId, BTreeSet<MessageId>>,
+    ) {
         self.got.retain(|id| !erasure.has(*id));
+        // Promised: "If the computers' clocks differ, an answer can appear before its question."
+        for kept in &self.got {
+            if let Some(had) = all_had.get_mut(kept) {
+                had.retain(|id| !erasure.has(*id));
+            }
+        }
     }
 
     /// Notes that the user has read a conversation up to the message that has arrived with this id.

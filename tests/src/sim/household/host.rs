@@ -130,7 +130,7 @@ impl Person for Member {
     }
 
     fn before_commit(&mut self, tasks: &[StoreTask], _: &mut HostContext<'_>) {
-        let Diary { users, deletions, .. } = &mut *self.diary.borrow_mut();
+        let Diary { users, deletions, all_had, .. } = &mut *self.diary.borrow_mut();
         let user = &mut users[self.host.0];
         // The program may be killed before it reports what the user has read.
         for task in tasks {
@@ -143,7 +143,7 @@ impl Person for Member {
                     user.note_accepted(accepted);
                     deletions.note_accepted(accepted);
                 }
-                StoreTask::Append(JournalRecord::Erased(_, erasure, _)) => user.note_erased(erasure),
+                StoreTask::Append(JournalRecord::Erased(_, erasure, _)) => user.note_erased(erasure, all_had),
                 StoreTask::Append(JournalRecord::Moved(Chat::Group(_), moved)) => {
                     moved.iter().for_each(|moved| user.highest = user.highest.max(moved.sort_time));
                 }
