@@ -203,6 +203,7 @@ impl Mesh {
 
 impl Peer {
     /// The time without proof after which it is suspected.
+    #[inline]
     pub(super) fn suspect_after(&self) -> Duration {
         self.timing.suspect_after_over(self.routing.hops)
     }

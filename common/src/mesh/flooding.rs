@@ -75,7 +75,7 @@ impl Peer {
 
     /// Whether sets of links may ride on a datagram that leaves now.
     pub(super) fn may_flood(&self, now: Instant) -> bool {
-        self.flood.at.is_some_and(|at| at <= now) || self.flood.sent_at + self.timing.back_off() <= now
+        self.flood.at.is_some_and(|at| at <= now) || self.flood.sent_at + self.timing.back_off <= now
     }
 
     /// Makes all sets of links due that it does not get from their origins.

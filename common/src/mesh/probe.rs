@@ -69,7 +69,7 @@ impl Peer {
             return None;
         }
         let late_at = self.late_at(PROBE_AFTER.of(self.suspect_after()))?;
-        let may_probe_at = self.probing.probed_at + self.timing.back_off();
+        let may_probe_at = self.probing.probed_at + self.timing.back_off;
         Some(self.probing.probe_at.max(late_at).max(may_probe_at))
     }
 

@@ -145,6 +145,7 @@ impl Mesh {
         self.next_hop_to(self.peers.get(&node)?)
     }
 
+    #[inline]
     pub(super) fn next_hop_to(&self, peer: &Peer) -> Option<SocketAddr> {
         let hop = match peer.route() {
             Route::Direct(address) | Route::Outside(address) => return Some(address),

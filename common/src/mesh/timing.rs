@@ -20,6 +20,9 @@ pub(super) struct Timing {
     pub(super) usual_pace: Duration,
     /// The suspicion time in force.
     suspect_after: Duration,
+    /// The least time between two probes, or two datagrams with sets of links. It is zero for a quick peer. Long round trips may
+    /// be the sign of a full queue, and this node must not keep it full, stretched or not.
+    pub(super) back_off: Duration,
     /// Whether this node lets silent peers rest.
     pub(super) rests: bool,
     /// Whether no peer answers this node in time.
@@ -36,6 +39,7 @@ impl Timing {
             configured: suspect_after,
             usual_pace,
             suspect_after,
+            back_off: Duration::ZERO,
             rests: false,
             is_isolated: false,
             trip: Duration::ZERO,
@@ -68,8 +72,9 @@ impl Timing {
 
     fn stretch(&mut self) {
         let may_stretch = self.rests || self.is_isolated && !self.is_timely();
-        let needed = if may_stretch { stretched_by(self.trip) } else { Duration::ZERO };
-        self.suspect_after = self.configured.max(needed);
+        let stretched = self.configured.max(stretched_by(self.trip));
+        self.suspect_after = if may_stretch { stretched } else { self.configured };
+        self.back_off = PACE.of(stretched - self.configured);
     }
 
     /// Whether slow round trips have lengthened the suspicion time.
@@ -78,6 +83,7 @@ impl Timing {
     }
 
     /// Returns the suspicion time on a route of so many good links. Each may take a good round trip.
+    #[inline]
     pub(super) fn suspect_after_over(&self, hops: u32) -> Duration {
         let relayed = || (self.trip * RELAYED_TRIPS).min(self.configured * hops);
         if hops > 1 { self.suspect_after.max(relayed()) } else { self.suspect_after }
@@ -110,19 +116,12 @@ impl Timing {
     /// The time between two heartbeats that this node needs for itself.
     #[inline]
     pub(super) fn pace(&self) -> Duration {
-        if self.is_stretched() { self.usual_pace + self.back_off() } else { self.usual_pace }
-    }
-
-    /// The least time between two probes, or two datagrams with sets of links. It is zero for a quick peer.
-    ///
-    /// Long round trips may be the sign of a full queue, and this node must not keep it full, stretched or not.
-    pub(super) fn back_off(&self) -> Duration {
-        PACE.of(stretched_by(self.trip).saturating_sub(self.configured))
+        if self.is_stretched() { self.usual_pace + self.back_off } else { self.usual_pace }
     }
 
     /// The shortest time between two datagrams with news about links.
     pub(super) fn flood_gap(&self) -> Duration {
-        (self.usual_pace + self.back_off()) / 4 + self.back_off()
+        (self.usual_pace + self.back_off) / 4 + self.back_off
     }
 
     /// Silence after which a link is down.
