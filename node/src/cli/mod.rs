@@ -181,7 +181,7 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_DISCOVER")]
     pub discover: bool,
 
-    /// Do not look for others in the local network, and stay invisible there
+    /// Do not look for others in the local network, and send no announcements there
     #[arg(long, env = "DECURY_NO_DISCOVER", conflicts_with = "discover")]
     pub no_discover: bool,
 
