@@ -34,7 +34,7 @@ const NO_GROUP: &str = "you are talking to no group; join one with !j GROUP, or 
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 
-/// What the main thread waits for. The keyboard and each group have a thread that passes it on.
+/// An input of the main thread. The keyboard and each group have a thread that passes it on.
 enum Input {
     Line(String),
     /// The keyboard has no more lines.

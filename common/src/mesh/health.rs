@@ -1,4 +1,4 @@
-//! What the layers above learn about a peer: its [`Health`], and the measurements behind that.
+//! Gives the layers above each peer's [`Health`], and the measurements behind that.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What a datagram or a heartbeat of one peer means for its parts.
+//! Hands a datagram or a heartbeat of one peer to its parts.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What a peer says about itself, up to its end. A departed one is remembered for some seconds, but keeps no other node out.
+//! A peer's statements about itself, up to its end. A departed one is remembered for some seconds, but keeps no other node out.
 
 use bytes::Bytes;
 

@@ -29,7 +29,7 @@ pub(super) enum Outside {
     Preferred(SocketAddr),
 }
 
-/// What the route to a peer follows from.
+/// The facts from which the route to a peer follows.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Routing {
     /// The link from this node, as the peer judges it. `None` until the peer has heard this node directly.

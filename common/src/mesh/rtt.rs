@@ -51,7 +51,7 @@ pub(super) enum Trust {
     Overruled,
 }
 
-/// What the round trips to one peer show. The samples may include pauses.
+/// Estimates the round trip to one peer, and its clock. The samples may include pauses.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RttEstimator {
     pub(super) rtt: Option<Rtt>,

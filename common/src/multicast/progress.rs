@@ -1,4 +1,4 @@
-//! What a multicast can tell its owner: how far the messages have come, and what they have cost.
+//! Tells the owner of a multicast how far the messages have come, and what they have cost.
 
 use super::Multicast;
 use super::receive_window::ReceiveWindow;
