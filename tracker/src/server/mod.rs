@@ -175,7 +175,10 @@ impl<S: DirectoryStore> Server<S> {
         let at_us = self.time_of_day(now);
         let Some(connection) = self.connections.get_mut(&stream) else { return };
         self.leases.renew(now, stream);
-        if let Some(name) = connection.name.filter(|_| std::mem::take(&mut connection.is_sought)) {
+        if let Some(name) = connection.name
+            && connection.is_sought
+        {
+            connection.is_sought = false;
             self.directory.note_heard(name, at_us);
         }
         self.counted.requests += 1;
