@@ -17,6 +17,7 @@ pub(super) enum Build {
     V0_4,
     V0_5,
     V0_6,
+    V0_7,
     Current,
 }
 
@@ -34,6 +35,7 @@ impl Build {
             Build::V0_4 => "404beef0",
             Build::V0_5 => "6f7e753a",
             Build::V0_6 => "2a4c9e95",
+            Build::V0_7 => "4e8e07db",
             Build::Current => return current,
         };
         let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");
