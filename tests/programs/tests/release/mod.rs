@@ -10,6 +10,7 @@ mod library_0_3;
 mod library_0_4;
 mod library_0_5;
 mod library_0_6;
+mod library_0_7;
 mod map;
 mod mixed;
 mod stored;
