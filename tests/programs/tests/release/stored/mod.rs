@@ -8,11 +8,14 @@ mod v0_4;
 mod v0_4_replicas;
 mod v0_5;
 mod v0_6;
+mod v0_7;
+mod v0_7_files;
 mod whole;
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use flate2::read::GzDecoder;
 use serde_json::Value;
 
 use crate::harness::{RunningNode, TestWorld};
@@ -28,6 +31,7 @@ const V0_3: Release = Release("0.3.0");
 const V0_4: Release = Release("0.4.0");
 const V0_5: Release = Release("0.5.0");
 const V0_6: Release = Release("0.6.0");
+const V0_7: Release = Release("0.7.0");
 
 impl Release {
     fn path(self, name: &str) -> PathBuf {
@@ -59,6 +63,12 @@ impl Release {
                 fs::copy(entry.path(), world.data(&name)).unwrap();
             }
         }
+    }
+
+    /// Unpacks an archive of data directories into the test's world.
+    fn unpack(self, world: &TestWorld, name: &str) {
+        let file = fs::File::open(self.path(name)).unwrap();
+        tar::Archive::new(GzDecoder::new(file)).unpack(world.data("")).unwrap();
     }
 
     /// Starts a node without a tracker, on a copy of a directory. It looks for the given nodes.
