@@ -82,11 +82,12 @@ fn vanished_interfaces() {
 
 /// One datagram has a tag of either kind: 0.3 and 0.4 check an HMAC, and later nodes a GMAC.
 fn with_releases() {
-    let (lab, names) = (TestLab::new(6), ["ann", "bob", "cid", "dan", "eve", "fay"]);
+    let (lab, names) = (TestLab::new(7), ["ann", "bob", "cid", "dan", "eve", "fay", "gil"]);
     let _tracker = lab.tracker();
     let arguments = ["--tracker", TRACKER, "--bind", "0.0.0.0:0", "--join", "lobby:total", "--multicast"];
-    let builds = [Build::Current, Build::V0_3, Build::V0_4, Build::V0_5, Build::V0_6, Build::Current];
-    let mut nodes = [0, 1, 2, 3, 4, 5].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
+    let builds =
+        [Build::Current, Build::V0_3, Build::V0_4, Build::V0_5, Build::V0_6, Build::V0_7, Build::Current];
+    let mut nodes = [0, 1, 2, 3, 4, 5, 6].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
     for node in &nodes {
         node.sees("lobby", &names);
     }

@@ -2,6 +2,7 @@
 
 mod answers;
 mod background;
+mod corrections;
 mod devices;
 mod erasing;
 mod household;
@@ -15,7 +16,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::builds::Build::{self, Current, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6};
+use super::builds::Build::{self, Current, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7};
 use crate::harness::{RunningNode, RunningTracker, TestWorld};
 use crate::people::ask;
 use crate::process::Process;
@@ -23,7 +24,7 @@ use crate::process::Process;
 const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
 
 /// Each release with today's build, in both roles.
-const BOTH_WAYS: [(Build, Build); 12] = [
+const BOTH_WAYS: [(Build, Build); 14] = [
     (V0_1, Current),
     (Current, V0_1),
     (V0_2, Current),
@@ -36,10 +37,12 @@ const BOTH_WAYS: [(Build, Build); 12] = [
     (Current, V0_5),
     (V0_6, Current),
     (Current, V0_6),
+    (V0_7, Current),
+    (Current, V0_7),
 ];
 
 /// The same for the features that have come with 0.3.0.
-const BOTH_WAYS_SINCE_0_3: [(Build, Build); 8] = [
+const BOTH_WAYS_SINCE_0_3: [(Build, Build); 10] = [
     (V0_3, Current),
     (Current, V0_3),
     (V0_4, Current),
@@ -48,18 +51,32 @@ const BOTH_WAYS_SINCE_0_3: [(Build, Build); 8] = [
     (Current, V0_5),
     (V0_6, Current),
     (Current, V0_6),
+    (V0_7, Current),
+    (Current, V0_7),
 ];
 
 /// The same for the features that have come with 0.4.0.
-const BOTH_WAYS_SINCE_0_4: [(Build, Build); 6] =
-    [(V0_4, Current), (Current, V0_4), (V0_5, Current), (Current, V0_5), (V0_6, Current), (Current, V0_6)];
+const BOTH_WAYS_SINCE_0_4: [(Build, Build); 8] = [
+    (V0_4, Current),
+    (Current, V0_4),
+    (V0_5, Current),
+    (Current, V0_5),
+    (V0_6, Current),
+    (Current, V0_6),
+    (V0_7, Current),
+    (Current, V0_7),
+];
 
 /// The same for the features that have come with 0.5.0.
-const BOTH_WAYS_SINCE_0_5: [(Build, Build); 4] =
-    [(V0_5, Current), (Current, V0_5), (V0_6, Current), (Current, V0_6)];
+const BOTH_WAYS_SINCE_0_5: [(Build, Build); 6] =
+    [(V0_5, Current), (Current, V0_5), (V0_6, Current), (Current, V0_6), (V0_7, Current), (Current, V0_7)];
 
 /// The same for the features that have come with 0.6.0.
-const BOTH_WAYS_SINCE_0_6: [(Build, Build); 2] = [(V0_6, Current), (Current, V0_6)];
+const BOTH_WAYS_SINCE_0_6: [(Build, Build); 4] =
+    [(V0_6, Current), (Current, V0_6), (V0_7, Current), (Current, V0_7)];
+
+/// The same for the features that have come with 0.7.0.
+const BOTH_WAYS_SINCE_0_7: [(Build, Build); 2] = [(V0_7, Current), (Current, V0_7)];
 
 fn all_see(nodes: &[RunningNode]) {
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
@@ -157,6 +174,13 @@ fn groups_with_0_6_survive_a_merge_and_a_crash_in_every_order() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
+fn groups_with_0_7_survive_a_merge_and_a_crash_in_every_order() {
+    merge_and_crash([V0_7, Current, Current, V0_7]);
+    merge_and_crash([Current, V0_7, V0_7, Current]);
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
 fn groups_with_all_releases_survive_a_merge_and_a_crash_in_every_order() {
     merge_and_crash([Current, V0_1, V0_2, V0_3]);
     merge_and_crash([V0_2, Current, V0_1, V0_3]);
@@ -164,6 +188,7 @@ fn groups_with_all_releases_survive_a_merge_and_a_crash_in_every_order() {
     merge_and_crash([V0_3, V0_4, V0_2, Current]);
     merge_and_crash([V0_5, V0_1, V0_4, Current]);
     merge_and_crash([V0_6, V0_5, Current, V0_2]);
+    merge_and_crash([V0_7, V0_3, V0_6, Current]);
 }
 
 /// The first build also runs the tracker.
@@ -237,7 +262,7 @@ fn a_hole_that_0_2_has_left_is_filled_after_the_upgrade() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn private_messages_and_mailboxes_work_between_all_builds() {
-    for (at, (one, other)) in [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, Current]
+    for (at, (one, other)) in [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, Current]
         .into_iter()
         .flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
     {
@@ -351,6 +376,7 @@ fn a_cluster_is_updated_one_tracker_at_a_time() {
     update_cluster(V0_4);
     update_cluster(V0_5);
     update_cluster(V0_6);
+    update_cluster(V0_7);
 }
 
 fn update_cluster(release: Build) {
@@ -511,7 +537,8 @@ fn the_reports_of_all_builds_reach_every_tracker_and_every_reader() {
             let runs = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
             let seen = Vec::from_iter(runs.map(|run| (run["sent"].as_u64(), run["protocol"].is_object())));
             // The counts need a node, a tracker and a reader of 0.6.0 or later.
-            let has_counts = |node| [node, at, reader].iter().all(|build| matches!(build, V0_6 | Current));
+            let has_counts =
+                |node| [node, at, reader].iter().all(|build| matches!(build, V0_6 | V0_7 | Current));
             let expected = [(Some(1), has_counts(at)), (Some(1), has_counts(other))];
             assert_eq!(seen, expected, "{reader:?} at {at:?}: {text}");
         }
@@ -521,7 +548,7 @@ fn the_reports_of_all_builds_reach_every_tracker_and_every_reader() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_member_of_any_release_relays_around_a_slow_link() {
-    for release in [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6] {
+    for release in [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7] {
         let world = TestWorld::new();
         let tracker = Current.tracker(&world, &[]);
         let mut nodes = [("ann", Current), ("bob", release), ("cid", Current)]

@@ -10,12 +10,12 @@ use crate::people::ask;
 use crate::process::PATIENCE;
 use crate::release::hearing::{gets, never_got};
 
-fn address(node: &RunningNode) -> String {
+pub(super) fn address(node: &RunningNode) -> String {
     node.event("ready", |event| event["event"] == "ready")["udp"].as_str().unwrap().to_owned()
 }
 
 /// Lets a new key with a member's name join the host's group. Returns its node, and its marked name.
-fn enter_as(
+pub(super) fn enter_as(
     household: &Household,
     build: Build,
     name: &str,
@@ -76,7 +76,7 @@ fn namesakes_of_both_builds_share_a_group_and_each_has_his_own_messages() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_member_of_a_release_is_back_when_a_wrong_yes_is_taken_back() {
-    for release in [Build::V0_5, Build::V0_6] {
+    for release in [Build::V0_5, Build::V0_6, Build::V0_7] {
         let household = Household::new(Build::Current);
         let [mut ann, bob, mut cid] = household.camp([Build::Current, release, release]);
         quit(bob);

@@ -5,7 +5,7 @@ use std::net::UdpSocket;
 
 use decury::{Node, Replica, ReplicaOptions};
 
-use super::{Build, Current, V0_2, V0_3, V0_4, V0_5, V0_6};
+use super::{Build, Current, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7};
 use crate::harness::TestWorld;
 use crate::process::{PATIENCE, Process};
 use crate::release::map::Map;
@@ -55,6 +55,7 @@ fn replicas_are_updated_and_rolled_back_one_at_a_time() {
     update_and_roll_back(V0_4, false);
     update_and_roll_back(V0_5, false);
     update_and_roll_back(V0_6, false);
+    update_and_roll_back(V0_7, false);
 }
 
 #[test]
@@ -64,6 +65,7 @@ fn durable_replicas_are_updated_and_rolled_back_one_at_a_time() {
     update_and_roll_back(V0_4, true);
     update_and_roll_back(V0_5, true);
     update_and_roll_back(V0_6, true);
+    update_and_roll_back(V0_7, true);
 }
 
 fn update_and_roll_back(release: Build, is_durable: bool) {
@@ -99,6 +101,7 @@ fn directories_and_snapshots_pass_between_a_release_and_today_after_a_power_cut(
     cut_the_power(V0_4);
     cut_the_power(V0_5);
     cut_the_power(V0_6);
+    cut_the_power(V0_7);
 }
 
 fn cut_the_power(release: Build) {
@@ -165,6 +168,7 @@ fn replicas_since_0_4_take_repeats_and_answer_a_comparison() {
     repeat_and_compare(V0_4);
     repeat_and_compare(V0_5);
     repeat_and_compare(V0_6);
+    repeat_and_compare(V0_7);
 }
 
 fn repeat_and_compare(release: Build) {

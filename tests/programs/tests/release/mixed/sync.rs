@@ -1,7 +1,7 @@
 //! Sync and carried messages between the releases since 0.3.0 and today.
 
 use super::{
-    BOTH_WAYS_SINCE_0_3, Current, V0_3, V0_4, V0_5, V0_6, gets_private, gets_receipt, quit, whisper,
+    BOTH_WAYS_SINCE_0_3, Current, V0_3, V0_4, V0_5, V0_6, V0_7, gets_private, gets_receipt, quit, whisper,
 };
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
@@ -50,7 +50,7 @@ fn sync_fills_a_hole_from_the_other_build() {
 fn a_member_carries_a_message_and_its_receipt_for_the_other_build() {
     // Each role is once the only one with today's build.
     let roles = |old| [[Current, old, old], [old, Current, old], [old, old, Current]];
-    for builds in [V0_3, V0_4, V0_5, V0_6].into_iter().flat_map(roles) {
+    for builds in [V0_3, V0_4, V0_5, V0_6, V0_7].into_iter().flat_map(roles) {
         eprintln!("sender, carrier and receiver: {builds:?}");
         let [sender, carrier, receiver] = builds;
         let world = TestWorld::new();
