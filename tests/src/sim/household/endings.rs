@@ -164,6 +164,7 @@ impl HouseholdRun<'_> {
                 [Some(Story::HandOver), Some(Story::Continuation), None][rng.below(3) as usize]
             }
             (0..3, Some(laptop)) => Some(Story::Theft(laptop)),
+            (6 | 7, Some(laptop)) if members.contains(&NAMESAKE) => Some(Story::Correction(laptop)),
             (0 | 5, _) if has_one_computer(NAMESAKE) => Some(Story::FreshStart),
             (1 | 6, _) if has_one_computer(FOUNDER) && self.people().len() > 3 => Some(Story::OldBackup),
             (2 | 7, _) => Some(Story::Club),

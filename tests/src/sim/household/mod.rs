@@ -1,7 +1,7 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `regrets`, `strangers`, `lost_keys`, a `club` and other `endings`.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club` and other `endings`.
 //! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
@@ -9,6 +9,7 @@ mod answers;
 mod authors;
 mod checks;
 mod club;
+mod corrections;
 mod deletions;
 mod diary;
 mod endings;
@@ -69,11 +70,12 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 31] = [
+const STORIES: [&str; 32] = [
     "a Pi that joined first",
     "accomplices",
     "computers of a user who has left",
     "continuations",
+    "corrections with a computer off",
     "deleted lines that no one has",
     "deletions after a wrong clock",
     "departures",
@@ -255,6 +257,7 @@ impl HouseholdRun<'_> {
             Story::WrongClock(laptop) => self.wrong_clock(laptop),
             Story::LateEdit => self.late_edit(),
             Story::SecondThoughts => self.second_thoughts(),
+            Story::Correction(laptop) => self.correction(laptop),
         }
     }
 

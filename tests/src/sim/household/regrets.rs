@@ -61,7 +61,7 @@ impl HouseholdRun<'_> {
     }
 
     /// Switches off everything but these computers.
-    fn leave_on(&mut self, hosts: &[HostId]) {
+    pub(super) fn leave_on(&mut self, hosts: &[HostId]) {
         for host in self.setup.all_hosts().chain(self.setup.tracker).filter(|host| !hosts.contains(host)) {
             self.world.kill(host);
         }

@@ -36,6 +36,7 @@ pub(super) enum Story {
     WrongClock(HostId),
     LateEdit,
     SecondThoughts,
+    Correction(HostId),
 }
 
 /// All that decides a run.
