@@ -60,7 +60,8 @@ pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
     .with(WITHDRAWN_LISTS)
     .with(LINK_REPORTS)
     .with(KEYED_RECEIPTS)
-    .with(ERASED_RUNS);
+    .with(ERASED_RUNS)
+    .with(KEYED_SYNC);
 
 /// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
 pub const BATCHES: Capabilities = Capabilities::numbered(1);
@@ -101,6 +102,9 @@ pub const KEYED_RECEIPTS: Capabilities = Capabilities::numbered(16);
 /// The capability of a program to read a deletion that names messages, from another computer of its own user.
 #[doc(hidden)]
 pub const ERASED_RUNS: Capabilities = Capabilities::numbered(17);
+/// The capability of a program to read with which key each private message was exchanged, from another computer of its own user.
+#[doc(hidden)]
+pub const KEYED_SYNC: Capabilities = Capabilities::numbered(18);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -45,7 +45,7 @@ pub use messages::origin::{Accepted, LiveDelivery, Origin};
 pub use messages::text::Text;
 pub use notice::account_notice::AccountNotice;
 pub use notice::device_notice::DeviceNotice;
-pub use notice::key_notice::{Claim, KeyNotice, Replaced};
+pub use notice::key_notice::{Claim, Doubt, KeyNotice, Replaced};
 pub use notice::membership_notice::MembershipNotice;
 pub use notice::people_notice::PeopleNotice;
 pub use notice::upkeep::{BACKUP_MAX, PassPhrase, Upkeep, UpkeepNotice};

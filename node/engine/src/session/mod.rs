@@ -19,7 +19,7 @@
 //!
 //! | folder | owns |
 //! |---|---|
-//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, cards, groups' handles, secrets, the member table, sort times, the user's other nodes, the queues of events and effects |
+//! | `context` | the time of the present call, endpoint, tracker client, this node's state in each group, journal, timeline, the entrance for messages, cards, groups' handles, secrets, the member table, sort times, the user's other nodes and their unconfirmed messages, the queues of events and effects |
 //! | `people` | who is who: keys, handles, the question about a new key, display names and blocks. It does not see the context |
 //! | `groups` | joining and leaving, and the current group |
 //! | `network` | searches for peers and users, addresses, pauses, injected faults |
@@ -27,7 +27,7 @@
 //! | `files` | offers, transfers and the cache |
 //! | `keys` | `!newkey`, and the news of retired keys |
 //! | `devices` | `!device`, the user's choices, and the exchange with the user's other computers |
-//! | `mail` | the inbox and the outbox of stored messages |
+//! | `mail` | the inbox and the outbox of stored messages, and their recall |
 //! | `notifications` | the notifications for the desktop and for browsers |
 //! | `carrier` | messages carried for others, and notes that wait |
 //! | `private` | the queues of private messages |
@@ -86,7 +86,7 @@ use keeper::Keeper;
 use keeper::group_mail::GroupMail;
 use keeper::keep_check::KeepChecks;
 use keys::{KeyNews, Renewal};
-use mail::{Inbox, Outbox};
+use mail::{Inbox, MailRecalls, Outbox};
 use network::address_book::AddressBook;
 use network::faults::FaultInjector;
 use network::foreign_traffic::ForeignTraffic;
@@ -127,6 +127,7 @@ pub struct Session {
     private: PrivateMessages,
     inbox: Inbox,
     outbox: Outbox,
+    mail_recalls: MailRecalls,
     peers: Peers,
     nearby: Nearby,
     lookups: Lookups,
@@ -204,6 +205,7 @@ impl Session {
         sync,
         carrier,
         inbox,
+        mail_recalls,
         keeper,
         notifications,
         departures,
@@ -223,6 +225,8 @@ impl Session {
             core.notice(None, KeyNotice::KeyReplaced(core.me));
         }
         let mut session = Session::with(core, restored);
+        session.resume_answers();
+        session.resume_recalls();
         if session.core.config.trackers.is_empty() {
             session.start(None);
         }
@@ -237,12 +241,11 @@ impl Session {
         let devices = Devices::new(&core, &restored);
         core.show_card();
         core.restore_labels(&mut restored);
-        restored.outbox.iter_mut().for_each(|message| message.to = core.people.current_name(message.to));
         let mut session = Session {
             nearby: Nearby::new(&core),
             facts: Facts::new(&mut core, &mut restored),
             responses: Responses::default(),
-            erasures: Erasures::default(),
+            erasures: Erasures::new(std::mem::take(&mut restored.unreported_erasures)),
             groups: Groups::new(core.config.name, &restored),
             keeper: Keeper::new(&core, &restored),
             notifications: Notifications::new(&core),
@@ -255,6 +258,7 @@ impl Session {
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
             inbox: Inbox::default(),
             outbox: Outbox::default(),
+            mail_recalls: MailRecalls::new(std::mem::take(&mut restored.mail_recalls)),
             peers: Peers::default(),
             lookups: Lookups::default(),
             adoption: TrackerAdoption::default(),

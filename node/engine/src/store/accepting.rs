@@ -9,6 +9,7 @@ use decury_model::messages::times::{self, Times};
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, group_codec};
 use decury_model::records::journal_record::Misplaced;
+use decury_model::records::private::UnconfirmedMessage;
 use decury_model::{Accepted, Chat, Origin, StoreReply};
 use rusqlite::{Error, OptionalExtension as _, params};
 
@@ -22,8 +23,8 @@ impl Batch<'_> {
         let earlier_answers = self.answers.len();
         let mut synced = Vec::new();
         for (message, times) in &accepted.messages {
-            self.note_private(chat, message, origin)?;
-            match (origin, self.add_message(chat, message, *times, origin)?) {
+            self.note_private(accepted, message)?;
+            match (origin, self.add_message(accepted, message, *times)?) {
                 (Origin::Synced { .. }, true) => synced.push(message.id),
                 (Origin::Synced { .. }, false) if message.proven => self.prove(chat, message)?,
                 (Origin::Direct(_) | Origin::Stored, false) => {
@@ -36,17 +37,29 @@ impl Batch<'_> {
     }
 
     /// Puts the user's private message into the outbox, or notes another user's as the last one of its sender.
-    fn note_private(&mut self, chat: Chat, message: &StoredMessage, origin: Origin) -> Result<(), Error> {
-        let Chat::User(user) = chat else { return Ok(()) };
-        let (incarnation, joined, count) = id_columns(message.id);
-        match origin {
-            Origin::Written => {
-                let sql = "INSERT OR IGNORE INTO outbox (incarnation, joined, count, recipient, text) VALUES (?, ?, ?, ?, ?)";
-                self.execute(sql, params![incarnation, joined, count, user.as_str(), &message.payload[..]])
-            }
+    fn note_private(&mut self, accepted: &Accepted, message: &StoredMessage) -> Result<(), Error> {
+        let Chat::User(user) = accepted.chat else { return Ok(()) };
+        match accepted.origin {
+            Origin::Written => self.add_to_outbox(&UnconfirmedMessage {
+                to: user,
+                key: accepted.correspondent,
+                id: message.id,
+                text: message.payload.clone(),
+                is_elsewhere: false,
+            }),
             Origin::Direct(_) | Origin::Stored => self.note_heard(user, message.id),
             _ => Ok(()),
         }
+    }
+
+    /// A message that this computer has begun to send stays its task.
+    pub(super) fn add_to_outbox(&self, message: &UnconfirmedMessage) -> Result<(), Error> {
+        let UnconfirmedMessage { to, key, id, ref text, is_elsewhere } = *message;
+        let (incarnation, joined, count) = id_columns(id);
+        let sql = "INSERT INTO outbox (incarnation, joined, count, recipient, text, correspondent, is_elsewhere)
+                   VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET is_elsewhere = is_elsewhere AND excluded.is_elsewhere";
+        let key = key.map(|key| key.0);
+        self.execute(sql, params![incarnation, joined, count, to.as_str(), &text[..], key, is_elsewhere])
     }
 
     pub(super) fn note_heard(&mut self, user: UserName, id: MessageId) -> Result<(), Error> {
@@ -81,14 +94,33 @@ impl Batch<'_> {
         Ok(())
     }
 
+    /// Returns the key with which a message is stored.
+    ///
+    /// The user's withdrawal has that of its message. It has no text, and must reach whoever has that message.
+    fn correspondent(
+        &mut self,
+        accepted: &Accepted,
+        message: &StoredMessage,
+    ) -> Result<Option<[u8; 32]>, Error> {
+        if accepted.origin == Origin::Written
+            && let Some(target) = payload::withdrawn_by(accepted.chat, &message.payload)
+            && let Some(Some(key)) =
+                self.created(accepted.chat)?.message(target, "correspondent", |row| row.get(0))?
+        {
+            return Ok(Some(key));
+        }
+        Ok(accepted.correspondent.map(|key| key.0))
+    }
+
     /// Returns whether the message is new.
     fn add_message(
         &mut self,
-        chat: Chat,
+        accepted: &Accepted,
         message: &StoredMessage,
         Times { written, sort_time }: Times,
-        origin: Origin,
     ) -> Result<bool, Error> {
+        let &Accepted { chat, origin, .. } = accepted;
+        let correspondent = self.correspondent(accepted, message)?;
         let (at, id, clock) = (self.at, message.id, message.clock.to_string());
         let is_live = !origin.is_caught_up();
         let stored = self.stored(chat)?;
@@ -120,6 +152,7 @@ impl Batch<'_> {
             amends_column(target),
             placement_column(origin),
             sort_time,
+            correspondent,
         ];
         if self.insert.execute(row)? == 0 {
             return Ok(false);
@@ -201,14 +234,15 @@ impl Batch<'_> {
         talk.execute(&sql, params![to.as_str(), talk.number, key.0])
     }
 
-    /// Names the author of private messages, which have no proofs. Sync has also brought those of the author's own conversation.
+    /// Names the author of private messages without a key. Sync has also brought those of the author's own conversation.
     pub(super) fn reattribute(
         &mut self,
         Misplaced { holder, author, during }: &Misplaced,
     ) -> Result<(), Error> {
         let Some(talk) = self.talk(Chat::User(*holder))? else { return Ok(()) };
         let own = self.talk(Chat::User(*author))?.map(|own| own.number);
-        let sql = "UPDATE messages SET sender = ?1 WHERE number >> 40 = ?2 AND sender = ?3 AND (sort_time >= ?4 AND sort_time < ?5
+        let sql = "UPDATE messages SET sender = ?1 WHERE number >> 40 = ?2 AND sender = ?3 AND correspondent IS NULL
+            AND (sort_time >= ?4 AND sort_time < ?5
             OR (incarnation, joined, count) IN (SELECT incarnation, joined, count FROM messages WHERE number >> 40 = ?6))";
         let [since, until] = [during.start, during.end].map(u64::cast_signed);
         talk.execute(sql, params![author.as_str(), talk.number, holder.as_str(), since, until, own])

@@ -92,7 +92,7 @@ impl<'a> Batch<'a> {
         cache: &'a mut StoredChats,
     ) -> Result<Batch<'a>, Error> {
         let insert = transaction.prepare_cached(
-            "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, ?, ?)",
+            "INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, ?, ?, ?)",
         )?;
         if cache.rows.len() > CACHED_MAX {
             cache.rows.clear();
@@ -178,9 +178,11 @@ impl<'a> Batch<'a> {
             return Ok(None);
         }
         let chat = sweep.talk.chat;
-        let cached = self.cache.rows.remove(&chat);
-        debug_assert!(cached.is_none_or(|stored| !stored.is_changed), "the batch has settled before");
+        self.uncache(chat);
         self.set_fact(TRACES, Some(true))?;
+        // Another computer's deletion is news only if it takes something here.
+        let sql = "UPDATE talks SET unreported_erasure = coalesce(unreported_erasure, 1) WHERE number = ?";
+        self.execute(sql, [sweep.talk.number])?;
         Ok(Some(chat))
     }
 
@@ -190,6 +192,10 @@ impl<'a> Batch<'a> {
 
     pub(super) fn talk(&self, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
         Talk::of(self.transaction, chat)
+    }
+
+    pub(super) fn talks(&self) -> Result<Vec<Talk<'a>>, Error> {
+        Talk::all(self.transaction)
     }
 
     fn append(&mut self, record: &JournalRecord) -> Result<(), Error> {
@@ -204,6 +210,7 @@ impl<'a> Batch<'a> {
             &JournalRecord::Voided(group, key, cutoff) => {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), |talk| talk.give_up(self.me, key, cutoff))
             }
+            &JournalRecord::Filed(key, user) => self.file(key, user),
             JournalRecord::Misplaced(misplaced) => self.reattribute(misplaced),
             JournalRecord::Recanted(recantation) => self.recanted(recantation),
             JournalRecord::Retired(retirement) => self.retired(retirement),
@@ -256,6 +263,10 @@ impl<'a> Batch<'a> {
             JournalRecord::Accepted(accepted) => self.accept(accepted),
             JournalRecord::Moved(chat, moved) => self.created(*chat)?.set_times(moved),
             JournalRecord::Erased(chat, erasure, place) => self.erased(*chat, erasure, *place),
+            JournalRecord::ErasuresReported => self.execute(
+                "UPDATE talks SET unreported_erasure = NULL WHERE number NOT IN (SELECT talk FROM sweeps)",
+                [],
+            ),
             &JournalRecord::Heard(user, id) => self.note_heard(user, id),
             &JournalRecord::Passed(chat, hash) => self.created(chat)?.pass(hash),
             &JournalRecord::Synced { group } => {
@@ -288,6 +299,14 @@ impl<'a> Batch<'a> {
             }
             JournalRecord::Known { group, last } => self.known(*group, last),
             JournalRecord::Unsent { kept, added } => self.unsent(*kept, added),
+            JournalRecord::Unconfirmed(message) => self.add_to_outbox(message),
+            JournalRecord::MailRecall(user, Some(recall)) => {
+                let row = params![user.as_str(), encoded_column(recall)?];
+                self.execute("INSERT OR REPLACE INTO mail_recalls VALUES (?, ?)", row)
+            }
+            JournalRecord::MailRecall(user, None) => {
+                self.execute("DELETE FROM mail_recalls WHERE name = ?", [user.as_str()])
+            }
             JournalRecord::Settled { id } => {
                 let sql = "DELETE FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
                 self.execute(sql, id_columns(*id))
@@ -371,7 +390,7 @@ impl<'a> Batch<'a> {
 
     fn renamed(&mut self, from: GroupName, to: GroupName) -> Result<(), Error> {
         self.settle()?;
-        self.cache.rows.remove(&Chat::Group(from));
+        self.uncache(Chat::Group(from));
         let sql = "UPDATE talks SET name = ?, public_name = coalesce(public_name, name) WHERE kind = 0 AND name = ?";
         self.execute(sql, [to.as_str(), from.as_str()])
     }
@@ -379,11 +398,17 @@ impl<'a> Batch<'a> {
     fn erased(&mut self, chat: Chat, erasure: &Erasure, place: ErasedOn) -> Result<(), Error> {
         self.settle()?;
         let files = self.created(chat)?.erase(erasure, place)?;
-        self.cache.rows.remove(&chat);
+        self.uncache(chat);
         if !files.is_empty() {
             self.answers.push(StoreReply::FilesErased(files));
         }
         Ok(())
+    }
+
+    /// Lets a conversation's row be read again, after a change past the cache.
+    pub(super) fn uncache(&mut self, chat: Chat) {
+        let cached = self.cache.rows.remove(&chat);
+        debug_assert!(cached.is_none_or(|stored| !stored.is_changed), "the batch has settled before");
     }
 
     fn retired(&self, retirement: &Retirement) -> Result<(), Error> {
@@ -531,7 +556,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Writes the changed rows of the conversations, and deletes the oldest messages of those that are too large.
-    fn settle(&mut self) -> Result<(), Error> {
+    pub(super) fn settle(&mut self) -> Result<(), Error> {
         let mut at = self.next_recency()?;
         let mut update =
             self.transaction.prepare_cached("UPDATE talks SET last = ?, bytes = ? WHERE number = ?")?;

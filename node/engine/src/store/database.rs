@@ -296,7 +296,7 @@ impl Database {
         let Some(talk) = Talk::of(&self.connection, request.chat)? else {
             return Ok(export(request, 0, |_| Ok(())));
         };
-        let sql = "SELECT last - (SELECT count(*) FROM messages WHERE number >> 40 = ?1) FROM talks WHERE number = ?1";
+        let sql = "SELECT last - moved - (SELECT count(*) FROM messages WHERE number >> 40 = ?1) FROM talks WHERE number = ?1";
         let missing = self.connection.query_row(sql, [talk.number], |row| number(row, 0))?;
         let mut gaps = talk.gaps()?;
         // ShiViz infers the views from the order of arrival.

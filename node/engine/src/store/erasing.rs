@@ -29,6 +29,14 @@ pub(super) fn all(db: &Connection) -> Result<BTreeMap<Chat, Erasure>, Error> {
     })
 }
 
+/// Returns the deletions of which the front ends have not heard.
+pub(super) fn unreported(db: &Connection) -> Result<Vec<(Chat, ErasedOn)>, Error> {
+    list(db, "SELECT kind, name, unreported_erasure FROM talks WHERE unreported_erasure IS NOT NULL", |row| {
+        let place = if row.get(2)? { ErasedOn::AnotherComputer } else { ErasedOn::ThisComputer };
+        Ok((chat(row, 0)?, place))
+    })
+}
+
 impl Talk<'_> {
     /// Finds the stored messages, or those that a deletion of release 0.6.0 covers.
     pub(super) fn inventory(self, within: Option<ErasureDates>) -> Result<Inventory, Error> {
@@ -73,6 +81,7 @@ impl Talk<'_> {
         let sql = "INSERT OR REPLACE INTO sweeps SELECT number, number << 40, (number << 40) + last FROM talks WHERE number = ?";
         self.execute(sql, [self.number])?;
         if place == ErasedOn::ThisComputer {
+            self.execute("UPDATE talks SET unreported_erasure = 0 WHERE number = ?", [self.number])?;
             self.execute("DELETE FROM lines WHERE message >> 40 = ?", [self.number])?;
         }
         self.forget_files(place)

@@ -24,6 +24,7 @@ mod erasing;
 #[cfg(test)]
 mod erasing_tests;
 mod export;
+mod filing;
 mod format;
 mod gaps;
 #[cfg(test)]

@@ -86,15 +86,22 @@ impl Talk<'_> {
         let (incarnation, joined, count) = id_columns(id);
         let mut select = self.db.prepare_cached(
             "SELECT user, state FROM receipts WHERE talk = ?1 AND incarnation = ?2 AND joined = ?3 AND ?4 BETWEEN first AND last
-             UNION ALL SELECT recipient, 0 FROM outbox WHERE incarnation = ?2 AND joined = ?3 AND count = ?4 ORDER BY 2",
+             UNION ALL SELECT recipient, 0 FROM outbox WHERE incarnation = ?2 AND joined = ?3 AND count = ?4 AND NOT is_elsewhere
+             ORDER BY 2",
         )?;
-        let rows = select.query_map(params![self.number, incarnation, joined, count], |row| {
-            let state: u8 = row.get(1)?;
+        let mut rows = select.query(params![self.number, incarnation, joined, count])?;
+        let mut receipts = BTreeMap::new();
+        while let Some(row) = rows.next()? {
+            let (user, state): (UserName, u8) = (parsed(row, 0)?, row.get(1)?);
             let receipt =
                 [Failed, Held, Stored, Delivered].into_iter().find(|receipt| *receipt as u8 == state);
-            Ok((parsed(row, 0)?, receipt.unwrap_or(Sent)))
-        })?;
-        rows.collect()
+            // A private message can be given up after a mailbox or a carrier has had it.
+            let is_recalled = self.chat.user().is_some() && receipts.get(&user) == Some(&Failed);
+            if !is_recalled || receipt == Some(Delivered) {
+                receipts.insert(user, receipt.unwrap_or(Sent));
+            }
+        }
+        Ok(receipts)
     }
 
     /// Returns a group's latest messages, as many as a member can catch up on.

@@ -15,9 +15,9 @@ use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::people::visit::HostTag;
 use decury_model::records::journal_record::{
-    KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnconfirmedMessage, UnsentLine,
-    UnshownMessages,
+    KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX, UnsentLine, UnshownMessages,
 };
+use decury_model::records::private::UnconfirmedMessage;
 use decury_model::{Chat, Origin, Person, Restored, Ticket};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
@@ -105,11 +105,10 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         former,
         unsent: unsent(db)?,
         senders: senders(db)?,
-        outbox: list(
-            db,
-            "SELECT incarnation, joined, count, recipient, text FROM outbox ORDER BY number",
-            |row| Ok(UnconfirmedMessage { id: message_id(row)?, to: parsed(row, 3)?, text: bytes(row, 4)? }),
-        )?,
+        outbox: outbox(db)?,
+        mail_recalls: list(db, "SELECT name, recall FROM mail_recalls", |row| {
+            Ok((parsed(row, 0)?, decoded(row, 1)?))
+        })?,
         last_private: list(db, "SELECT incarnation, joined, count, name FROM heard ORDER BY at", |row| {
             Ok((parsed(row, 3)?, message_id(row)?))
         })?,
@@ -124,6 +123,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         times,
         highest: highest(db)?,
         erasures,
+        unreported_erasures: erasing::unreported(db)?,
         with_gaps: gaps::groups(db)?,
         rosters: rosters(db)?,
         conversations: conversations(db)?,
@@ -139,6 +139,19 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             let ids = talk.map(|talk| talk.arrived_from(message_id(row)?)).transpose()?;
             Ok(((group, parsed(row, 4)?), ids.unwrap_or_default()))
         })?,
+    })
+}
+
+fn outbox(db: &Connection) -> Result<Vec<UnconfirmedMessage>, Error> {
+    let sql = "SELECT incarnation, joined, count, recipient, text, correspondent, is_elsewhere FROM outbox ORDER BY number";
+    list(db, sql, |row| {
+        Ok(UnconfirmedMessage {
+            to: parsed(row, 3)?,
+            key: row.get::<_, Option<_>>(5)?.map(UserKey),
+            id: message_id(row)?,
+            text: bytes(row, 4)?,
+            is_elsewhere: row.get(6)?,
+        })
     })
 }
 

@@ -80,7 +80,7 @@ impl Talk<'_> {
 
     /// Whether there is more of a conversation than its horizon. After a deletion, that takes a new line.
     fn has_begun(self) -> Result<bool, Error> {
-        let sql = "SELECT 1 FROM talks WHERE number = ?1 AND (kind = 0 OR last > 0 AND erased = 0
+        let sql = "SELECT 1 FROM talks WHERE number = ?1 AND (kind = 0 OR last > moved AND erased = 0
                    OR EXISTS (SELECT 1 FROM messages WHERE number >> 40 = ?1 AND amends IS NULL))";
         self.db.prepare_cached(sql)?.exists([self.number])
     }

@@ -1,5 +1,5 @@
 //! Answers the queries of another store. Nothing below the asker's floor leaves this one, except for
-//! withdrawals, which have no text.
+//! withdrawals, which have no text. Nor does a private message that was exchanged with another person's key.
 
 use std::collections::BTreeSet;
 
@@ -7,9 +7,10 @@ use decury::base::id::MessageId;
 use decury::base::limits::HISTORY_MAX;
 use decury::base::list::List;
 use decury::endpoint::VectorClock;
+use decury::identity::UserKey;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::sync::{
-    Answer, LISTED_MAX, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish,
+    Answer, Exchange, LISTED_MAX, Listed, Part, Query, RUN_BYTES, RUN_MAX, Run, RunRow, Span, Wish,
 };
 use decury_model::records::sync::Serving;
 use decury_model::{Change, Chat, payload};
@@ -22,15 +23,24 @@ use super::row::{
 };
 
 const OF_SENDER: &str = "FROM messages WHERE number >> 40 = ? AND incarnation = ? AND joined = ?";
+/// Selects by the keys of private messages. Its parameters are the fields `keys` and `has_keyless` of a [`Source`].
+const BY_KEY: &str = "(:keys IS NULL OR coalesce(instr(:keys, correspondent), :has_keyless))";
 
 pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer, Error> {
     let Some(talk) = talk else { return Ok(Answer::Nothing) };
     if talk.is_being_swept()? {
         return Ok(Answer::Later);
     }
-    let source =
-        Source { talk, floor: serving.floor, is_own: serving.is_own, first_row: talk.first_shared_row()? };
-    match serving.query {
+    let keys = serving.keys.as_ref().map(|filter| Vec::from_iter(filter.keys.iter().flat_map(|key| key.0)));
+    let source = Source {
+        talk,
+        floor: serving.floor,
+        keys: keys.as_deref(),
+        has_keyless: serving.keys.as_ref().is_some_and(|filter| filter.has_keyless),
+        is_own: serving.is_own,
+        first_row: talk.first_shared_row()?,
+    };
+    let answer = match serving.query {
         Query::Read if serving.is_own => talk.highest_read().map(Answer::Read),
         Query::Roster | Query::Read => Ok(Answer::Nothing),
         Query::Parts { span, size } => source.parts(span, size),
@@ -40,10 +50,30 @@ pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer
         Query::Messages { ref ids, bytes, wish } => {
             source.messages(ids, bytes as usize, wish == Wish::Proofs)
         }
+    }?;
+    match answer {
+        Answer::Messages { done, runs } if serving.is_keyed => {
+            let keyed = runs.into_iter().map(|run| talk.exchange(&run).map(|exchange| (run, exchange)));
+            Ok(Answer::KeyedMessages { done, runs: keyed.collect::<Result<_, _>>()? })
+        }
+        answer => Ok(answer),
     }
 }
 
 impl Talk<'_> {
+    /// Returns what the user's other computers must know about a private message, which is a run of its own.
+    fn exchange(self, run: &Run) -> Result<Exchange, Error> {
+        let columns =
+            "correspondent, (incarnation, joined, count) IN (SELECT incarnation, joined, count FROM outbox)";
+        let exchange = self.message(MessageId { sender: run.sender, count: run.first }, columns, |row| {
+            Ok(Exchange {
+                correspondent: row.get::<_, Option<_>>(0)?.map(UserKey),
+                is_unconfirmed: row.get(1)?,
+            })
+        })?;
+        Ok(exchange.unwrap_or_default())
+    }
+
     /// Returns the highest sort time that the user has read, on any computer.
     fn highest_read(self) -> Result<u64, Error> {
         let elsewhere: i64 = self.column("read_time")?;
@@ -74,6 +104,9 @@ fn add_listed(listed: &mut List<Listed, LISTED_MAX>, limit: u32, next: Listed) -
 struct Source<'a> {
     talk: Talk<'a>,
     floor: u64,
+    /// The bytes of all keys in the filter, if there is one.
+    keys: Option<&'a [u8]>,
+    has_keyless: bool,
     is_own: bool,
     first_row: i64,
 }
@@ -88,11 +121,18 @@ impl Source<'_> {
     ) -> Result<bool, Error> {
         let mut select = self.talk.db.prepare_cached(&format!(
             "SELECT incarnation, joined, count, sort_time {columns} FROM messages
-             WHERE number >> 40 = ? AND sort_time >= ? AND sort_time < ? AND +number >= ?
+             WHERE number >> 40 = ? AND sort_time >= ? AND sort_time < ? AND +number >= ? AND {BY_KEY}
              ORDER BY sort_time DESC, incarnation DESC, joined DESC, count DESC"
         ))?;
         let from = time_column(span.from.max(self.floor));
-        let mut rows = select.query([self.talk.number, from, time_column(span.to), self.first_row])?;
+        let mut rows = select.query(params![
+            self.talk.number,
+            from,
+            time_column(span.to),
+            self.first_row,
+            self.keys,
+            self.has_keyless
+        ])?;
         while let Some(row) = rows.next()? {
             if !more(message_id(row)?, number(row, 3)?, row)? {
                 return Ok(false);
@@ -131,13 +171,14 @@ impl Source<'_> {
 
     /// Lists the targets of about this many withdrawals in a span.
     fn withdrawn(self, span: Span, limit: u32) -> Result<Answer, Error> {
-        let mut select = self.talk.db.prepare_cached(
+        let mut select = self.talk.db.prepare_cached(&format!(
             "SELECT sort_time, text FROM messages INDEXED BY amendments
-             WHERE number >> 40 = ? AND amends > '' AND sort_time >= ? AND sort_time < ? AND +number >= ?
-             ORDER BY sort_time DESC",
-        )?;
+             WHERE number >> 40 = ? AND amends > '' AND sort_time >= ? AND sort_time < ? AND +number >= ? AND {BY_KEY}
+             ORDER BY sort_time DESC"
+        ))?;
         let (from, to) = (time_column(span.from), time_column(span.to));
-        let mut rows = select.query([self.talk.number, from, to, self.first_row])?;
+        let mut rows =
+            select.query(params![self.talk.number, from, to, self.first_row, self.keys, self.has_keyless])?;
         let mut listed = List::new();
         while let Some(row) = rows.next()? {
             let Some(id) = payload::withdrawn_by(self.talk.chat, &bytes(row, 1)?) else { continue };
@@ -199,7 +240,8 @@ impl Source<'_> {
     fn is_withheld(self, id: MessageId) -> Result<bool, Error> {
         let Chat::User(user) = self.talk.chat else { return Ok(false) };
         let (incarnation, joined, count) = id_columns(id);
-        let sql = "SELECT 1 FROM outbox WHERE incarnation = ? AND joined = ? AND count = ?";
+        let sql =
+            "SELECT 1 FROM outbox WHERE incarnation = ? AND joined = ? AND count = ? AND NOT is_elsewhere";
         let is_on_its_way = self.talk.db.prepare_cached(sql)?.exists(params![incarnation, joined, count])?;
         if self.talk.receipts(id)?.get(&user) == Some(&Receipt::Failed) {
             // The user's other computers show that it was deleted. They could pass nothing else on.
@@ -234,7 +276,7 @@ impl Source<'_> {
     fn run(self, range: MessageRange, only_proven: bool) -> Result<Option<Run>, Error> {
         let mut select = self.talk.db.prepare_cached(&format!(
             "SELECT sender, proof, sort_time, written, clock, text, proven {OF_SENDER} AND count BETWEEN ? AND ?
-             AND +sort_time >= ? AND +number >= ? AND proven >= ? ORDER BY count"
+             AND +sort_time >= ? AND +number >= ? AND proven >= ? AND {BY_KEY} ORDER BY count"
         ))?;
         let (incarnation, joined, first) = id_columns(MessageId { sender: range.sender, count: range.first });
         let (last, floor) = (range.last.cast_signed(), time_column(self.floor));
@@ -246,7 +288,9 @@ impl Source<'_> {
             last,
             floor,
             self.first_row,
-            only_proven
+            only_proven,
+            self.keys,
+            self.has_keyless
         ])?;
         let (mut found, mut weight) = (None::<Run>, 0);
         while let Some(row) = rows.next()? {

@@ -33,6 +33,7 @@ fn backfill(counts: impl IntoIterator<Item = u64>) -> JournalRecord {
     let messages = counts.into_iter().map(message).collect();
     JournalRecord::Accepted(Accepted {
         chat: chat(),
+        correspondent: None,
         origin: Origin::Synced { is_fresh: false },
         messages,
         hidden: Vec::new(),
@@ -46,7 +47,16 @@ fn store(limit: u64, counts: impl IntoIterator<Item = u64>) -> Database {
 }
 
 fn serve(database: &mut Database, floor: u64, query: Query) -> Answer {
-    let serving = Serving { node: Incarnation(1), number: 1, chat: chat(), floor, is_own: false, query };
+    let serving = Serving {
+        node: Incarnation(1),
+        number: 1,
+        chat: chat(),
+        floor,
+        keys: None,
+        is_own: false,
+        is_keyed: false,
+        query,
+    };
     match database.run(&[(0, StoreTask::Serve(Box::new(serving)))]).unwrap().pop() {
         Some(StoreReply::Served(_, _, answer)) => *answer,
         reply => panic!("{reply:?}"),
@@ -164,6 +174,9 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         DROP TABLE decisions; ALTER TABLE users DROP COLUMN is_distinct; ALTER TABLE people DROP COLUMN host;
             ALTER TABLE people DROP COLUMN is_unattended; ALTER TABLE people DROP COLUMN typed_at;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
+        DROP TABLE mail_recalls; ALTER TABLE talks DROP COLUMN moved; ALTER TABLE talks DROP COLUMN unreported_erasure;
+        ALTER TABLE messages DROP COLUMN correspondent; ALTER TABLE outbox DROP COLUMN correspondent;
+        ALTER TABLE outbox DROP COLUMN is_elsewhere;
         DROP TABLE choices; DROP TABLE parcels; PRAGMA user_version = 14;";
     Connection::open(scratch.file()).unwrap().execute_batch(older).unwrap();
     let database = scratch.open(PLENTY);

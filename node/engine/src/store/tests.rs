@@ -20,8 +20,9 @@ use decury_model::people::person::KnownUser;
 use decury_model::people::visit::{HostTag, Visit};
 use decury_model::records::journal_record::{
     HistoryEntry, HistoryQuery, KNOWN_PEERS_MAX, PeerAddress, SENDERS_MAX, StoredGroup, UNSHOWN_MAX,
-    UnconfirmedMessage, UnsentLine, UnshownMessages,
+    UnsentLine, UnshownMessages,
 };
+use decury_model::records::private::UnconfirmedMessage;
 use decury_model::session::sample;
 use decury_model::{
     Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
@@ -38,6 +39,8 @@ pub(super) const PLENTY: u64 = 64 << 20;
 /// Returns the state for a user's first session.
 fn nothing_restored(user: UserSecret) -> Restored {
     Restored {
+        mail_recalls: BTreeMap::new(),
+        unreported_erasures: Vec::new(),
         user,
         with_gaps: Default::default(),
         conversations: Default::default(),
@@ -290,7 +293,13 @@ fn all_that_was_kept_comes_back() {
             former("b", Order::Fifo, &[], Vec::new()),
             former("gone", Order::Fifo, &[(member(9, 1), 1)], Vec::new()),
         ]),
-        outbox: vec![UnconfirmedMessage { to: name("cid"), id: id(7, 4, 1), text: text() }],
+        outbox: vec![UnconfirmedMessage {
+            to: name("cid"),
+            key: None,
+            id: id(7, 4, 1),
+            text: text(),
+            is_elsewhere: false,
+        }],
         last_private: vec![(name("bob"), id(9, 2, 3))],
         read: BTreeMap::from([(Chat::Group(name("a")), id(u64::MAX, 1, 6))]),
         unshown: vec![

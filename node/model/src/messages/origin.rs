@@ -3,6 +3,7 @@
 use decury::base::id::{MemberId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
+use decury::identity::UserKey;
 use decury::order::Placed;
 
 use super::times::Times;
@@ -67,6 +68,8 @@ impl Origin {
 pub struct Accepted {
     /// The conversation.
     pub chat: Chat,
+    /// The other person's key, if the messages are private and it is known.
+    pub correspondent: Option<UserKey>,
     /// Their route.
     pub origin: Origin,
     /// The messages. Sync also brings proven copies of stored ones.

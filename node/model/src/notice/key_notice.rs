@@ -31,6 +31,15 @@ pub struct Replaced {
     pub is_online: bool,
 }
 
+/// The reason to think that a key which the user has retired is another person's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// It was in use beside the new key.
+    InUseTogether,
+    /// The group has let it back in.
+    LetBackIn,
+}
+
 /// A notice about a user's key.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
@@ -74,10 +83,12 @@ pub enum KeyNotice {
         user: UserName,
         /// The handle of the retired key.
         old: UserName,
+        /// Why it may be another person's.
+        doubt: Doubt,
     },
     /// A group has a new key, which the retired key of this user does not get.
     Rekeyed(GroupName, UserName),
-    /// The messages that waited for a user are deleted, except for copies that are out of reach.
+    /// Messages that waited for a user are taken back, except for copies that are out of reach so far.
     Recalled {
         /// The user.
         user: UserName,
@@ -206,9 +217,13 @@ impl KeyNotice {
             ))
             .typing("If none comes, !secret continues the group")
             .lasts(Standing),
-            Self::OldKeyStays { group, user, old } => warning(sentence!(
-                "{old} can still read {group}. That key was in use at the same time as the new one, so these \
-                 may be two people. Remove it only if {user} has lost that computer"
+            Self::OldKeyStays { group, user, old, doubt } => warning(sentence!(
+                "{old} can still read {group}. {why}, so these may be two people. Remove it only if {user} has \
+                 lost that computer",
+                why = match doubt {
+                    Doubt::InUseTogether => "That key was in use at the same time as the new one",
+                    Doubt::LetBackIn => "An admin has let that key back in, perhaps you on another computer",
+                }
             ))
             .typing(sentence!("If they are two, type !verify {user:#} --other. To remove it, type !remove {old:#} #{group:#}"))
             .lasts(Standing),
@@ -219,17 +234,13 @@ impl KeyNotice {
             .lasts(Kept),
             Self::Recalled { user, count, carriers, in_mailbox } => {
                 let messages = if *count == 1 { "message" } else { "messages" };
-
-                let mut clauses = vec![sentence!("deleted {count} {messages} that waited for {user}")];
-
+                let mut clauses = vec![sentence!("took back {count} {messages} that waited for {user}")];
                 if !carriers.is_empty() {
                     let carriers = listed(carriers);
-                    clauses.push(sentence!("a member who is away may still deliver a copy: {carriers}"));
+                    clauses.push(sentence!("a member who is away may deliver a copy before you meet again: {carriers}"));
                 }
                 if *in_mailbox {
-                    clauses.push(sentence!(
-                        "a copy in the tracker's mailbox could not be recalled, so {user} may still get it"
-                    ));
+                    clauses.push(sentence!("{user} may get a copy from the mailbox before the tracker removes it"));
                 }
                 plain(Sentence::list(clauses, "; ")).lasts(UntilDismissed)
             }

@@ -23,7 +23,9 @@ pub enum PeopleNotice {
     /// The user has deleted a conversation, here or on another computer.
     Erased(Chat, ErasedOn),
     /// Parts of a deleted conversation may remain in the store's free space.
-    TracesRemain(StoreTrouble),
+    ///
+    /// Without a trouble, the program has ended before it has removed them all.
+    TracesRemain(Option<StoreTrouble>),
     /// Another user has been removed from a group.
     Removed(GroupName, UserName),
     /// This node's user has been removed from a group.
@@ -142,7 +144,11 @@ impl PeopleNotice {
             PeopleNotice::Erased(Chat::Group(group), ErasedOn::AnotherComputer) => {
                 plain(sentence!("you have deleted the messages in {group} on another computer; later ones stay"))
             }
-            PeopleNotice::TracesRemain(trouble) => warning(format!(
+            PeopleNotice::TracesRemain(None) => warning(
+                "traces of the deleted messages may remain on this computer, because Decury ends now; its next start removes them",
+            )
+            .lasts(UntilDismissed),
+            PeopleNotice::TracesRemain(Some(trouble)) => warning(format!(
                 "traces of the deleted messages may remain on this computer: {trouble}; each start tries again to remove them"
             ))
             .lasts(UntilDismissed),

@@ -84,7 +84,7 @@ impl Notice {
                 let no = (replaces.is_some() || *is_revocable).then(|| someone_else(*user));
                 [yes].into_iter().chain(no).collect()
             }
-            Notice::Key(KeyNotice::OldKeyStays { group, user, old }) => {
+            Notice::Key(KeyNotice::OldKeyStays { group, user, old, .. }) => {
                 vec![choice("Remove the old key", format!("!remove {old} #{group}")), someone_else(*user)]
             }
             Notice::Key(KeyNotice::TrustNeeded(user)) => {
@@ -123,7 +123,7 @@ mod tests {
             Notice::KeyChanged { user: marked, candidates: vec![bob, cid] },
             KeyNotice::TakenForFounder { group, by: cid, founder: marked, me: bob }.into(),
             KeyNotice::TrustNeeded(bob).into(),
-            KeyNotice::OldKeyStays { group, user: bob, old: marked }.into(),
+            KeyNotice::OldKeyStays { group, user: bob, old: marked, doubt: crate::Doubt::LetBackIn }.into(),
             KeyNotice::KeyRetired(bob, claim.clone()).into(),
             Notice::VerifyCode {
                 user: marked,

@@ -62,6 +62,9 @@ pub struct News {
 }
 
 impl News {
+    /// The news that no message is new, but that one is read or confirmed.
+    pub const ABOUT_STATES: News = News { from: u64::MAX, is_live: true };
+
     /// Returns the news that messages from this sort time on have changed.
     pub fn since(from: u64) -> News {
         News { from, is_live: false }
@@ -196,6 +199,22 @@ pub enum Answer {
         /// Those that the source gives, with the others under their signatures.
         runs: List<Run, ASKED_MAX>,
     },
+    /// Whole private messages, for another computer of the user. This needs the capability `KEYED_SYNC`.
+    KeyedMessages {
+        /// The number of ids that are answered, counted from the first.
+        done: u32,
+        /// Those that the source gives.
+        runs: List<(Run, Exchange), ASKED_MAX>,
+    },
+}
+
+/// What only the user's own computers know about a private message.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Exchange {
+    /// The other person's key, if it is known.
+    pub correspondent: Option<UserKey>,
+    /// Whether the user has written it, and its receiver has not confirmed it.
+    pub is_unconfirmed: bool,
 }
 
 /// The messages from a sort time up to the next part.
@@ -286,6 +305,11 @@ impl Run {
         130 + self.name.as_str().len() + self.rows.iter().map(RunRow::weight).sum::<usize>()
     }
 
+    /// Whether a sender can have written these messages.
+    fn is_valid(&self) -> bool {
+        self.first > 0 && self.rows.iter().all(|row| (1..=PAYLOAD_MAX).contains(&row.payload.len()))
+    }
+
     /// Returns the ids of the messages.
     pub fn ids(&self) -> impl Iterator<Item = MessageId> + use<> {
         let sender = self.sender;
@@ -335,14 +359,11 @@ impl Answer {
     /// Decodes the pieces of an answer.
     pub fn decode(bytes: &[u8]) -> Option<Answer> {
         let answer = postcard::from_bytes(bytes).ok()?;
-        if let Answer::Messages { runs, .. } = &answer {
-            let mut rows = runs.iter().flat_map(|run| &run.rows);
-            if runs.iter().any(|run| run.first == 0)
-                || rows.any(|row| !(1..=PAYLOAD_MAX).contains(&row.payload.len()))
-            {
-                return None;
-            }
-        }
-        Some(answer)
+        let is_valid = match &answer {
+            Answer::Messages { runs, .. } => runs.iter().all(Run::is_valid),
+            Answer::KeyedMessages { runs, .. } => runs.iter().all(|(run, _)| run.is_valid()),
+            _ => true,
+        };
+        is_valid.then_some(answer)
     }
 }

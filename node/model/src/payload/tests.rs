@@ -122,8 +122,10 @@ fn notes_and_answers_of_sync_survive() {
     };
     let run = Run { rows: [row].into_iter().collect(), key: Some(KEY), ..Run::new(id().sender, 1, bob()) };
     let listed = [Listed { id: id(), sort_time: 5, written: None }].into_iter().collect();
+    let exchange = super::sync::Exchange { correspondent: Some(KEY), is_unconfirmed: true };
     let answers = [
         Answer::List { listed, has_more: true },
+        Answer::KeyedMessages { done: 1, runs: [(run.clone(), exchange)].into_iter().collect() },
         Answer::Messages { done: 1, runs: [run].into_iter().collect() },
     ];
     check(&answers, Answer::encode, Answer::decode);

@@ -39,6 +39,7 @@ use crate::people::choice::DatedChoice;
 use crate::people::person::{KnownUser, Person, PersonFact};
 use crate::people::retirement::{Recantation, Retirement};
 use crate::people::screen_names::ScreenNames;
+use crate::records::private::{MailRecall, UnconfirmedMessage};
 
 /// The most messages that the answer to one history request contains.
 pub const HISTORY_QUERY_MAX: usize = 1_000;
@@ -86,7 +87,11 @@ pub enum JournalRecord {
     Attributed(GroupName, UserKey, UserName),
     /// What the user has signed in a group with this retired key after this time reaches no one any more.
     Voided(GroupName, UserKey, u64),
-    /// Some messages in a private conversation are another user's.
+    /// The private messages that were exchanged with this key belong to the conversation with this user.
+    ///
+    /// [`StoreReply::Filed`](crate::StoreReply::Filed) follows for each other conversation that has had some.
+    Filed(UserKey, UserName),
+    /// Some private messages that are stored without a key are another user's.
     Misplaced(Box<Misplaced>),
     /// The user has taken back that a key is retired.
     Recanted(Box<Recantation>),
@@ -159,6 +164,8 @@ pub enum JournalRecord {
     Moved(Chat, Vec<Listed>),
     /// The user has deleted messages. [`StoreReply::Swept`](crate::StoreReply::Swept) follows once they are all gone.
     Erased(Chat, Box<Erasure>, ErasedOn),
+    /// The front ends have heard of all deletions that are carried out, and have dropped their own copies.
+    ErasuresReported,
     /// This private message has come, and is not stored. Later letters may name it.
     Heard(UserName, MessageId),
     /// The part of another store with this hash has nothing that is wanted here.
@@ -230,6 +237,10 @@ pub enum JournalRecord {
         /// Those that follow.
         added: Vec<UnsentLine>,
     },
+    /// A private message that another computer of the user has written is not confirmed.
+    Unconfirmed(Box<UnconfirmedMessage>),
+    /// These letters must still be removed from a user's mailbox.
+    MailRecall(UserName, Option<MailRecall>),
     /// The user knows that a private message has arrived, or that it is given up. It must not be sent again.
     Settled {
         /// The message's id.
@@ -281,7 +292,7 @@ pub enum ErasedOn {
     AnotherComputer,
 }
 
-/// The messages that a user has written while being taken for another one.
+/// The messages that a user has written while being taken for another one, as far as release 0.7.0 has stored them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misplaced {
     /// The one in whose conversation they stand.
@@ -535,8 +546,10 @@ pub struct Restored {
     pub unsent: Vec<UnsentLine>,
     /// The known senders of each of those groups, the oldest first.
     pub senders: BTreeMap<GroupName, Vec<MemberId>>,
-    /// The unsettled private messages from this node, in the order of writing.
+    /// The user's unsettled private messages, in the order of writing.
     pub outbox: Vec<UnconfirmedMessage>,
+    /// The letters that must still be removed from each user's mailbox.
+    pub mail_recalls: BTreeMap<UserName, MailRecall>,
     /// The last private message from each sender, the one with the oldest last message first: at most
     /// [`SENDERS_MAX`].
     pub last_private: Vec<(UserName, MessageId)>,
@@ -558,6 +571,8 @@ pub struct Restored {
     pub highest: BTreeMap<Chat, u64>,
     /// What the user has deleted of each conversation.
     pub erasures: BTreeMap<Chat, Erasure>,
+    /// The deletions that a crash has kept from the front ends.
+    pub unreported_erasures: Vec<(Chat, ErasedOn)>,
     /// The groups whose histories have gaps.
     pub with_gaps: BTreeSet<GroupName>,
     /// The members of the groups that this node had not left.
@@ -626,17 +641,6 @@ pub struct UnsentLine {
     pub key: Option<GroupKey>,
     /// The encoded message.
     pub payload: Bytes,
-}
-
-/// An unsettled private message from this node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnconfirmedMessage {
-    /// The receiver.
-    pub to: UserName,
-    /// The message's id.
-    pub id: MessageId,
-    /// The text as it was typed.
-    pub text: Bytes,
 }
 
 impl Restored {

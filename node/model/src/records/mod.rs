@@ -2,5 +2,6 @@
 
 pub(crate) mod arrival;
 pub mod journal_record;
+pub mod private;
 pub(crate) mod review;
 pub mod sync;

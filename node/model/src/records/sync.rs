@@ -1,6 +1,9 @@
 //! What sync asks of the store, and what it tells the user.
 
+use std::collections::BTreeSet;
+
 use decury::base::id::{Incarnation, MessageId, UserName};
+use decury::identity::UserKey;
 
 use crate::base::chat::Chat;
 use crate::payload::sync::{Listed, Part, PartDigest, Query, Span};
@@ -19,10 +22,23 @@ pub struct Serving {
     pub chat: Chat,
     /// The lowest sort time that the node may learn of.
     pub floor: u64,
+    /// The private messages that the node may learn of. A group has only its floor.
+    pub keys: Option<KeyFilter>,
     /// Whether the node belongs to this user.
     pub is_own: bool,
+    /// Whether it gets [`Answer::KeyedMessages`](crate::payload::sync::Answer::KeyedMessages).
+    pub is_keyed: bool,
     /// What the node asks for.
     pub query: Query,
+}
+
+/// Selects private messages by the keys with which they were exchanged.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyFilter {
+    /// The keys of one person.
+    pub keys: BTreeSet<UserKey>,
+    /// Whether it also selects the messages that are stored without a key.
+    pub has_keyless: bool,
 }
 
 /// A request to find out what another store has that this one lacks.

@@ -72,7 +72,13 @@ pattern!(synced, _, decury_model::Origin::Synced { .. }, $);
 
 /// Returns the record of one message.
 pub fn accepted(chat: Chat, origin: Origin, message: StoredMessage, times: Times) -> JournalRecord {
-    JournalRecord::Accepted(Accepted { chat, origin, messages: vec![(message, times)], hidden: Vec::new() })
+    JournalRecord::Accepted(Accepted {
+        chat,
+        correspondent: None,
+        origin,
+        messages: vec![(message, times)],
+        hidden: Vec::new(),
+    })
 }
 
 /// Returns the record of a private message from ann.

@@ -16,6 +16,7 @@ use crate::records::journal_record::{
     ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord,
     LookedUp, Lookup, SearchQuery, StoreTrouble,
 };
+use crate::records::private::Filed;
 use crate::records::review::Review;
 use crate::records::sync::{Comparison, Difference, Serving};
 
@@ -141,6 +142,8 @@ pub enum StoreReply {
     Repeated(Chat, MessageId),
     /// A stored message has been amended.
     Reviewed(Box<Review>),
+    /// What a [`JournalRecord::Filed`] has done.
+    Filed(Box<Filed>),
     /// The answer to the oldest [`StoreTask::Inventory`].
     Inventory(Result<Inventory, StoreTrouble>),
     /// The files with these numbers are forgotten, because their conversation is deleted.
@@ -184,6 +187,7 @@ impl StoreReply {
             StoreReply::Reviewed(_)
                 | StoreReply::Added(..)
                 | StoreReply::Repeated(..)
+                | StoreReply::Filed(_)
                 | StoreReply::FilesErased(_)
                 | StoreReply::Swept(_)
         )

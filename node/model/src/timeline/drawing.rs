@@ -129,6 +129,10 @@ impl Drawing<'_> {
         chats.extend(self.stored.unread.keys().chain(self.pending.iter().map(|pending| &pending.chat)));
         // The way to a former conversation leads through the present one, even if that is empty.
         chats.extend(self.stored.latest.keys().filter_map(|chat| self.continuation(*chat)));
+        // A screen may still show a conversation whose messages have just gone to its key's person.
+        let open = self.stored.windows.keys().map(|position| position.chat);
+        let continued = BTreeSet::from_iter(open.filter(|chat| self.continuation(*chat).is_some()));
+        chats.extend(&continued);
         let mut current = Vec::new();
         let mut former = Vec::new();
         for chat in chats {
@@ -147,9 +151,10 @@ impl Drawing<'_> {
                 Chat::User(_) => conversation.unread.count > 0 || conversation.continues_in.is_none(),
                 Chat::Group(_) => conversation.group.is_some(),
             };
+            let has_content = conversation.latest.is_some() || continued.contains(&chat);
             if is_current {
                 current.push(conversation);
-            } else if conversation.latest.is_some() && (chat.user().is_some() || !self.present.is_visitor) {
+            } else if has_content && (chat.user().is_some() || !self.present.is_visitor) {
                 former.push(conversation);
             }
         }

@@ -159,6 +159,7 @@ completeMentions(() => {
 /** @param {string} chat */
 function whyClosed(chat) {
   const present = conversationOf(chat)?.continues_in;
+  if (present && !conversationOf(chat)?.latest) return `These messages are now in your conversation with ${titled(present)}.`;
   if (present) return `These messages came before you accepted the new key. To reply, open your conversation with ${titled(present)}.`;
   return `${groupOf(chat) ? 'You were removed from' : 'You are no longer in'} this group. Its messages stay here.`;
 }

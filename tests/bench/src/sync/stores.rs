@@ -70,6 +70,7 @@ pub(super) fn create(
             let (chat, origin) = (Chat::Group(group), Origin::Live(Default::default()));
             records.push(JournalRecord::Accepted(Accepted {
                 chat,
+                correspondent: None,
                 origin,
                 messages: vec![(message, times)],
                 hidden: Vec::new(),

@@ -13,9 +13,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
+use decury::base::list::List;
 use decury::endpoint::Correspondent;
 use decury::identity::UserKey;
 use decury_model::Origin;
+use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{CarrierNote, Parcel, ParcelContent, ParcelId};
 use thiserror::Error;
@@ -303,10 +305,36 @@ impl Carrier {
         }
     }
 
-    /// Drops all parcels for the user with this key. Their senders still have the messages.
-    pub(crate) fn recall(&mut self, core: &mut Core, key: UserKey) {
-        for id in Vec::from_iter(self.bag.to(key).map(Parcel::id)) {
+    /// Drops the parcels for the user with this key. Their senders still have the messages.
+    ///
+    /// The user's replacements stay, since carriers may still have the texts. But they drop those themselves once they hear a statement.
+    pub(crate) fn drop_parcels_to(&mut self, core: &mut Core, key: UserKey) {
+        let is_replacement =
+            |parcel: &Parcel| parcel.from == core.me && !parcel.id().starts_with(&ANNOUNCEMENT);
+        let dropped =
+            self.bag.to(key).filter(|parcel| !is_replacement(parcel) || core.people.has_statement(key));
+        for id in Vec::from_iter(dropped.map(Parcel::id)) {
             self.bag.drop_parcel(core, id);
+        }
+    }
+
+    /// Replaces the parcels with these messages, the oldest first, at each carrier that this node meets.
+    ///
+    /// The receiver gets the given content under a message's id, and then drops all other copies as duplicates. Without a content,
+    /// the parcel is empty, and the message can still come later.
+    pub(crate) fn replace(
+        &mut self,
+        core: &mut Core,
+        (user, key): (UserName, UserKey),
+        messages: impl Iterator<Item = (MessageId, Option<Extra>)>,
+    ) {
+        // No carrier has got the later ones.
+        for (id, content) in messages.take(SENDER_PARCELS) {
+            let message = |text| ParcelContent::Message { after: None, id, text };
+            let place = parcel_id(core, key, &message(Bytes::new()));
+            let content =
+                content.map_or(ParcelContent::Removed(List::new()), |content| message(content.encode()));
+            self.dispatch_as(core, (user, key), &content, place);
         }
     }
 
@@ -337,7 +365,7 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
         }
         ParcelContent::Message { id, text, .. } => {
             core.meet(parcel.name, key);
-            core.accept_private(Origin::Stored, from, id, text);
+            core.accept_private(Origin::Stored, (from, Some(key)), id, text);
             core.push(Effect::Post(from, key, Box::new(Note::Receipt(id))));
             return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
         }

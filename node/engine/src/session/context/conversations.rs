@@ -225,13 +225,27 @@ impl Core {
     /// Records that the user has left a group. Its title stays known, and so does its founder, to recognise a later invitation.
     pub(crate) fn record_left(&mut self, group: GroupName) {
         self.append(JournalRecord::Left { group });
-        let title = self.titles.get(&group).cloned();
-        if let Some(Conversation { identity, predecessor }) = self.conversations.0.get(&group).cloned()
-            && (identity.charter.is_some() || title.is_some())
-        {
-            let facts = GroupFacts { title: (0, title), charter: identity.charter, ..GroupFacts::default() };
-            let facts = Box::new(StoredFacts { facts, predecessor, ..StoredFacts::default() });
-            self.append(JournalRecord::Facts { group, facts });
+        let has_founder = self.history_of(group).is_some_and(|identity| identity.charter.is_some());
+        if has_founder || self.titles.contains_key(&group) {
+            self.record_remains(group);
         }
+    }
+
+    /// Forgets the title of a group whose conversation the user has deleted, unless the user is still in it.
+    pub(crate) fn forget_title(&mut self, group: GroupName) {
+        if !self.is_in_use(group) && self.titles.remove(&group).is_some() {
+            self.record_remains(group);
+        }
+    }
+
+    /// Records what stays known of a group that the user has left.
+    fn record_remains(&mut self, group: GroupName) {
+        let Some(Conversation { identity, predecessor }) = self.conversations.0.get(&group).cloned() else {
+            return;
+        };
+        let title = self.titles.get(&group).cloned();
+        let facts = GroupFacts { title: (0, title), charter: identity.charter, ..GroupFacts::default() };
+        let facts = Box::new(StoredFacts { facts, predecessor, ..StoredFacts::default() });
+        self.append(JournalRecord::Facts { group, facts });
     }
 }

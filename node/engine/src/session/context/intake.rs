@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::endpoint::StoredMessage;
+use decury::identity::UserKey;
 use decury_model::groups::invitation_line;
 use decury_model::messages::erasure::{Erasure, ErasureDates};
 use decury_model::messages::times::Times;
@@ -51,8 +52,12 @@ impl Intake {
             deciding_ids(chat, id, payload).any(|its| dates.covers(chat, from, its, sort_time(its)))
         };
         let by_dates = self.erasures.get(&chat).and_then(|erasure| erasure.by_dates);
+        self.names_as_erased(chat, id, payload) || by_dates.is_some_and(is_dated)
+    }
+
+    /// Whether a deletion names a message, or the one that it amends.
+    pub(super) fn names_as_erased(&self, chat: Chat, id: MessageId, payload: &Bytes) -> bool {
         self.erasures_of(chat).any(|erasure| erasure.takes(chat, id, payload))
-            || by_dates.is_some_and(is_dated)
     }
 
     /// Returns the deletions that can name messages of a conversation. A person's handle changes if a namesake gets the name.
@@ -77,13 +82,17 @@ impl Intake {
 
 impl Core {
     /// Takes in messages. Only sync brings several, and knows their times. Returns whether any has passed the checks.
+    ///
+    /// Private ones come with the other person's key, if that is known.
     pub(crate) fn accept(
         &mut self,
         chat: Chat,
+        correspondent: Option<UserKey>,
         mut origin: Origin,
         mut messages: Vec<(StoredMessage, Times)>,
     ) -> bool {
         debug_assert!(origin.is_synced() || messages.len() == 1);
+        debug_assert!(chat.group().is_none() || correspondent.is_none());
         messages.retain(|(message, _)| self.admits(origin, message));
         for (message, times) in &mut messages {
             *times = self.place(chat, origin, message, *times);
@@ -116,7 +125,7 @@ impl Core {
         } else {
             (self.line_of(chat, origin, &messages[0]), Vec::new())
         };
-        self.append(JournalRecord::Accepted(Accepted { chat, origin, messages, hidden }));
+        self.append(JournalRecord::Accepted(Accepted { chat, correspondent, origin, messages, hidden }));
         if let Some(line) = line {
             self.show(chat, origin, line);
         }
@@ -135,16 +144,22 @@ impl Core {
         }
     }
 
-    /// Does what [`Core::accept`] does for a private message from this user.
+    /// Does what [`Core::accept`] does for a private message from this user and key.
     pub(crate) fn accept_private(
         &mut self,
         origin: Origin,
-        from: UserName,
+        (from, key): (UserName, Option<UserKey>),
         id: MessageId,
         text: Bytes,
     ) -> bool {
         let message = StoredMessage::direct(id, from, text);
-        self.accept(Chat::User(from), origin, vec![(message, Times::default())])
+        self.accept(Chat::User(from), key, origin, vec![(message, Times::default())])
+    }
+
+    /// Does the same for one that the user has written here. It is written to the key to which the handle leads now.
+    pub(crate) fn accept_written(&mut self, to: UserName, id: MessageId, text: Bytes) {
+        let message = StoredMessage::direct(id, self.config.name, text);
+        self.accept(Chat::User(to), self.people.key(to), Origin::Written, vec![(message, Times::default())]);
     }
 
     /// Whether a message is stored. A group has dropped its duplicates, and other members need a blocked user's messages.

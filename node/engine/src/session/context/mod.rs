@@ -6,6 +6,7 @@ mod cards;
 mod config;
 mod conversations;
 mod duplicates;
+mod elsewhere;
 mod figures;
 mod group_states;
 mod intake;
@@ -34,19 +35,16 @@ use decury::base::limits::{DELIVERIES_MAX, HISTORY_MAX, STORE_MESSAGES};
 use decury::base::member::NodeContact;
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
-use decury::endpoint::{
-    self, Correspondent, Endpoint, FoundGroup, Protection, SendError, StoredMessage, ViewInfo,
-};
+use decury::endpoint::{self, Correspondent, Endpoint, FoundGroup, Protection, SendError, ViewInfo};
 use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
 use decury_model::groups::invitation::most_useful;
 use decury_model::messages::rows::{MessageRange, Receipt};
-use decury_model::messages::times::Times;
 use decury_model::payload::group_codec;
 use decury_model::timeline::{Timeline, lines};
 use decury_model::{
-    Arrival, Chat, ErrorCode, Invitation, JournalRecord, Login, Notice, Origin, Restored, Sentence,
-    SessionEvent, Title,
+    Arrival, Chat, ErrorCode, Invitation, JournalRecord, Login, Notice, Restored, Sentence, SessionEvent,
+    Title,
 };
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
@@ -103,6 +101,7 @@ pub(crate) struct Core {
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
+    pub(crate) elsewhere: elsewhere::UnconfirmedElsewhere,
     /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
     pub(crate) is_attended: bool,
     /// Whether the tracker comes from an earlier run, so that the user has not asked this one to depend on it.
@@ -150,6 +149,9 @@ impl Core {
             }
         }
         let people = People::new(config.name, restored.user.key(), restored.person_facts());
+        for message in &mut restored.outbox {
+            message.to = people.current_name(message.to);
+        }
         let (certificate, protection) = match &config.protection {
             Protection::Sealed(keys) => {
                 let random = keys.rng("tracker").bytes();
@@ -186,6 +188,7 @@ impl Core {
             sign_in_due: now + SIGN_IN_WITHIN,
             intake: intake::Intake::new(restored),
             devices: own_nodes::OwnNodes::default(),
+            elsewhere: elsewhere::UnconfirmedElsewhere::new(restored),
             secrets: SecretGroups::new(&config),
             people,
             has_people_changed: false,
@@ -477,8 +480,7 @@ impl Core {
     /// Records that a private message will arrive, now or later.
     pub(crate) fn record_sent(&mut self, re: Option<u64>, to: UserName, id: MessageId, text: Bytes) {
         self.figures.sent(None);
-        let message = StoredMessage::direct(id, self.config.name, text);
-        self.accept(Chat::User(to), Origin::Written, vec![(message, Times::default())]);
+        self.accept_written(to, id, text);
         self.emit_when_stored(SessionEvent::PrivateSent { re, to, id });
     }
 

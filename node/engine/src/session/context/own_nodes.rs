@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
-use decury::wire::{ERASED_RUNS, IDENTITIES, KEYED_RECEIPTS, PEOPLE, SYNC, WITHDRAWN_LISTS};
+use decury::wire::{ERASED_RUNS, IDENTITIES, KEYED_RECEIPTS, KEYED_SYNC, PEOPLE, SYNC, WITHDRAWN_LISTS};
 use decury_model::Login;
 use decury_model::payload::device::{Status, is_key_request};
 
@@ -108,6 +108,10 @@ impl Core {
 
     pub(crate) fn reads_keyed_receipts(&self, node: Incarnation) -> bool {
         self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(KEYED_RECEIPTS))
+    }
+
+    pub(crate) fn reads_keyed_messages(&self, node: Incarnation) -> bool {
+        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(KEYED_SYNC))
     }
 
     pub(crate) fn reads_erased_runs(&self, node: Incarnation) -> bool {

@@ -8,10 +8,12 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::base::obstacle::AbsenceCause;
 use decury_model::groups::roster::Roster;
+use decury_model::messages::erasure::Erasure;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_model::people::retirement::{Recantation, Retirement};
+use decury_model::records::private::MailRecall;
 use decury_model::{Chat, FileNote, FileOffer, Login};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
@@ -125,6 +127,8 @@ pub(crate) enum Effect {
     LastWords(Login, UserKey, Box<Note>, MessageId),
     /// What waits for the user with this name and key must not arrive.
     Recall(UserName, UserKey, Recall),
+    /// The tracker has removed these letters from a user's mailbox.
+    MailRecalled(UserName, MailRecall),
     /// The user with this login name and key must learn of being removed from the group that had this id.
     TellRemoved(GroupName, Login, UserKey, GroupId),
     /// The user has not named a successor in time.
@@ -132,12 +136,20 @@ pub(crate) enum Effect {
 }
 
 /// The reason for a recall.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Recall {
+    /// The user has withdrawn or replaced this text. The given content takes its place.
+    Replaced(MessageId, Bytes),
+    /// The user has deleted the conversation.
+    Erased(Box<Erasure>),
     Blocked,
     /// This node's user has removed that one from a group.
     Removed,
     RemovedByOther,
+    /// The key must get nothing more, although its person does.
+    Retired,
+    /// The user has taken back that the key is this person's.
+    Corrected,
 }
 
 /// The result of a search for a user.
@@ -179,8 +191,7 @@ pub(crate) enum Asker {
     Outbox,
     Inbox,
     Deletion,
-    /// The answer is about the recall of so many messages to this user.
-    Recall(UserName, usize),
+    MailRecalls,
 }
 
 /// The tracker's answer to the question for which [`Core::ask`] has returned this number.

@@ -95,6 +95,11 @@ impl SortTimes {
         self.chats.extend(moved.map(|times| (to, times)));
     }
 
+    /// Notes that all messages of a conversation have gone to another one.
+    pub(crate) fn forget(&mut self, chat: Chat) {
+        self.chats.remove(&chat);
+    }
+
     /// Returns the users with whom there are private messages.
     pub(crate) fn correspondents(&self) -> impl Iterator<Item = UserName> {
         self.chats.iter().filter(|(_, times)| times.highest > 0).filter_map(|(chat, _)| chat.user())

@@ -69,6 +69,8 @@ struct KnownGroup {
     is_taken_for_founder: bool,
     /// The users without the key, and the retired ones with it, about whom the user has been told.
     asked_about: BTreeSet<UserKey>,
+    /// The keys that an answer on this computer has retired or restored, until the group has followed it.
+    answered_here: BTreeSet<UserKey>,
 }
 
 /// Returns a user's node and key, if the node is in reach and reads notes.

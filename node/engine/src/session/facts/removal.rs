@@ -168,8 +168,9 @@ impl Facts {
     ) {
         let Request { re, group, .. } = *request;
         let known = self.groups.entry(group).or_default();
-        let shunned = core.shunned(group).into_iter().filter(|key| !core.people.is_contested(*key));
+        let shunned = core.shunned(group).into_iter().filter(|key| known.doubt(core, *key).is_none());
         let out = known.with_visitors(known.outside().into_iter().chain([key]).chain(shunned).collect());
+        known.answered_here.remove(&key);
         let mut stay = request.users(&known.stored.facts);
         stay.retain(|(other, _)| !out.contains(other));
         stay.truncate(ROSTER_MAX);
@@ -182,7 +183,7 @@ impl Facts {
         charter.decide(core.letters.user(), Decision::Removal(removal));
         let visitors = known.dismiss_visitors(core, group, &charter);
         known.stored.facts.roster = stay.iter().copied().collect();
-        // A contested key gets the news from the other members.
+        // A retired key that stays gets the news from the other members.
         stay.retain(|(key, _)| *key != core.me && !core.people.is_retired(*key));
         let is_absent = |key: UserKey| request.view.members.iter().all(|member| member.key != Some(key));
         // A visitor has no mailbox, and its node follows by itself.

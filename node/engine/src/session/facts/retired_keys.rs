@@ -2,12 +2,14 @@
 //!
 //! All of this follows from the stored state, so it happens on whichever computer of an admin first knows enough.
 
+use std::collections::BTreeSet;
+
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
 use decury_model::groups::charter::{Charter, Decision};
 use decury_model::groups::roster::RosterEntry;
 use decury_model::people::retirement::Recantation;
-use decury_model::{KeyNotice, Login};
+use decury_model::{Doubt, KeyNotice, Login};
 
 use super::{Facts, KnownGroup, Request};
 use crate::session::context::{Core, Effect};
@@ -29,6 +31,20 @@ impl KnownGroup {
         let inside = core.people.retirements().filter(|it| entitled.contains(&it.old) && it.old != core.me);
         inside.map(|it| (it.old, it.name)).collect()
     }
+
+    /// Returns why this computer must not remove a retired key by itself: a wrong answer must not cost a member the place.
+    pub(super) fn doubt(&self, core: &Core, key: UserKey) -> Option<Doubt> {
+        if core.people.is_contested(key) {
+            return Some(Doubt::InUseTogether);
+        }
+        if core.people.has_statement(key) || self.answered_here.contains(&key) {
+            return None;
+        }
+        // The user may have taken the answer back on another computer, which this one has not met since.
+        let mut removals = self.stored.facts.charter.iter().flat_map(Charter::removals);
+        let was_replaced = removals.any(|(_, removal)| removal.key == key && removal.is_replacement());
+        (was_replaced && self.entitled().contains(&key)).then_some(Doubt::LetBackIn)
+    }
 }
 
 /// Whether this node's user can remove that key.
@@ -45,6 +61,13 @@ fn expect_again(core: &mut Core, group: GroupName, key: UserKey, recantation: &R
 }
 
 impl Facts {
+    /// Notes that the user has just retired or restored these keys. Such an answer overrules what a group has done about an earlier one.
+    pub(crate) fn note_answer(&mut self, keys: &BTreeSet<UserKey>) {
+        for known in self.groups.values_mut() {
+            known.answered_here.extend(keys);
+        }
+    }
+
     /// Does what the known retirements require in each group.
     pub(crate) fn apply_retirements(&mut self, core: &mut Core, outbox: &mut Outbox) {
         self.apply_hearsay(core);
@@ -77,9 +100,8 @@ impl Facts {
             return self.secure(core, request, &[]);
         }
         let inside = known.retired_inside(core);
-        // A wrong answer must not cost a member the place, so a contested key takes a removal of its own.
         let certain =
-            Vec::from_iter(inside.iter().copied().filter(|(key, _)| !core.people.is_contested(*key)));
+            Vec::from_iter(inside.iter().copied().filter(|(key, _)| known.doubt(core, *key).is_none()));
         if let Some(&(key, name)) = certain.iter().find(|(key, _)| may_expel(core, &charter, *key)) {
             return self.remove_key(core, outbox, request, charter, (name, key));
         }
@@ -90,9 +112,9 @@ impl Facts {
             if core.people.successors(key).contains(&core.me) {
                 let admins = known.other_admins(core, group, &charter);
                 core.notice(None, KeyNotice::AdminAwaited(group, admins));
-            } else if may_expel(core, &charter, key) {
+            } else if let Some(doubt) = known.doubt(core, key).filter(|_| may_expel(core, &charter, key)) {
                 let (user, old) = (core.people.person_of(name, key), core.people.name_of(name, key));
-                core.notice(None, KeyNotice::OldKeyStays { group, user, old });
+                core.notice(None, KeyNotice::OldKeyStays { group, user, old, doubt });
             } else if key != charter.founder() {
                 core.notice(None, KeyNotice::RekeyAwaited(group, core.people.person_of(name, key)));
             }
@@ -122,11 +144,14 @@ impl Facts {
             for key in [recantation.old, recantation.new] {
                 let Some((keys, current)) = core.people.keys_in_use(recantation.name, key) else { continue };
                 let removals = Vec::from_iter(charter.removals().filter(|(_, it)| keys.contains(&it.key)));
-                let is_undone =
-                    removals.iter().all(|(by, it)| core.people.is_own(*by) && it.is_replacement());
-                let is_out =
-                    self.groups.get(&group).is_some_and(|known| !known.entitled().contains(&current));
-                if is_out && is_undone && !removals.is_empty() {
+                let Some(known) = self.groups.get_mut(&group) else { return };
+                // Only a key's first removal can say that it is a replacement. A later one has followed from a further yes, or is meant.
+                let was_replaced = removals.iter().any(|(_, it)| it.is_replacement());
+                let are_all_replacements = removals.iter().all(|(_, it)| it.is_replacement());
+                let is_answered_here = known.answered_here.remove(&current);
+                let is_undone = was_replaced && (are_all_replacements || is_answered_here);
+                let are_own = removals.iter().all(|(by, _)| core.people.is_own(*by));
+                if is_undone && are_own && !known.entitled().contains(&current) {
                     expect_again(core, group, current, &recantation);
                     self.let_in(core, None, (group, recantation.name, current));
                     self.post(core, outbox);

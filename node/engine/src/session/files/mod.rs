@@ -26,6 +26,7 @@ use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
 use decury_model::Sentence;
+use decury_model::records::private::Filed;
 use decury_model::{
     Arrival, Chat, ErrorCode, FileHash, FileNote, FileOffer, FileReport, FileState, JournalRecord, Notice,
     Origin, Original, SessionEvent,
@@ -292,6 +293,25 @@ impl Files {
                 core.append(JournalRecord::File(Box::new(file.clone())));
                 core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
             }
+        }
+    }
+
+    /// Moves the files of private messages that have gone to another conversation.
+    pub(crate) fn refile(&mut self, core: &mut Core, Filed { from, to, files, .. }: &Filed) {
+        let is_moved = |file: &&FileReport| {
+            let is_of_conversation =
+                file.to == Chat::User(*from) || (file.from == *from && file.to.user().is_some());
+            is_of_conversation && files.contains(&file.offer.hash)
+        };
+        for number in Vec::from_iter(self.known.iter().filter(is_moved).map(|file| file.number)) {
+            let Some(file) = self.known.get_mut(number) else { continue };
+            if file.from == *from {
+                file.from = *to;
+            } else {
+                file.to = Chat::User(*to);
+            }
+            core.append(JournalRecord::File(Box::new(file.clone())));
+            core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
         }
     }
 

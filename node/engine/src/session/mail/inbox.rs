@@ -290,7 +290,7 @@ impl Inbox {
             Ok(Payload::Message(id, text)) => {
                 // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
                 core.update_people(|people| people.meet(from, key));
-                if core.accept_private(Origin::Stored, from, id, text) {
+                if core.accept_private(Origin::Stored, (from, Some(key)), id, text) {
                     self.announce_count(core);
                 }
             }

@@ -3,6 +3,8 @@
 mod inbox;
 pub(super) mod outbox;
 mod pass;
+mod recalls;
 
 pub(crate) use inbox::{GroupLetter, Inbox};
 pub(crate) use outbox::Outbox;
+pub(crate) use recalls::MailRecalls;

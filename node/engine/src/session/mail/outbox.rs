@@ -64,6 +64,11 @@ impl Outbox {
         self.post(core, label, &[], &note_letter(&CarrierNote::Deliver(parcel).encode()));
     }
 
+    /// Gives up the rest of the letter with a private message to this user. No [`Effect::Posted`] follows.
+    pub(crate) fn cancel_private(&mut self, to: UserName) {
+        self.0.remove(&(to, None, false, None));
+    }
+
     fn post_next(&mut self, core: &mut Core, label: Label, mut rest: VecDeque<LetterPart>) {
         let Some(part) = rest.pop_front() else { return core.push(Effect::Posted(label, Ok(()))) };
         let question = core.ask(Asker::Outbox, TrackerQuestion::Post { to: label.to, part: Box::new(part) });

@@ -247,6 +247,26 @@ impl People {
         }
     }
 
+    /// Returns the keys of the person with this handle.
+    pub(crate) fn keys_of(&self, user: UserName) -> BTreeSet<UserKey> {
+        self.key(user).map(|key| self.keys.of_person(key)).unwrap_or_default()
+    }
+
+    /// Returns the known keys under a login name, each with the handle of its person. The user's own former keys have none.
+    pub(crate) fn persons_by_key(&self, name: Login) -> Vec<(UserKey, UserName)> {
+        let current = self.bearers(name).map(|known| (known.key, self.keys.current(known.key)));
+        current
+            .filter(|(_, current)| *current != self.me)
+            .map(|(key, current)| (key, self.name_of(name, current)))
+            .collect()
+    }
+
+    /// Returns the login names under which the user has ever accepted one key for another.
+    pub(crate) fn answered_names(&self) -> BTreeSet<Login> {
+        let accepted = self.keys.acceptances().map(|acceptance| acceptance.name);
+        accepted.chain(self.keys.recantations().map(|recantation| recantation.name)).collect()
+    }
+
     /// Returns the person with a login name, unless that could mean several.
     pub(crate) fn only_person(&self, name: Login) -> Option<UserName> {
         (self.persons(name).len() + usize::from(name.is_of(self.name)) <= 1).then_some(name.first_handle())

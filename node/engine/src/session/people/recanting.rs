@@ -40,10 +40,10 @@ impl People {
         let mut answers = Vec::from_iter(self.keys.acceptances().copied());
         answers.retain(|it| joins(it.old, it.new) || joins(it.new, it.old));
         let first = *answers.iter().min_by_key(|it| it.cutoff)?;
-        // Their later keys must stay claims, so that the user is asked whose each one is.
+        // Their later keys must stay claims, so that the user is asked whose each one is. They don't become namesakes: that says
+        // what this node has seen, and would outlast the user's next answer.
         for key in [first.old, first.new] {
             self.set_flags(name, key, |known| known.is_distinct = true);
-            self.learn(PersonFact::Namesake(key));
         }
         for answer in answers {
             let (since, at) = (answer.cutoff, latest.max(answer.cutoff));
@@ -75,7 +75,7 @@ impl People {
 
     /// Returns who has written the private messages of a mistaken time, and in whose conversation they stand, unless both are one.
     ///
-    /// That time lasts from one void yes to the next.
+    /// That time lasts from one void yes to the next. It matters only for messages that are stored without a key.
     pub(crate) fn misplaced(&self, recantation: &Recantation) -> Option<Misplaced> {
         let Recantation { name, old, new, since, .. } = *recantation;
         let (keys, author) = (self.parted_keys(recantation), self.person_of(name, new));
@@ -146,12 +146,18 @@ impl People {
         &self.keys.lineage(recantation.old) | &self.keys.lineage(recantation.new)
     }
 
-    /// Returns the time from which the conversation with this key's person is that person's alone.
+    /// Whether the user has taken the person with this key for another one, or another one for this person.
+    pub(crate) fn was_mistaken(&self, key: UserKey) -> bool {
+        let own = self.keys.of_person(key);
+        self.recantations().any(|it| !self.parted_keys(it).is_disjoint(&own))
+    }
+
+    /// Returns the time up to which a key may have got another person's conversation by a wrong yes.
     ///
-    /// Both copies of it have earlier messages of the other person, so sync must not spread them.
-    pub(crate) fn parted_at(&self, key: UserKey) -> u64 {
-        let own = self.recantations().filter(|it| self.parted_keys(it).contains(&key));
-        own.map(|it| it.at).max().unwrap_or(0)
+    /// Its node takes those messages for its own, and would give them back as such.
+    pub(crate) fn borrowed_until(&self, key: UserKey) -> u64 {
+        let wrong = self.recantations().filter(|it| self.keys.lineage(it.new).contains(&key));
+        wrong.map(|it| it.at).max().unwrap_or(0)
     }
 
     /// Returns all keys of the person with this one, and the one that is in use, unless that awaits an answer.

@@ -21,7 +21,7 @@ use crate::session::mail::Outbox;
 impl PrivateMessages {
     /// Puts all messages to a user on this node's disk, and reports them as sent. Returns whether any was not.
     pub(super) fn accept(&mut self, core: &mut Core, to: UserName) -> bool {
-        let accepted = self.queues.accept(to);
+        let accepted = self.queues.accept(to, core.people.key(to));
         for message in &accepted {
             core.record_sent(message.re, to, message.id, message.text.clone());
         }

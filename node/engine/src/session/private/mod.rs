@@ -24,6 +24,7 @@
 
 mod letters;
 mod queue;
+mod recalling;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,21 +33,16 @@ use bytes::Bytes;
 use decury::base::id::{Incarnation, MessageId, UserName};
 use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
-use decury::endpoint::{Correspondent, SendError, StoredMessage};
+use decury::endpoint::{Correspondent, SendError};
 use decury::machine::Wakeup;
 use decury::wire::CARDS;
 use decury_model::base::obstacle::AbsenceCause;
 use decury_model::groups::invitation_line;
-use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::Receipt;
-use decury_model::messages::times::Times;
-use decury_model::payload::extra::Extra;
-use decury_model::payload::{self, private_codec};
-use decury_model::records::journal_record::{UnconfirmedMessage, UnsentLine};
-use decury_model::{
-    AccountNotice, Amendment, Change, Chat, DisplayName, ErrorCode, JournalRecord, Notice, Origin,
-    SessionEvent,
-};
+use decury_model::payload::private_codec;
+use decury_model::records::journal_record::UnsentLine;
+use decury_model::records::private::UnconfirmedMessage;
+use decury_model::{AccountNotice, Chat, DisplayName, ErrorCode, Notice, SessionEvent};
 use decury_model::{Sentence, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;
@@ -54,6 +50,7 @@ use decury_tracker::protocol::messages::TrackerRefusal;
 use crate::session::context::{Core, Effect, Part, People, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
+pub(crate) use recalling::{Fate, Recalled};
 
 /// Time after which the endpoint is tried again if it had no room and has not reported any since.
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
@@ -94,13 +91,6 @@ impl PrivateMessages {
             payload: message.text.clone(),
         };
         self.queues.unlocated().map(line).collect()
-    }
-
-    /// Replaces the content of a message that is not confirmed. Returns whether there is one.
-    pub(crate) fn replace(&mut self, to: UserName, id: MessageId, content: &Bytes) -> bool {
-        let Some(message) = self.queues.find(to, id) else { return false };
-        message.text = content.clone();
-        true
     }
 
     /// Accepts a message to a user, or refuses it. Returns the text if there is no room yet and the line can wait.
@@ -148,7 +138,7 @@ impl PrivateMessages {
         } else if self.queues.has_room(to, text.len()) {
             self.queues.skip_to(core.time_of_day());
             let id = self.queues.next_id(to, || core.endpoint.reserve_id());
-            if self.queues.push(PrivateMessage { re, to, id, text, status: KnownStatus::Nothing }) {
+            if self.queues.push(PrivateMessage::new(re, to, id, text)) {
                 self.look_for(core, to);
             }
             // The question to the tracker stays open, but its answer may take longer than the program runs.
@@ -241,7 +231,9 @@ impl PrivateMessages {
             match core.send_private(node, payload) {
                 Ok(id) => {
                     core.meet_node(node.incarnation);
-                    if let Some(PrivateMessage { re, id, text, .. }) = self.queues.sent(to, id) {
+                    if let Some(PrivateMessage { re, id, text, .. }) =
+                        self.queues.sent((to, core.people.key(to)), id)
+                    {
                         core.record_sent(re, to, id, text);
                     }
                 }
@@ -360,59 +352,6 @@ impl PrivateMessages {
         }
     }
 
-    /// Deletes the messages that wait for a user. Returns the ids of the lines among them, of which others may have copies.
-    ///
-    /// They are withdrawn, or sync would deliver them later. Withdrawals of earlier messages continue to wait.
-    pub(crate) fn recall(&mut self, core: &mut Core, to: UserName) -> Vec<MessageId> {
-        let mut lines = Vec::new();
-        for PrivateMessage { re, id, text, status, .. } in self.queues.take(to, |it| !is_withdrawal(&it.text))
-        {
-            let said = private_codec::text(id, text.clone()).excerpt();
-            if status == KnownStatus::Nothing {
-                core.error(re, ErrorCode::Abandoned, sentence!("{said} was not sent to {to}"));
-                continue;
-            }
-            core.give_up_private(to, id);
-            if payload::hidden(Chat::User(to), &text).is_none() {
-                let text = sentence!("{said} has not reached {to}, and is deleted");
-                core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(id), text });
-                self.withdraw(core, to, id);
-                lines.push(id);
-            }
-        }
-        lines
-    }
-
-    /// Gives up the unconfirmed messages that the user has deleted. Returns their ids, each with whether it is a line.
-    pub(crate) fn erase(
-        &mut self,
-        core: &mut Core,
-        to: UserName,
-        erasure: &Erasure,
-    ) -> Vec<(MessageId, bool)> {
-        let chat = Chat::User(to);
-        // A message without a status is not stored yet, so it is a later one.
-        let is_erased =
-            |it: &PrivateMessage| it.status != KnownStatus::Nothing && erasure.takes(chat, it.id, &it.text);
-        let mut erased = Vec::new();
-        for PrivateMessage { id, text, .. } in self.queues.take(to, is_erased) {
-            core.append(JournalRecord::Settled { id });
-            erased.push((id, payload::hidden(chat, &text).is_none()));
-        }
-        erased
-    }
-
-    /// Stores the withdrawal of a message without sending it.
-    fn withdraw(&mut self, core: &mut Core, to: UserName, target: MessageId) {
-        self.queues.skip_to(core.time_of_day());
-        let id = self.queues.next_id(to, || core.endpoint.reserve_id());
-        let withdrawal =
-            Extra::Amendment(Amendment { target, version: core.time_of_day(), change: Change::Unsend });
-        let message = StoredMessage::direct(id, core.config.name, withdrawal.encode());
-        core.accept(Chat::User(to), Origin::Written, vec![(message, Times::default())]);
-        core.append(JournalRecord::Settled { id });
-    }
-
     /// Tells the user about own messages without a confirmation, because this node ends. A later run sends them again.
     pub(crate) fn end(&self, core: &mut Core) {
         if core.config.is_guest || core.journal.is_in_trouble() {
@@ -478,10 +417,6 @@ impl Part for PrivateMessages {
         let now = core.now;
         self.look_again(core, |_, again| again <= now);
     }
-}
-
-fn is_withdrawal(text: &Bytes) -> bool {
-    matches!(Extra::decode(text), Some(Extra::Amendment(Amendment { change: Change::Unsend, .. })))
 }
 
 /// Whether a node's card is missing, although its program may send one.

@@ -12,12 +12,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use decury::base::id::{MemberId, MessageId, UserName};
 use decury::base::limits::{QUEUE_BYTES, QUEUE_MESSAGES};
-use decury::base::list::List;
 use decury::base::time::Instant;
+use decury::identity::UserKey;
 use decury::machine::Wakeup;
-use decury_model::Login;
-use decury_model::records::journal_record;
-use decury_tracker::limits::{MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES};
+use decury_model::records::private::{MailRecall, UnconfirmedMessage};
+use decury_model::{Chat, Login, payload};
+use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
 
 /// The number of users with unsent messages, and so of pending requests to the tracker.
 const UNSENT_USERS_MAX: usize = 32;
@@ -41,6 +41,29 @@ pub(crate) struct PrivateMessage {
     pub(crate) id: MessageId,
     pub(crate) text: Bytes,
     pub(crate) status: KnownStatus,
+    /// The key that it is written to, once it is sent.
+    pub(crate) key: Option<UserKey>,
+    /// Whether the receiver's mailbox has it.
+    pub(crate) has_letter: bool,
+}
+
+impl PrivateMessage {
+    /// Creates a message that the user has just typed.
+    pub(crate) fn new(re: Option<u64>, to: UserName, id: MessageId, text: Bytes) -> PrivateMessage {
+        PrivateMessage { re, to, id, text, status: KnownStatus::Nothing, key: None, has_letter: false }
+    }
+
+    /// Creates one that a former run or another computer has sent.
+    pub(crate) fn sent_earlier(
+        UnconfirmedMessage { to, key, id, text, .. }: UnconfirmedMessage,
+    ) -> PrivateMessage {
+        PrivateMessage { status: KnownStatus::Unconfirmed, key, ..PrivateMessage::new(None, to, id, text) }
+    }
+
+    /// Whether a recall of another message has taken this one's letter along.
+    fn has_lost_letter(&self) -> bool {
+        self.status == KnownStatus::Stored && !self.has_letter
+    }
 }
 
 /// The last status of a message that its author knows.
@@ -133,10 +156,22 @@ pub(crate) struct PrivateQueues {
 
 impl PrivateQueues {
     /// Restores the sent but unconfirmed messages of a former run.
-    pub(crate) fn restore(&mut self, messages: Vec<journal_record::UnconfirmedMessage>) {
-        for journal_record::UnconfirmedMessage { to, id, text } in messages {
-            let message = PrivateMessage { re: None, to, id, text, status: KnownStatus::Unconfirmed };
-            self.queue(to, QueueStage::Away { again: Instant::ZERO }).messages.push_back(message);
+    pub(crate) fn restore(&mut self, messages: Vec<UnconfirmedMessage>) {
+        for message in messages.into_iter().map(PrivateMessage::sent_earlier) {
+            self.queue(message.to, QueueStage::Away { again: Instant::ZERO }).messages.push_back(message);
+        }
+    }
+
+    /// Takes over messages of another computer, the oldest first. They come before all that are not in flight.
+    pub(super) fn adopt(&mut self, messages: Vec<UnconfirmedMessage>) {
+        for message in messages.into_iter().rev().map(PrivateMessage::sent_earlier) {
+            let queue = self.queue(message.to, QueueStage::Away { again: Instant::ZERO });
+            if queue.messages.iter().all(|known| known.id != message.id) {
+                // That computer has told the user how far it has come.
+                queue
+                    .messages
+                    .insert(queue.in_flight.len(), PrivateMessage { status: KnownStatus::Stored, ..message });
+            }
         }
     }
 
@@ -173,16 +208,31 @@ impl PrivateQueues {
         MessageId { sender: *self.sender.get_or_insert_with(sender), count: self.count }
     }
 
+    /// Gives the next messages a sender of their own.
+    pub(super) fn change_sender(&mut self) {
+        self.sender = None;
+    }
+
+    /// Returns the messages to a user, the oldest first.
+    pub(crate) fn to(&self, user: UserName) -> impl Iterator<Item = &PrivateMessage> {
+        self.queues.get(&user).into_iter().flat_map(|queue| &queue.messages)
+    }
+
     /// Returns the users with queued messages, and the number of messages for each.
     pub(crate) fn waiting(&self) -> Vec<(UserName, usize)> {
         self.queues.iter().map(|(to, queue)| (*to, queue.messages.len())).collect()
     }
 
-    /// Returns the sent messages to each absent user, unless a mailbox has them all.
+    /// Returns the sent messages to each absent user for whom carriers are needed.
+    ///
+    /// They are not if the mailbox has all messages, unless a carrier may still have a text that is replaced.
     pub(crate) fn stranded(&self) -> Vec<(UserName, Vec<(MessageId, &Bytes)>)> {
         let mut stranded = Vec::new();
         for (&to, queue) in &self.queues {
-            if queue.is_away() && queue.messages.iter().any(|message| message.status != KnownStatus::Stored) {
+            let needs_carriers = |message: &PrivateMessage| {
+                !message.has_letter || payload::is_erased(Chat::User(to), &message.text)
+            };
+            if queue.is_away() && queue.messages.iter().any(needs_carriers) {
                 let sent = queue.messages.iter().filter(|message| message.status != KnownStatus::Nothing);
                 stranded.push((to, sent.map(|message| (message.id, &message.text)).collect()));
             }
@@ -213,8 +263,12 @@ impl PrivateQueues {
 
     /// Whether all messages have been sent, directly or to the tracker.
     pub(crate) fn is_idle(&self) -> bool {
-        let is_posting = self.queues.values().any(|queue| queue.stage == QueueStage::Posting);
-        !is_posting && self.unsent().next().is_none()
+        let is_posting = |queue: &Queue| match queue.stage {
+            QueueStage::Posting => true,
+            QueueStage::Asking => queue.messages.iter().any(PrivateMessage::has_lost_letter),
+            _ => false,
+        };
+        !self.queues.values().any(is_posting) && self.unsent().next().is_none()
     }
 
     /// Whether a message to this user has not been sent yet.
@@ -259,12 +313,13 @@ impl PrivateQueues {
         matches!(queue.stage, QueueStage::InFlight | QueueStage::Away { .. })
     }
 
-    /// Marks all messages to a user as sent. Returns those that were not.
-    pub(crate) fn accept(&mut self, to: UserName) -> Vec<PrivateMessage> {
+    /// Marks all messages to a user as sent to this key. Returns those that were not.
+    pub(crate) fn accept(&mut self, to: UserName, key: Option<UserKey>) -> Vec<PrivateMessage> {
         let messages = self.queues.get_mut(&to).into_iter().flat_map(|queue| &mut queue.messages);
         let unsent = messages.filter(|message| message.status == KnownStatus::Nothing);
         let mark = |message: &mut PrivateMessage| {
             message.status = KnownStatus::Sent;
+            message.key = key;
             message.clone()
         };
         unsent.map(mark).collect()
@@ -279,14 +334,7 @@ impl PrivateQueues {
 
     /// Returns the first message to a user that the tracker does not have.
     pub(super) fn unposted(&self, to: UserName) -> Option<&PrivateMessage> {
-        self.queues.get(&to)?.messages.iter().find(|message| message.status != KnownStatus::Stored)
-    }
-
-    /// Returns the senders in the ids of the messages to a user, unless they are too many for one question to the tracker.
-    pub(crate) fn senders(&self, to: UserName) -> Option<List<MemberId, MAIL_PAGE_MAX>> {
-        let messages = self.queues.get(&to).into_iter().flat_map(|queue| &queue.messages);
-        let senders = BTreeSet::from_iter(messages.map(|message| message.id.sender));
-        (senders.len() <= MAIL_PAGE_MAX).then(|| senders.into_iter().collect())
+        self.queues.get(&to)?.messages.iter().find(|message| !message.has_letter)
     }
 
     /// Whether the messages to a user are on their way to that user's node.
@@ -309,11 +357,18 @@ impl PrivateQueues {
         self.queues.get_mut(&to)?.messages.iter_mut().find(|message| message.id == id)
     }
 
-    /// Records that the tracker has a message. Returns its text.
+    pub(super) fn replace_text(&mut self, to: UserName, id: MessageId, content: &Bytes) {
+        if let Some(message) = self.find(to, id) {
+            message.text = content.clone();
+        }
+    }
+
+    /// Records that the tracker has a message. Returns its text if the author does not know that yet.
     pub(crate) fn note_stored(&mut self, to: UserName, id: MessageId) -> Option<Bytes> {
         let message = self.find(to, id)?;
-        message.status = KnownStatus::Stored;
-        Some(message.text.clone())
+        message.has_letter = true;
+        let former = std::mem::replace(&mut message.status, KnownStatus::Stored);
+        (former != KnownStatus::Stored).then(|| message.text.clone())
     }
 
     /// Records that a member carries a message. Returns whether that is news, unless the message is settled.
@@ -356,10 +411,14 @@ impl PrivateQueues {
         queue.messages.get(queue.in_flight.len())
     }
 
-    /// Records that the next message is in flight under this id.
+    /// Records that the next message is in flight under this id, to this key.
     ///
     /// Returns the message if its author does not know yet that it is sent.
-    pub(crate) fn sent(&mut self, to: UserName, id: MessageId) -> Option<PrivateMessage> {
+    pub(crate) fn sent(
+        &mut self,
+        (to, key): (UserName, Option<UserKey>),
+        id: MessageId,
+    ) -> Option<PrivateMessage> {
         let queue = self.queues.get_mut(&to)?;
         let message = queue.messages.get_mut(queue.in_flight.len())?;
         queue.in_flight.push_back(id);
@@ -367,6 +426,7 @@ impl PrivateQueues {
         let is_first = message.status == KnownStatus::Nothing;
         is_first.then(|| {
             message.status = KnownStatus::Sent;
+            message.key = key;
             message.clone()
         })
     }
@@ -402,7 +462,7 @@ impl PrivateQueues {
 
     /// Removes the oldest queue of an absent user if there are too many. Queues that a mailbox has do not count.
     pub(super) fn overflow(&mut self) -> VecDeque<PrivateMessage> {
-        let is_stored = |queue: &Queue| queue.messages.iter().all(|it| it.status == KnownStatus::Stored);
+        let is_stored = |queue: &Queue| queue.messages.iter().all(|it| it.has_letter);
         let away = || self.queues.iter().filter(|(_, queue)| queue.is_away() && !is_stored(queue));
         let first = away().min_by_key(|(_, queue)| queue.number).map(|(to, _)| *to);
         let first = first.filter(|_| away().count() > AWAY_USERS_MAX);
@@ -421,17 +481,6 @@ impl PrivateQueues {
         unsent
     }
 
-    /// Removes and returns the messages to a user that match.
-    pub(super) fn take(
-        &mut self,
-        to: UserName,
-        matches: impl Fn(&PrivateMessage) -> bool,
-    ) -> Vec<PrivateMessage> {
-        let messages = self.queues.get(&to).into_iter().flat_map(|queue| &queue.messages);
-        let ids: Vec<MessageId> = messages.filter(|it| matches(it)).map(|it| it.id).collect();
-        ids.into_iter().filter_map(|id| self.settle(to, id)).collect()
-    }
-
     /// Lets all messages wait again, because the user's node starts afresh with another key.
     pub(crate) fn restart(&mut self) {
         self.sender = None;
@@ -447,9 +496,17 @@ impl PrivateQueues {
     /// Notes that neither the mailbox nor a carrier has the messages to a user any more, so that they get them again.
     pub(crate) fn forget_copies(&mut self, to: UserName) {
         for message in self.queues.get_mut(&to).into_iter().flat_map(|queue| &mut queue.messages) {
+            message.has_letter = false;
             if matches!(message.status, KnownStatus::Carried | KnownStatus::Stored) {
                 message.status = KnownStatus::Unconfirmed;
             }
+        }
+    }
+
+    /// Notes that the tracker has removed these letters to a user.
+    pub(super) fn forget_letters(&mut self, to: UserName, removed: &MailRecall) {
+        for message in self.queues.get_mut(&to).into_iter().flat_map(|queue| &mut queue.messages) {
+            message.has_letter &= !removed.has(message.id);
         }
     }
 
@@ -526,13 +583,7 @@ mod tests {
 
     fn push(queues: &mut PrivateQueues, to: UserName) -> MessageId {
         let id = queues.next_id(to, || id(0, 0).sender);
-        queues.push(PrivateMessage {
-            re: None,
-            to,
-            id,
-            text: Bytes::from_static(b"x"),
-            status: KnownStatus::Nothing,
-        });
+        queues.push(PrivateMessage::new(None, to, id, Bytes::from_static(b"x")));
         id
     }
 
@@ -545,7 +596,7 @@ mod tests {
         let mut queues = PrivateQueues::default();
         let bob = "bob".parse().unwrap();
         (0..4).for_each(|_| _ = push(&mut queues, bob));
-        (1..=3).for_each(|count| assert!(queues.sent(bob, id(1, count)).is_some()));
+        (1..=3).for_each(|count| assert!(queues.sent((bob, None), id(1, count)).is_some()));
         assert_eq!(queues.confirm(bob, id(1, 1)).map(|message| message.id.count), Some(1));
         assert!(queues.confirm(bob, id(1, 3)).is_none(), "not before the second");
         assert_eq!(next(&queues, bob), Some(4));
@@ -557,13 +608,13 @@ mod tests {
         let resent: Vec<u64> = (1..=3)
             .map(|count| {
                 let next = next(&queues, bob).unwrap();
-                queues.sent(bob, id(2, count));
+                queues.sent((bob, None), id(2, count));
                 next
             })
             .collect();
         assert_eq!(resent, [2, 3, 5]);
         assert_eq!(queues.interrupt(NOW, bob).len(), 1, "of the others that was said before");
-        (1..=3).for_each(|count| _ = queues.sent(bob, id(3, count)));
+        (1..=3).for_each(|count| _ = queues.sent((bob, None), id(3, count)));
         (1..=3).for_each(|count| assert!(queues.confirm(bob, id(3, count)).is_some()));
         assert_eq!(queues.waiting(), []);
     }
@@ -572,7 +623,7 @@ mod tests {
     fn a_message_with_a_receipt_from_the_mailbox_confirms_no_other() {
         let (mut queues, bob) = (PrivateQueues::default(), "bob".parse().unwrap());
         let [first, second] = [(); 2].map(|()| push(&mut queues, bob));
-        (1..=2).for_each(|count| _ = queues.sent(bob, id(1, count)));
+        (1..=2).for_each(|count| _ = queues.sent((bob, None), id(1, count)));
         assert!(queues.settle(bob, first).is_some());
         assert!(queues.confirm(bob, id(1, 1)).is_none());
         assert_eq!(queues.confirm(bob, id(1, 2)).map(|message| message.id), Some(second));
@@ -586,7 +637,7 @@ mod tests {
         for to in &users {
             assert!(queues.overflow().is_empty());
             let id = push(&mut queues, *to);
-            queues.sent(*to, id);
+            queues.sent((*to, None), id);
             queues.interrupt(NOW, *to);
         }
         assert_eq!(queues.overflow().iter().map(|message| message.to).collect::<Vec<_>>(), users[..1]);

@@ -7,13 +7,15 @@ use std::collections::VecDeque;
 use decury_model::messages::erasure::ErasureDates;
 use decury_model::records::journal_record::{ErasedOn, StoreTrouble};
 use decury_model::session::store_task::Swept;
-use decury_model::{Chat, ErrorCode, Notice, PeopleNotice, Sentence, StoreTask, sentence};
+use decury_model::{Chat, ErrorCode, JournalRecord, PeopleNotice, Sentence, StoreTask, sentence};
 
 use crate::session::context::{Core, Part};
 
 /// The deletions that are not reported yet, the oldest first.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Erasures {
+    /// Those of a former run, which the start has finished.
+    former: Vec<(Chat, ErasedOn)>,
     inventories: VecDeque<AwaitedInventory>,
     sweeps: Vec<AwaitedSweep>,
     /// Why the store cannot save records at the moment.
@@ -48,6 +50,10 @@ struct AwaitedSweep {
 }
 
 impl Erasures {
+    pub(crate) fn new(former: Vec<(Chat, ErasedOn)>) -> Erasures {
+        Erasures { former, inventories: VecDeque::new(), sweeps: Vec::new(), trouble: None }
+    }
+
     pub(crate) fn ask_for_inventory(&mut self, core: &mut Core, awaited: AwaitedInventory) {
         let within = match awaited.erasing.place {
             ErasedOn::ThisComputer => None,
@@ -69,10 +75,19 @@ impl Erasures {
 
     /// Whether a line that deletes something is not answered yet.
     pub(crate) fn owes_answer(&self) -> bool {
+        self.unanswered().next().is_some()
+    }
+
+    /// Whether such a line deletes this conversation.
+    pub(crate) fn owes_answer_about(&self, chat: Chat) -> bool {
+        self.unanswered().any(|erasing| erasing.chat == chat)
+    }
+
+    fn unanswered(&self) -> impl Iterator<Item = Erasing> {
         let inventories = self.inventories.iter().map(|awaited| awaited.erasing);
         inventories
             .chain(self.sweeps.iter().map(|awaited| awaited.erasing))
-            .any(|erasing| erasing.re.is_some())
+            .filter(|erasing| erasing.re.is_some())
     }
 
     /// Reports a deletion once the store has carried out all records so far.
@@ -115,13 +130,24 @@ impl Erasures {
                 core.notice(re, PeopleNotice::Erased(chat, place));
             }
         }
-        if let Some(trouble) = traces {
-            core.notice(None, Notice::People(PeopleNotice::TracesRemain(trouble)));
+        if self.sweeps.is_empty() {
+            core.append(JournalRecord::ErasuresReported);
+        }
+        if traces.is_some() {
+            core.notice(None, PeopleNotice::TracesRemain(traces));
         }
     }
 }
 
 impl Part for Erasures {
+    /// The front ends keep texts of their own, such as typed lines, and drop them on this notice.
+    fn announce(&mut self, core: &mut Core) {
+        for (chat, place) in std::mem::take(&mut self.former) {
+            core.notice(None, PeopleNotice::Erased(chat, place));
+            core.append(JournalRecord::ErasuresReported);
+        }
+    }
+
     fn is_idle(&self, _: &Core) -> bool {
         !self.owes_answer()
     }
@@ -133,10 +159,16 @@ impl Part for Erasures {
             }
         }
         // The next start finishes a deletion that is saved, before it shows anything.
-        for AwaitedSweep { erasing: Erasing { re, chat, place }, .. } in std::mem::take(&mut self.sweeps) {
+        let sweeps = std::mem::take(&mut self.sweeps);
+        let mut is_cut_short = false;
+        for AwaitedSweep { erasing: Erasing { re, chat, place }, .. } in sweeps {
             if re.is_some() {
                 core.report_change(re, PeopleNotice::Erased(chat, place));
+                is_cut_short = true;
             }
+        }
+        if is_cut_short {
+            core.report_change(None, PeopleNotice::TracesRemain(None));
         }
     }
 }

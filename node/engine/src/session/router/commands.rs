@@ -272,6 +272,7 @@ impl Session {
             };
             chats.push(current);
         }
+        let chats = Vec::from_iter(chats.into_iter().map(|chat| self.holder_of(chat)));
         if !self.history.has_room() || chats.iter().any(|chat| self.is_history_behind(*chat)) {
             return self.postpone(re, Command::History { chats, last, part });
         }
@@ -287,6 +288,7 @@ impl Session {
         if is_behind || self.erasures.owes_answer() || !self.history.has_room() {
             return self.postpone(re, Command::Find { chat, words });
         }
+        let chat = chat.map(|chat| self.holder_of(chat));
         let query = SearchQuery { chat, words, last: SEARCH_MAX, hidden: self.core.people.blocked() };
         self.history.ask(&mut self.core, re, StoreTask::Search(query));
     }
@@ -300,6 +302,7 @@ impl Session {
         else {
             return;
         };
+        let chat = self.holder_of(chat);
         let is_joining = |group| !self.core.groups.is_member(group) && self.core.groups.get(group).is_some();
         let is_behind = matches!(chat, Chat::Group(group) if is_joining(group))
             || self.is_history_behind(chat)
@@ -314,9 +317,19 @@ impl Session {
         self.history.ask(&mut self.core, re, StoreTask::Export(request));
     }
 
+    /// Returns the conversation that has the messages of this one. Those of an accepted key are with its person.
+    fn holder_of(&self, chat: Chat) -> Chat {
+        match chat {
+            Chat::User(user) if !self.core.sort_times.has_messages(chat) => {
+                Chat::User(self.core.people.current_name(user))
+            }
+            _ => chat,
+        }
+    }
+
     /// Whether a message that the user typed for this conversation is not in its history yet, or a deleted one may still be.
-    pub(super) fn is_history_behind(&self, chat: Chat) -> bool {
-        if self.erasures.owes_answer() {
+    pub(crate) fn is_history_behind(&self, chat: Chat) -> bool {
+        if self.erasures.owes_answer_about(chat) {
             return true;
         }
         let is_sending = match chat {

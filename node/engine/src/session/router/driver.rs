@@ -143,6 +143,7 @@ impl Session {
             StoreReply::FilesErased(files) => self.files.erase(core, &files),
             StoreReply::Swept(swept) => self.erasures.handle_swept(core, swept),
             StoreReply::Reviewed(review) => self.handle_review(*review),
+            StoreReply::Filed(filed) => self.handle_filed(*filed),
             StoreReply::Exported(exported) => self.history.handle_exported(core, exported),
             StoreReply::Trouble(trouble) => {
                 core.notice(None, Notice::StoreTrouble { trouble });

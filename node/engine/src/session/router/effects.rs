@@ -108,7 +108,10 @@ impl Session {
             Effect::Retired(retirement) => self.handle_retired(*retirement),
             Effect::Recanted(recantation) => self.handle_recanted(&recantation),
             Effect::Renamed(from, to) => self.rename(from, to),
-            Effect::Recall(user, key, why) => self.recall(user, key, why),
+            Effect::Recall(user, key, why) => self.recall(user, Some(key), &why),
+            Effect::MailRecalled(to, letters) => {
+                self.private.handle_mail_recalled(core, outbox, to, &letters)
+            }
             Effect::TellRemoved(group, name, key, left) => {
                 Facts::tell_removed(core, outbox, group, (name, key), left)
             }

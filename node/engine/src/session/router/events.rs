@@ -128,7 +128,7 @@ impl Session {
                 log::info!("dropped a payload from the retired key of {from}")
             }
             (Ok(Payload::Message(id, text)), _) => {
-                if core.accept_private(Origin::Direct(id_here.sender), from, id, text) {
+                if core.accept_private(Origin::Direct(id_here.sender), (from, key), id, text) {
                     core.note_received(None, id_here, sent_at);
                 }
             }
@@ -171,7 +171,7 @@ impl Session {
             Origin::Live(LiveDelivery { position, uniform, placed, sent_at, opens_view: false })
         };
         let message = StoredMessage { id, from, clock, payload, proven, proof };
-        self.core.accept(Chat::Group(group), origin, vec![(message, Times::default())]);
+        self.core.accept(Chat::Group(group), None, origin, vec![(message, Times::default())]);
     }
 
     /// Handles this node's first view of a group.

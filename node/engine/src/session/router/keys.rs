@@ -1,18 +1,16 @@
-//! Draws the consequences of a retired key, of the user's trust in a new one, and of a removal or a block.
+//! Draws the consequences of a retired key, of the user's trust in a new one, and of taking that back.
 
 use decury::base::id::UserName;
 use decury::endpoint::Protection;
 use decury::identity::{NodeKeys, UserKey};
-use decury_model::payload::extra::Extra;
-use decury_model::payload::parcel::ParcelContent;
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::StoreTrouble;
-use decury_model::{Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored};
-use decury_tracker::client::TrackerQuestion;
+use decury_model::records::private::Filed;
+use decury_model::{Chat, Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored};
 
-use crate::session::context::{Asker, Core, Effect, Part as _};
+use crate::session::context::{Core, Effect, Part as _, Recall};
 use crate::session::keys::KeyNews;
-use crate::session::people::{People, Reply};
+use crate::session::people::Reply;
 use crate::session::{Session, keys};
 
 impl Session {
@@ -21,7 +19,6 @@ impl Session {
         let (core, Retirement { name, old, .. }) = (&mut self.core, retirement);
         keys::spread(core, &retirement);
         core.pass_entries_on(&retirement);
-        self.carrier.recall(core, old);
         if core.people.is_own(old)
             && let Some(cutoff) = core.people.cutoff(old)
         {
@@ -30,14 +27,9 @@ impl Session {
                 core.append(JournalRecord::Voided(group, old, cutoff));
             }
         }
-        if !core.people.has_statement(old) {
-            let person = core.people.name_of(name, retirement.new);
-            self.withdraw_parcels(person, old);
-        }
-        let core = &mut self.core;
-        let user = core.people.name_of(name, old);
-        if core.people.key(user) == Some(old) {
-            self.recall_letters(user);
+        self.recall(self.core.people.person_of(name, old), Some(old), &Recall::Retired);
+        if retirement.is_acceptance() {
+            self.file_messages(name);
         }
         let core = &mut self.core;
         core.update_people(|people| people.set_handled(retirement));
@@ -51,17 +43,7 @@ impl Session {
         core.push(Effect::ShareFacts);
     }
 
-    /// Stops the messages for a person that carriers have for this key. They know nothing of the user's answers, so they get
-    /// empty parcels in their place.
-    fn withdraw_parcels(&mut self, person: UserName, key: UserKey) {
-        let waiting = self.private.queues.stranded().into_iter().filter(|(user, _)| *user == person);
-        for (id, _) in waiting.flat_map(|(_, messages)| messages) {
-            let content = ParcelContent::Message { after: None, id, text: Extra::Withdrawn.encode() };
-            self.carrier.dispatch(&mut self.core, person, key, &content);
-        }
-    }
-
-    /// Gives two persons their own lines, letters and places again.
+    /// Gives two persons their own lines, private messages and places again.
     pub(super) fn handle_recanted(&mut self, recantation: &Recantation) {
         let (core, Recantation { name, old, new, .. }) = (&mut self.core, *recantation);
         for group in Vec::from_iter(core.rosters.groups()) {
@@ -76,18 +58,48 @@ impl Session {
         self.facts.restore_member(core, recantation);
         self.key_news = KeyNews::default();
         let person = core.people.person_of(name, old);
-        if let Some((_, other)) = core.people.keys_in_use(name, new) {
-            self.withdraw_parcels(person, other);
+        let in_use = core.people.keys_in_use(name, new).map(|(_, current)| current);
+        // Both have had one queue, under the handle of whichever this computer has met first.
+        for user in [person, core.people.person_of(name, new)] {
+            self.recall(user, in_use, &Recall::Corrected);
         }
-        self.recall_letters(person);
+        self.file_messages(name);
         self.follow_handle(person);
     }
 
-    /// Takes back the letters that a user's retired key could fetch. They are sent again once there is another one.
-    fn recall_letters(&mut self, user: UserName) {
-        self.private.queues.forget_copies(user);
-        if self.core.tracker.can_recall() && People::owns_name(user) && user != self.core.config.name {
-            self.core.ask(Asker::Recall(user, 0), TrackerQuestion::Recall { to: user });
+    /// Brings each private message under a login name to the conversation of its key's person.
+    fn file_messages(&mut self, name: Login) {
+        for (key, person) in self.core.people.persons_by_key(name) {
+            self.core.append(JournalRecord::Filed(key, person));
+            self.sync.handle_rekeyed(&mut self.core, person);
+        }
+    }
+
+    /// Lets all that knows a conversation's messages follow the store.
+    pub(super) fn handle_filed(&mut self, filed: Filed) {
+        let core = &mut self.core;
+        core.sort_times.note_past(Chat::User(filed.to), filed.highest);
+        if filed.is_emptied {
+            core.sort_times.forget(Chat::User(filed.from));
+        }
+        core.timeline.note_deletion();
+        self.files.refile(core, &filed);
+        self.sync.look(core);
+        self.sync.handle_rekeyed(core, filed.to);
+    }
+
+    /// Draws the consequences of the user's answers again, since a crash may have come between an answer and them.
+    pub(crate) fn resume_answers(&mut self) {
+        for (user, _) in self.private.queues.waiting() {
+            let keys = self.core.people.keys_of(user);
+            let is_strangers = |key: &UserKey| !keys.contains(key) && self.core.people.was_mistaken(*key);
+            let stranger = self.private.queues.to(user).filter_map(|message| message.key).find(is_strangers);
+            if stranger.is_some() {
+                self.recall(user, stranger, &Recall::Corrected);
+            }
+        }
+        for name in self.core.people.answered_names() {
+            self.file_messages(name);
         }
     }
 
@@ -101,11 +113,12 @@ impl Session {
     ) {
         self.look_up(user);
         let core = &mut self.core;
-        let latest = core.latest_time();
+        let (latest, retired_before) = (core.latest_time(), core.people.retired().clone());
         let mut notice = match core.update_people(|people| people.answer(user, reply, person, latest)) {
             Ok(notice) => notice,
             Err((code, text)) => return core.error(re, code, text),
         };
+        self.facts.note_answer(&(&retired_before ^ core.people.retired()));
         // Letters wait for the answer.
         self.inbox.rewind(core);
         core.push(Effect::ShareFacts);
@@ -119,7 +132,6 @@ impl Session {
                 let mut in_reach = core.people.retired().clone();
                 in_reach.retain(|&key| core.is_in_reach(key) && !core.people.has_statement(key));
                 core.update_people(|people| people.note_overlap(user, &in_reach));
-                self.recall_letters(user);
             }
             _ => self.private.look_again(core, |other, _| Login::from(user).is_of(other)),
         }
@@ -143,6 +155,7 @@ impl Session {
         for group in Vec::from_iter(core.rosters.groups()) {
             core.append(JournalRecord::Trusted(group, from, to));
         }
+        core.elsewhere.rename(from, to);
         self.private.queues.rename(from, to);
         self.follow_handle(to);
     }
@@ -190,6 +203,7 @@ impl Session {
         restored.unsent.clear();
         restored.outbox.clear();
         restored.files.clear();
+        restored.unreported_erasures.clear();
         let former = std::mem::replace(self, Session::with(next, restored));
         self.take_over(former);
     }

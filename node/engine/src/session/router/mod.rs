@@ -18,6 +18,7 @@ mod leaving;
 mod people;
 mod phases;
 mod questions;
+mod recalling;
 mod records;
 mod screens;
 mod tracker_events;

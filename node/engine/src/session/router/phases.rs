@@ -51,7 +51,10 @@ impl Session {
     }
 
     fn is_idle(&self) -> bool {
-        self.parts().all(|part| part.is_idle(&self.core)) && !self.core.endpoint.has_unconfirmed()
+        // The review of a withdrawal may begin a recall.
+        self.parts().all(|part| part.is_idle(&self.core))
+            && !self.core.endpoint.has_unconfirmed()
+            && self.core.journal.is_reviewed()
     }
 
     /// Whether all groups are left, and all private messages are confirmed in both directions.

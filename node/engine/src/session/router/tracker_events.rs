@@ -77,6 +77,7 @@ impl Session {
         }
         self.sleep.handle_timeout(&mut self.core);
         self.groups.handle_signed_in(&mut self.core);
+        self.mail_recalls.ask(&mut self.core);
         self.facts.post(&mut self.core, &mut self.outbox);
         self.carrier.handle_signed_in(&mut self.core);
         self.subscribe_by_default();
@@ -102,9 +103,7 @@ impl Session {
             Asker::KeepChecks => self.keep_checks.handle_answer(core, answer),
             Asker::Outbox => self.outbox.handle_answer(core, answer),
             Asker::Inbox => self.inbox.handle_answer(core, answer),
-            Asker::Recall(user, count) => {
-                super::dropping::report_recall(core, user, count, answer.result.is_err())
-            }
+            Asker::MailRecalls => self.mail_recalls.handle_answer(core, answer),
             Asker::Deletion => self.deletion.handle_answer(core, answer.result),
         }
     }

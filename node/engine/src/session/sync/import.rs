@@ -8,8 +8,9 @@ use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury_model::messages::rows::Receipt;
 use decury_model::messages::times::{self, Times};
-use decury_model::payload::sync::{Listed, Run, RunRow, Scope, Wish};
+use decury_model::payload::sync::{Exchange, Listed, Run, RunRow, Scope, Wish};
 use decury_model::payload::{self, group_codec, private_codec};
+use decury_model::records::private::UnconfirmedMessage;
 use decury_model::{Chat, JournalRecord, Login, Origin};
 
 use crate::session::context::Core;
@@ -19,6 +20,8 @@ use crate::session::context::Core;
 pub(super) struct Page {
     chat: Chat,
     messages: Vec<(StoredMessage, Times)>,
+    /// What is known about the private ones among them.
+    exchanges: BTreeMap<MessageId, Exchange>,
     moved: Vec<Listed>,
 }
 
@@ -58,7 +61,7 @@ fn author(
 
 impl Page {
     pub(super) fn of_moved(chat: Chat, moved: Vec<Listed>) -> Page {
-        Page { chat, messages: Vec::new(), moved }
+        Page { chat, messages: Vec::new(), exchanges: BTreeMap::new(), moved }
     }
 
     /// Takes the wanted messages out of these runs, and their ids out of `wanted`. The others only complete signatures.
@@ -66,14 +69,20 @@ impl Page {
         core: &Core,
         (chat, scope): (Chat, Scope),
         source: (UserName, UserKey),
-        runs: &[Run],
+        runs: impl Iterator<Item = (Run, Option<Exchange>)>,
         wanted: &mut BTreeSet<MessageId>,
         wish: Wish,
     ) -> Page {
         let mut page = Page::of_moved(chat, Vec::new());
         let withdrawn_by = |row: &RunRow| payload::withdrawn_by(chat, &row.payload);
-        let answered = |id, row| if wish == Wish::Withdrawals { withdrawn_by(row) } else { Some(id) };
-        for run in runs {
+        let answered =
+            |id, row: &RunRow| if wish == Wish::Withdrawals { withdrawn_by(row) } else { Some(id) };
+        for (run, exchange) in runs {
+            // Whatever the other person's node gives, that key has. An own computer of an earlier release names no key.
+            let exchange = match scope {
+                Scope::Private => Some(Exchange { correspondent: Some(source.1), is_unconfirmed: false }),
+                _ => exchange,
+            };
             if !run
                 .ids()
                 .zip(&run.rows)
@@ -81,7 +90,7 @@ impl Page {
             {
                 continue;
             }
-            let Some((from, is_proven)) = author(core, chat, scope, source, run) else { continue };
+            let Some((from, is_proven)) = author(core, chat, scope, source, &run) else { continue };
             let last = run.ids().last();
             for (id, row) in run.ids().zip(&run.rows) {
                 if !answered(id, row).is_some_and(|id| wanted.remove(&id))
@@ -102,6 +111,7 @@ impl Page {
                     if let Chat::Group(_) = chat { row.written } else { private_codec::written_at(id) };
                 let sort_time = Some(times::believed(row.sort_time, written));
                 page.messages.push((message, Times { written, sort_time }));
+                page.exchanges.extend(exchange.map(|exchange| (id, exchange)));
             }
         }
         page.messages.sort_by_key(|(message, times)| (times.sort_time, message.id));
@@ -129,20 +139,55 @@ impl Page {
             core.append(JournalRecord::Moved(chat, self.moved));
             return Some(lowest);
         }
-        let known = chat.group().map(|group| (group, self.claim(core, group)));
+        let origin = Origin::Synced { is_fresh };
+        let group = match chat {
+            Chat::Group(group) => group,
+            Chat::User(user) => return self.store_private(core, user, scope, origin),
+        };
+        let last = self.claim(core, group);
         let lowest = self.messages.first()?.1.sort_time;
-        let own =
-            self.messages.iter().filter(|(it, _)| scope == Scope::Private && it.from == core.config.name);
-        let returned: Vec<MessageId> = own.map(|(message, _)| message.id).collect();
-        core.accept(chat, Origin::Synced { is_fresh }, self.messages);
-        if let Chat::User(user) = chat {
-            for id in returned {
-                core.record_fate(user, id, Receipt::Delivered);
-            }
-        }
-        if let Some((group, last)) = known.filter(|(_, last)| !last.is_empty()) {
+        core.accept(chat, None, origin, self.messages);
+        if !last.is_empty() {
             core.endpoint.learn_history(group, &last);
             core.append(JournalRecord::Known { group, last });
+        }
+        lowest
+    }
+
+    fn store_private(mut self, core: &mut Core, user: UserName, scope: Scope, origin: Origin) -> Option<u64> {
+        let exchange_of = |id| self.exchanges.get(&id).copied().unwrap_or_default();
+        // These are stored already, and were only asked for again to learn whether they are confirmed.
+        self.messages.retain(|(message, _)| !core.elsewhere.has(message.id));
+        core.settle_elsewhere(user, |id| {
+            self.exchanges.get(&id).is_some_and(|exchange| !exchange.is_unconfirmed)
+        });
+        // One of the two computers may not know the user's latest answer about keys yet. They compare again once it does.
+        let keys = core.people.keys_of(user);
+        self.messages.retain(|(message, _)| {
+            exchange_of(message.id).correspondent.is_none_or(|key| keys.contains(&key))
+        });
+
+        let lowest = self.messages.first()?.1.sort_time;
+        let key_of = |(message, _): &(StoredMessage, Times)| exchange_of(message.id).correspondent;
+        for same_key in self.messages.chunk_by(|one, next| key_of(one) == key_of(next)) {
+            core.accept(self.chat, key_of(&same_key[0]), origin, same_key.to_vec());
+        }
+        let me = core.config.name;
+        for (StoredMessage { id, payload: text, .. }, _) in
+            self.messages.into_iter().filter(|(it, _)| it.from == me)
+        {
+            let Exchange { correspondent: key, is_unconfirmed } = exchange_of(id);
+            if scope == Scope::Private {
+                core.record_fate(user, id, Receipt::Delivered);
+            } else if is_unconfirmed && id.sender.incarnation != core.endpoint.incarnation() {
+                core.note_unconfirmed_elsewhere(UnconfirmedMessage {
+                    to: user,
+                    key,
+                    id,
+                    text,
+                    is_elsewhere: true,
+                });
+            }
         }
         lowest
     }

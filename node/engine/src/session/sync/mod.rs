@@ -15,6 +15,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::messages::rows::Receipt;
 use decury_model::payload::sync::{News, Query, Scope, SyncNote};
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
 use decury_model::records::sync::Difference;
@@ -82,6 +83,16 @@ impl StoreSync {
         }
     }
 
+    /// Lets this node and its peers compare a private conversation again, because its person has other keys now.
+    pub(crate) fn handle_rekeyed(&mut self, core: &mut Core, user: UserName) {
+        let chat = Chat::User(user);
+        self.source.drop_answers(core, chat);
+        for (_, peer) in self.peers.iter_mut().filter(|(id, _)| id.0 == chat) {
+            schedule(&mut peer.pull, core.now + PAUSE, News::since(0));
+            schedule(&mut peer.news, core.now + PAUSE, News::since(0));
+        }
+    }
+
     /// Lets the user's other computers compare a whole group again, which includes its roster.
     pub(crate) fn share_floors(&mut self, core: &Core, group: GroupName) {
         let peers = self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group));
@@ -114,7 +125,10 @@ impl StoreSync {
                 }
                 (chat, news)
             }
-            JournalRecord::Read { chat, .. } => (chat, News { from: u64::MAX, is_live: true }),
+            JournalRecord::Read { chat, .. }
+            | JournalRecord::Receipt { chat: chat @ Chat::User(_), receipt: Receipt::Delivered, .. } => {
+                (chat, News::ABOUT_STATES)
+            }
             _ => return,
         };
         if core.devices.is_empty() {
@@ -338,6 +352,10 @@ impl StoreSync {
                 peer.tally.end(core, id.0, peer.node.name);
                 if let Some(group) = id.0.group().filter(|_| !news.is_live) {
                     core.append(JournalRecord::Synced { group });
+                }
+                // A person who syncs with this computer gets all that it has, so nothing is left to recall.
+                if let Some(user) = id.0.user().filter(|_| peer.key != core.me) {
+                    core.settle_elsewhere(user, |_| true);
                 }
             }
             Turn::Failed(why) => {

@@ -22,8 +22,8 @@ use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
 use decury::wire::WITHDRAWN_LISTS;
 use decury_model::payload::sync::{
-    ANSWER_BYTES, ASKED_MAX, Answer, News, PAGE_BYTES, PART_SIZE_MAX, PartDigest, Query, Scope, Span,
-    SyncNote, Wish,
+    ANSWER_BYTES, ASKED_MAX, Answer, Exchange, News, PAGE_BYTES, PART_SIZE_MAX, PartDigest, Query, Run,
+    Scope, Span, SyncNote, Wish,
 };
 use decury_model::records::sync::{Comparison, Difference, DifferingPart, NAMED_MAX, Theirs};
 use decury_model::{Chat, JournalRecord, StoreTask};
@@ -176,8 +176,8 @@ impl Pull {
         news: News,
         defers_unknown: bool,
     ) -> Pull {
-        let parted_at = if scope == Scope::Private { core.people.parted_at(key) } else { 0 };
-        let span = Span { from: news.from.max(parted_at), to: u64::MAX };
+        let borrowed_until = if scope == Scope::Private { core.people.borrowed_until(key) } else { 0 };
+        let span = Span { from: news.from.max(borrowed_until), to: u64::MAX };
         let is_whole_group = chat.group().is_some() && news.from == 0;
         let erased_to = core.intake.erasures.get(&chat).map_or(0, |it| it.dates.sort_time.saturating_add(1));
         let border = if news.is_live { span.from } else { span.from.max(erased_to) };
@@ -194,6 +194,13 @@ impl Pull {
             is_whole_group.then_some(Step::Roster),
             scope.is_own().then_some(Step::Read),
         ];
+        // The answer says which of them are confirmed by now. The news of each new message is too frequent for that.
+        let wanted = match (chat, scope) {
+            (Chat::User(user), Scope::OwnPrivate(..)) if !news.is_live || news == News::ABOUT_STATES => {
+                core.elsewhere.to(user).map(|message| message.id).collect()
+            }
+            _ => Vec::new(),
+        };
         let capabilities = core.endpoint.shared_capabilities(source.incarnation);
         Pull {
             chat,
@@ -207,7 +214,7 @@ impl Pull {
             has_left_some: false,
             stage: Stage::Ready,
             steps: steps.into_iter().flatten().collect(),
-            wanted: Vec::new(),
+            wanted,
             wish: Wish::Copies,
             page: None,
             recorded: 0,
@@ -411,17 +418,36 @@ impl Pull {
                 self.compare(core, number, Step::Withdrawn(span), rest, theirs);
             }
             (Query::Messages { ids, .. }, Answer::Messages { done, runs }) => {
-                let done =
-                    ids.get(..done as usize).filter(|done| !done.is_empty()).ok_or(PullError::Misfit)?;
-                let mut wanted: BTreeSet<MessageId> = self.wanted.iter().copied().collect();
-                let source = (self.source.name, self.key);
-                let page =
-                    Page::of_runs(core, (self.chat, self.scope), source, &runs, &mut wanted, self.wish);
-                self.wanted.retain(|id| wanted.contains(id) && done.binary_search(id).is_err());
-                self.page = Some(page);
+                self.handle_runs(core, &ids, done, runs.into_iter().map(|run| (run, None)))?;
+            }
+            (Query::Messages { ids, .. }, Answer::KeyedMessages { done, runs })
+                if matches!(self.scope, Scope::OwnPrivate(..)) =>
+            {
+                self.handle_runs(
+                    core,
+                    &ids,
+                    done,
+                    runs.into_iter().map(|(run, exchange)| (run, Some(exchange))),
+                )?;
             }
             _ => return Err(PullError::Misfit),
         }
+        Ok(())
+    }
+
+    /// Takes the messages with which the source has answered so many of these ids.
+    fn handle_runs(
+        &mut self,
+        core: &Core,
+        ids: &[MessageId],
+        done: u32,
+        runs: impl Iterator<Item = (Run, Option<Exchange>)>,
+    ) -> Result<(), PullError> {
+        let done = ids.get(..done as usize).filter(|done| !done.is_empty()).ok_or(PullError::Misfit)?;
+        let mut wanted: BTreeSet<MessageId> = self.wanted.iter().copied().collect();
+        let source = (self.source.name, self.key);
+        self.page = Some(Page::of_runs(core, (self.chat, self.scope), source, runs, &mut wanted, self.wish));
+        self.wanted.retain(|id| wanted.contains(id) && done.binary_search(id).is_err());
         Ok(())
     }
 

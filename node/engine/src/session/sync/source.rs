@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, Incarnation};
+use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
 use decury_model::payload::sync::{
     Answer, PAGE_BYTES, PART_SIZE_MAX, PIECE_BYTES, Query, Run, Scope, SyncNote,
 };
-use decury_model::records::sync::Serving;
+use decury_model::records::sync::{KeyFilter, Serving};
 use decury_model::{Chat, StoreTask};
 
 use super::peers::{chat_of, correspondent_key, scope_of};
@@ -80,7 +80,10 @@ impl Asker {
             number: self.number,
             chat,
             floor,
+            keys: chat.user().map(|user| key_filter(core, user, self.scope)),
             is_own: self.scope.is_own(),
+            is_keyed: matches!(self.scope, Scope::OwnPrivate(..))
+                && core.reads_keyed_messages(self.node.incarnation),
             query: bounded(self.query.clone()),
         })));
     }
@@ -110,9 +113,15 @@ impl Asker {
 fn floor(core: &Core, chat: Chat, user: UserKey) -> Option<u64> {
     match chat {
         Chat::Group(group) if user != core.me => core.rosters.get(group, user)?.floor,
-        Chat::User(_) if user != core.me => Some(core.people.parted_at(user)),
         Chat::Group(_) | Chat::User(_) => Some(0),
     }
+}
+
+/// Returns the private messages that make up the conversation with a user.
+fn key_filter(core: &Core, user: UserName, scope: Scope) -> KeyFilter {
+    // After a wrong yes, nothing says to which of the two persons a message without a key belongs.
+    let was_mistaken = core.people.key(user).is_some_and(|key| core.people.was_mistaken(key));
+    KeyFilter { keys: core.people.keys_of(user), has_keyless: scope.is_own() || !was_mistaken }
 }
 
 fn bounded(mut query: Query) -> Query {
@@ -161,13 +170,20 @@ impl Source {
             _ if is_outdated => asker.begin(core),
             Err(refusal) => asker.unsent = refusal.encode(),
             Ok((chat, _)) => {
-                if let Answer::Messages { runs, .. } = &mut answer {
-                    *runs = std::mem::take(runs)
-                        .into_iter()
-                        .filter_map(|run| {
-                            past_part(core, chat.group().filter(|_| !asker.scope.is_own()), run)
-                        })
-                        .collect();
+                let shared = if asker.scope.is_own() { None } else { chat.group() };
+                match &mut answer {
+                    Answer::Messages { runs, .. } => {
+                        *runs = std::mem::take(runs)
+                            .into_iter()
+                            .filter_map(|run| past_part(core, shared, run))
+                            .collect();
+                    }
+                    Answer::KeyedMessages { runs, .. } => {
+                        for (run, _) in runs.iter_mut() {
+                            translate(core, run);
+                        }
+                    }
+                    _ => {}
                 }
                 asker.unsent = answer.encode();
             }

@@ -19,7 +19,7 @@ fn erase(world: &mut SessionWorld, node: usize, chat: &str) {
     assert!(is_notice(&answer, "erased"), "{answer:?}");
 }
 
-fn has_trace(world: &mut SessionWorld, node: usize, text: &str) -> bool {
+pub(super) fn has_trace(world: &mut SessionWorld, node: usize, text: &str) -> bool {
     world.nodes[node].store.image().windows(text.len()).any(|bytes| bytes == text.as_bytes())
 }
 
@@ -29,7 +29,7 @@ fn listed(world: &mut SessionWorld, node: usize) -> Vec<String> {
 }
 
 /// Returns whether a copy in the mailbox is out of reach, if a node has reported a recall.
-fn recalled(world: &SessionWorld, node: usize) -> Option<bool> {
+pub(super) fn recalled(world: &SessionWorld, node: usize) -> Option<bool> {
     world.nodes[node].events.iter().find_map(|event| match event {
         SessionEvent::Notice { notice: Notice::Key(KeyNotice::Recalled { in_mailbox, .. }), .. } => {
             Some(*in_mailbox)
@@ -100,7 +100,7 @@ fn a_late_copy_of_a_deleted_message_stays_out_of_a_computer_that_never_had_it() 
         let laptop = second(&mut world, ann);
         let laptop = restart(&mut world, laptop);
         let core = &mut world.nodes[laptop].session.core;
-        assert!(!core.accept_private(Origin::Stored, bob, id, "regret".into()));
+        assert!(!core.accept_private(Origin::Stored, (bob, None), id, "regret".into()));
     }
 }
 
@@ -168,6 +168,62 @@ fn a_line_that_no_one_has_got_leaves_no_more() {
         let roster = &world.nodes[bob].store.restored().rosters[&group("camp")];
         assert_eq!(roster.values().any(|entry| entry.has_left), is_leaving);
     }
+}
+
+#[test]
+fn a_title_goes_with_the_conversation_of_a_group_that_the_user_has_left() {
+    let mut world = camp();
+    run(&mut world, ANN, "!topic Regretted plans");
+    erase(&mut world, BOB, "camp");
+    assert!(has_trace(&mut world, BOB, "Regretted"), "he is still in the group");
+    run(&mut world, BOB, "!e camp");
+    erase(&mut world, BOB, "camp");
+    assert!(!has_trace(&mut world, BOB, "Regretted"));
+}
+
+#[test]
+fn a_deletion_holds_up_only_its_own_conversation_and_an_early_end_says_so() {
+    let mut world = camp();
+    write(&mut world, ANN, ["stays", "!p bob regret"]);
+    let (now, session) = (world.now, &mut world.nodes[ANN].session);
+    let bob = Chat::User("bob".parse().unwrap());
+    session.submit(now, InputLine { re: Some(100), command: Command::Erase(bob) });
+    // The store answers the inventory, and is then slow.
+    world.nodes[ANN].disk = world::TestDisk::Stalled;
+    while let Some(task) = world.nodes[ANN].take_task() {
+        if matches!(task, decury_model::StoreTask::Inventory(..)) {
+            break;
+        }
+    }
+    let tasks = world.nodes[ANN].writing.len();
+    let replies = world.nodes[ANN].write(now, tasks);
+    world.nodes[ANN].reply(now, replies);
+    let session = &world.nodes[ANN].session;
+    assert!(session.is_history_behind(bob) && !session.is_history_behind(Chat::Group(group("camp"))));
+
+    world.submit(ANN, Command::Quit);
+    world.pass(3 * SECOND);
+    world.nodes[ANN].disk = world::TestDisk::Working;
+    world.wait(ANN, |event| is_notice(event, "traces_remain"));
+}
+
+#[test]
+fn the_front_ends_hear_of_a_deletion_that_a_crash_has_kept_from_them() {
+    let mut world = camp();
+    write(&mut world, ANN, ["!p bob regret"]);
+    let before = world.nodes[ANN].store.clone();
+    erase(&mut world, ANN, "@bob");
+    let (chat, erasure) = world.nodes[ANN].restored().erasures.pop_first().unwrap();
+    assert_eq!(world.nodes[ANN].restored().unreported_erasures, []);
+    stop(&mut world, ANN);
+    world.nodes[ANN].store = before;
+    let place = decury_model::records::journal_record::ErasedOn::ThisComputer;
+    world.nodes[ANN].store.plant(decury_model::JournalRecord::Erased(chat, Box::new(erasure), place));
+
+    let ann = come_back(&mut world, ANN, None);
+    assert!(world.nodes[ann].events.iter().any(|event| event.dropped().is_some()));
+    let ann = restart(&mut world, ann);
+    assert!(!has_notice(&world, ann, "erased"));
 }
 
 #[test]

@@ -27,6 +27,7 @@ mod peers;
 mod people;
 mod private;
 mod reachability;
+mod recalling;
 mod returning;
 mod routes;
 mod screen_names;

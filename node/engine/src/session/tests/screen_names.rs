@@ -117,9 +117,9 @@ fn an_unread_message_from_before_a_key_was_accepted_stays_in_sight() {
     run(&mut world, fang, "!p ann it is me");
     run(&mut world, ANN, "!trust u8ac954");
     let scene = open(&mut world, ANN, "#camp");
-    let earlier = scene.conversations.iter().find(|it| it.continues_in.is_some()).unwrap();
-    assert_eq!(earlier.unread.count, 1);
-    assert!(scene.conversations.iter().any(|it| Some(it.chat) == earlier.continues_in));
+    let private = Vec::from_iter(scene.conversations.iter().filter(|it| it.chat.user().is_some()));
+    let [with_fang] = private[..] else { panic!("{private:?}") };
+    assert_eq!((with_fang.chat.user(), with_fang.unread.count), ("u8ac954".parse().ok(), 1));
 }
 
 #[test]

@@ -491,16 +491,12 @@ fn a_founders_new_key_leaves_one_conversation_with_her_and_one_group() {
     let message = scene.items.iter().find_map(Item::message).unwrap();
     assert_eq!(message.invitation.as_ref().unwrap().name, "#camp");
 
-    // An unread message keeps the conversation in the list.
+    // A screen that still shows the new key's conversation learns where its messages are.
     run(&mut world, BOB, "!trust ann");
-    assert_eq!(chats(&open(&mut world, BOB, "#camp")), listed);
-    let mut scene = Scene::default();
-    for request in [opening, Request::ReadAll] {
-        world.nodes[BOB].session.handle_request(world.now, 0, request);
-        follow(&mut world, BOB, &mut scene);
-    }
-    world.nodes[BOB].session.handle_request(world.now, 0, Request::Close);
+    let scene = show(&mut world, BOB, &[opening]);
+    assert!(scene.items.is_empty());
     assert_eq!(scene.former[0].chat.user(), Some(marked));
+    assert_eq!(scene.former[0].continues_in.map(String::from).as_deref(), Some("@ann"));
 
     accept(&mut world, BOB, &old);
     let remaining = chats(&open(&mut world, BOB, "#camp"));

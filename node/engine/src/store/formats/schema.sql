@@ -12,7 +12,8 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
 -- `read_time` are read on another computer. A group's `name` is its handle, and `public_name` what its members call it, if that
 -- may differ. After the user has left, `facts` only says who has founded the group. The `erased` columns are the `dates` of
--- an `Erasure`, and the `dated` columns its `by_dates`.
+-- an `Erasure`, and the `dated` columns its `by_dates`. `unreported_erasure` says where a deletion was made (0 is here) of which
+-- the front ends have not heard. `moved` is the number of messages that have gone to another conversation.
 CREATE TABLE talks (
     number INTEGER PRIMARY KEY,
     kind INTEGER NOT NULL,
@@ -35,6 +36,8 @@ CREATE TABLE talks (
     dated INTEGER NOT NULL DEFAULT 0,
     dated_at INTEGER NOT NULL DEFAULT 0,
     dated_heard BLOB,
+    moved INTEGER NOT NULL DEFAULT 0,
+    unreported_erasure INTEGER,
     UNIQUE (kind, name)
 );
 
@@ -44,7 +47,8 @@ CREATE TABLE talks (
 -- the message. `proof` is the author's signature, and `written` the time of writing in a group. `amends` is not null for a message
 -- that is no line of the conversation: it has the id of the message that it changes, or is empty if it changes none.
 -- `amended` is 1 if others may change this one. `placement` has 1 for the first message of a view, plus 2 if it is not uniform,
--- plus 4 if sync has brought it. `sort_time` and then the id give the order of reading.
+-- plus 4 if sync has brought it. `sort_time` and then the id give the order of reading. `correspondent` is the key with which a
+-- private message was exchanged, if that is known.
 CREATE TABLE messages (
     number INTEGER PRIMARY KEY,
     incarnation INTEGER NOT NULL,
@@ -61,7 +65,8 @@ CREATE TABLE messages (
     amends TEXT,
     amended INTEGER NOT NULL DEFAULT 0,
     placement INTEGER NOT NULL DEFAULT 0,
-    sort_time INTEGER NOT NULL DEFAULT 0
+    sort_time INTEGER NOT NULL DEFAULT 0,
+    correspondent BLOB
 );
 
 -- The last known message of each member, even if it is no longer stored. All earlier ones are known too.
@@ -74,7 +79,7 @@ CREATE TABLE known (
     PRIMARY KEY (talk, incarnation, joined)
 ) WITHOUT ROWID;
 
--- This user's private messages that are not confirmed yet.
+-- This user's private messages that are not confirmed yet (`UnconfirmedMessage`).
 CREATE TABLE outbox (
     number INTEGER PRIMARY KEY AUTOINCREMENT,
     incarnation INTEGER NOT NULL,
@@ -82,8 +87,13 @@ CREATE TABLE outbox (
     count INTEGER NOT NULL,
     recipient TEXT NOT NULL,
     text BLOB NOT NULL,
+    correspondent BLOB,
+    is_elsewhere INTEGER NOT NULL DEFAULT 0,
     UNIQUE (incarnation, joined, count)
 );
+
+-- The letters that must still be removed from each user's mailbox (`MailRecall`, in postcard).
+CREATE TABLE mail_recalls (name TEXT PRIMARY KEY, recall BLOB NOT NULL) WITHOUT ROWID;
 
 -- The last addresses of other users. `number` rises with each contact.
 CREATE TABLE met (

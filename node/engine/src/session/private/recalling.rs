@@ -1,0 +1,199 @@
+//! What a recall does to the queue of private messages. `router/recalling.rs` has its other steps.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use decury::base::id::{MessageId, UserName};
+use decury::identity::UserKey;
+use decury_model::payload::extra::Extra;
+use decury_model::payload::{self, private_codec};
+use decury_model::records::private::{MailRecall, UnconfirmedMessage};
+use decury_model::{Amendment, Change, Chat, ErrorCode, JournalRecord, Sentence, SessionEvent, sentence};
+
+use super::PrivateMessages;
+use super::queue::{KnownStatus, PrivateMessage, QueueStage};
+use crate::session::context::{Core, Recall};
+use crate::session::mail::Outbox;
+
+/// What becomes of a recalled message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fate<'a> {
+    /// It is sent with this content in place of its text.
+    Replaced(&'a Bytes),
+    /// It is gone without a trace, since the receiver may never have heard of it.
+    Erased,
+    /// It is deleted for both sides. Otherwise sync would deliver it later.
+    Withdrawn,
+    /// It was written to a key that has turned out to be another person's. Neither of the two gets it.
+    Failed,
+    /// It still goes to its person, but not to the key for which its copies are sealed.
+    Redirected,
+}
+
+/// A message whose copies must not arrive.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Recalled<'a> {
+    pub(crate) id: MessageId,
+    pub(crate) fate: Fate<'a>,
+    /// Whether the user has seen it as a line that waits, and has lost that now.
+    pub(crate) is_lost_line: bool,
+}
+
+/// The computer that has written a message. Only that one learns of its confirmation at once, so no other one deletes it for good.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Writer {
+    Here,
+    /// Another computer, which is off.
+    Away,
+    /// Another computer, which hears of the reason now and tells the user. This one only helps to reach the copies.
+    InReach,
+}
+
+/// Whether a message is a line of the conversation that still has its text.
+fn is_line(message: &PrivateMessage) -> bool {
+    let chat = Chat::User(message.to);
+    payload::hidden(chat, &message.text).is_none() && !payload::is_erased(chat, &message.text)
+}
+
+/// Returns what a recall does to a message, if anything. `keys` are those of the receiver's person.
+fn fate<'a>(why: &'a Recall, keys: &BTreeSet<UserKey>, message: &PrivateMessage) -> Option<Fate<'a>> {
+    let &PrivateMessage { to, id, ref text, status, key, .. } = message;
+    let chat = Chat::User(to);
+    // A withdrawal has no text, and is itself the way to take something back.
+    let is_withdrawal = payload::withdrawn_by(chat, text).is_some();
+    match why {
+        Recall::Blocked | Recall::Removed => (!is_withdrawal).then_some(Fate::Withdrawn),
+        // Another admin's decision does not end this user's conversation.
+        Recall::RemovedByOther => None,
+        // It is not stored yet, has no copies, and is written to no key so far.
+        _ if status == KnownStatus::Nothing => None,
+        Recall::Replaced(replaced, content) => (*replaced == id).then_some(Fate::Replaced(content)),
+        Recall::Erased(erasure) => erasure.takes(chat, id, text).then_some(Fate::Erased),
+        Recall::Corrected if !is_withdrawal && key.is_some_and(|key| !keys.contains(&key)) => {
+            Some(Fate::Failed)
+        }
+        Recall::Corrected | Recall::Retired => Some(Fate::Redirected),
+    }
+}
+
+impl PrivateMessages {
+    /// Takes back the unconfirmed messages to a user that a recall means, whichever of the user's computers has written them.
+    pub(crate) fn recall<'a>(&mut self, core: &mut Core, to: UserName, why: &'a Recall) -> Vec<Recalled<'a>> {
+        let keys = core.people.keys_of(to);
+        let are_waiting = !self.queues.is_in_flight(to);
+        let own = BTreeSet::from_iter(self.queues.to(to).map(|message| message.id));
+        // Each copy names the message before it, so one can't be replaced without the others of its sender.
+        let elsewhere = core.elsewhere.to(to).cloned().map(PrivateMessage::sent_earlier);
+        let meant = elsewhere.filter(|message| fate(why, &keys, message).is_some());
+        let senders = MailRecall::From(meant.map(|message| message.id.sender).collect());
+        self.adopt(core, to, &senders);
+
+        let mut recalled = Vec::new();
+        for message in Vec::from_iter(self.queues.to(to).cloned()) {
+            let Some(fate) = fate(why, &keys, &message) else { continue };
+            let writer = match (own.contains(&message.id), core.devices.is_empty()) {
+                (true, _) => Writer::Here,
+                (false, true) => Writer::Away,
+                (false, false) => Writer::InReach,
+            };
+            self.apply(core, &message, fate, writer);
+            if message.status != KnownStatus::Nothing {
+                let is_lost = are_waiting && fate != Fate::Redirected && writer != Writer::InReach;
+                recalled.push(Recalled { id: message.id, fate, is_lost_line: is_lost && is_line(&message) });
+            }
+        }
+        if !recalled.is_empty() {
+            // The mailbox may be reached much later, and must then keep the letters that were written in between.
+            self.queues.change_sender();
+        }
+        if matches!(why, Recall::Retired | Recall::Corrected) {
+            self.queues.forget_copies(to);
+        }
+        recalled
+    }
+
+    fn apply(&mut self, core: &mut Core, message: &PrivateMessage, fate: Fate<'_>, writer: Writer) {
+        let &PrivateMessage { to, id, .. } = message;
+        match (fate, writer) {
+            (Fate::Redirected, _) => {}
+            (Fate::Replaced(content), _) => self.queues.replace_text(to, id, content),
+            (Fate::Erased, _) | (_, Writer::InReach) => {
+                self.queues.settle(to, id);
+                core.append(JournalRecord::Settled { id });
+            }
+            (Fate::Withdrawn, Writer::Here) => {
+                self.abandon(core, message, sentence!("has not reached {to}, and is deleted"));
+                if message.status != KnownStatus::Nothing && is_line(message) {
+                    self.withdraw(core, to, id);
+                }
+            }
+            (Fate::Withdrawn, Writer::Away) => {
+                self.abandon(core, message, sentence!("may not have reached {to}, and is given up"))
+            }
+            (Fate::Failed, _) => self.abandon(
+                core,
+                message,
+                sentence!("is given up, because it was written to another key than that of {to}"),
+            ),
+        }
+    }
+
+    /// Sends a message no more, and tells the user what has become of it.
+    fn abandon(&mut self, core: &mut Core, message: &PrivateMessage, outcome: Sentence) {
+        let &PrivateMessage { re, to, id, ref text, status, .. } = message;
+        self.queues.settle(to, id);
+        let said = private_codec::text(id, text.clone()).excerpt();
+        if status == KnownStatus::Nothing {
+            return core.error(re, ErrorCode::Abandoned, sentence!("{said} was not sent to {to}"));
+        }
+        core.give_up_private(to, id);
+        if is_line(message) {
+            let text = sentence!("{said} {outcome}");
+            core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(id), text });
+        }
+    }
+
+    /// Stores the withdrawal of a message without sending it.
+    fn withdraw(&mut self, core: &mut Core, to: UserName, target: MessageId) {
+        self.queues.skip_to(core.time_of_day());
+        let id = self.queues.next_id(to, || core.endpoint.reserve_id());
+        let withdrawal =
+            Extra::Amendment(Amendment { target, version: core.time_of_day(), change: Change::Unsend });
+        core.accept_written(to, id, withdrawal.encode());
+        core.append(JournalRecord::Settled { id });
+    }
+
+    /// Makes these messages of the user's other computers the task of this one too. Their receiver drops duplicates.
+    fn adopt(&mut self, core: &mut Core, to: UserName, which: &MailRecall) {
+        let messages = core.elsewhere.take(to, |id| which.has(id));
+        for message in &messages {
+            let adopted = UnconfirmedMessage { is_elsewhere: false, ..message.clone() };
+            core.append(JournalRecord::Unconfirmed(Box::new(adopted)));
+        }
+        self.queues.adopt(messages);
+    }
+
+    /// Posts the messages again whose letters the tracker has removed together with the recalled ones.
+    pub(crate) fn handle_mail_recalled(
+        &mut self,
+        core: &mut Core,
+        outbox: &mut Outbox,
+        to: UserName,
+        removed: &MailRecall,
+    ) {
+        self.adopt(core, to, removed);
+        self.queues.forget_letters(to, removed);
+        self.resume(core, outbox, to);
+    }
+
+    /// Goes on with a queue that a recall has changed. A letter that is half posted begins anew.
+    pub(crate) fn resume(&mut self, core: &mut Core, outbox: &mut Outbox, to: UserName) {
+        outbox.cancel_private(to);
+        match self.queues.stage(to) {
+            None | Some(QueueStage::Asking) => {}
+            Some(_) if core.phase.is_writing() => self.look_for(core, to),
+            Some(QueueStage::Posting) => self.queues.pause(core.now, to),
+            Some(_) => {}
+        }
+    }
+}

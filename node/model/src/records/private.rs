@@ -1,0 +1,67 @@
+//! What the store keeps and reports about private messages, besides the messages themselves.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use decury::base::id::{MemberId, MessageId, UserName};
+use decury::identity::UserKey;
+use serde::{Deserialize, Serialize};
+
+use crate::FileHash;
+
+/// An unsettled private message of the user.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnconfirmedMessage {
+    /// The receiver.
+    pub to: UserName,
+    /// The key that it was written to, if that is known.
+    pub key: Option<UserKey>,
+    /// The message's id.
+    pub id: MessageId,
+    /// The text as it was typed.
+    pub text: Bytes,
+    /// Whether another computer of the user sends it, so that this one only needs it for a recall.
+    pub is_elsewhere: bool,
+}
+
+/// Some of the user's letters in a mailbox.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MailRecall {
+    /// The private messages that have these senders in their ids. The tracker can't select single ones.
+    From(BTreeSet<MemberId>),
+    /// All letters, also those with the messages of groups.
+    All,
+}
+
+impl MailRecall {
+    /// Whether a private message is among them.
+    pub fn has(&self, id: MessageId) -> bool {
+        match self {
+            MailRecall::From(senders) => senders.contains(&id.sender),
+            MailRecall::All => true,
+        }
+    }
+
+    /// Returns the letters of both.
+    pub fn and(self, other: MailRecall) -> MailRecall {
+        match (self, other) {
+            (MailRecall::From(one), MailRecall::From(other)) => MailRecall::From(&one | &other),
+            _ => MailRecall::All,
+        }
+    }
+}
+
+/// Private messages that have come to the conversation of their key's person.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Filed {
+    /// The conversation that has had them.
+    pub from: UserName,
+    /// Whether that has no others.
+    pub is_emptied: bool,
+    /// The conversation that has them now.
+    pub to: UserName,
+    /// Their highest sort time.
+    pub highest: u64,
+    /// The files that they offer.
+    pub files: BTreeSet<FileHash>,
+}
