@@ -71,6 +71,7 @@ impl Database {
             let excess = restored.excess;
             restored = Restored { excess, ..database.restored().map_err(|error| explain(path, &error))? };
         }
+        database.make_shrinkable();
         Ok((database, restored))
     }
 

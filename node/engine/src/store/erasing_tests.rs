@@ -78,12 +78,34 @@ fn the_file_shrinks_and_goes_on_in_its_log() {
 }
 
 #[test]
+fn a_deletion_gives_room_back_without_a_rebuild_also_in_a_file_of_an_earlier_release() {
+    for is_earlier in [false, true] {
+        let dir = StoreDir::new();
+        let mut database = filled(&dir, 4_000);
+        if is_earlier {
+            database.connection.execute_batch("PRAGMA auto_vacuum = NONE; VACUUM").unwrap();
+        }
+        drop(database);
+        database = dir.open(PLENTY);
+        let before = fs::metadata(dir.file()).unwrap().len();
+        // Like a disk without room for the copy, this makes the rebuild fail.
+        fs::create_dir(dir.0.join("node.db-rebuilt")).unwrap();
+        let task = deletion(&mut database);
+        let replies = database.run(&[task]).unwrap();
+        assert!(
+            replies.iter().any(|reply| matches!(reply, StoreReply::Swept(swept) if swept.traces.is_some()))
+        );
+        assert!(fs::metadata(dir.file()).unwrap().len() < before / 2);
+    }
+}
+
+#[test]
 fn a_failed_wipe_is_reported_and_the_next_run_completes_it() {
     let dir = StoreDir::new();
     let mut database = filled(&dir, 1);
     // This leaves a text in the free space of the file, and a table that a rebuild cannot create again.
     let sql = "PRAGMA secure_delete = OFF;
-        INSERT INTO facts VALUES ('text', replace(hex(zeroblob(10000)), '0', 'regret'));
+        INSERT INTO facts VALUES ('text', replace(hex(zeroblob(50)), '0', 'regret'));
         PRAGMA wal_checkpoint; DELETE FROM facts WHERE name = 'text'; PRAGMA secure_delete = ON;
         CREATE TABLE obstacle (x); PRAGMA writable_schema = ON;
         UPDATE sqlite_schema SET sql = 'CREATE TABLE obstacle (x COLLATE none)' WHERE name = 'obstacle'";

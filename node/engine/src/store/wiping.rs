@@ -50,6 +50,20 @@ impl Database {
         Some(trouble(&error))
     }
 
+    /// Lets a file of an earlier release shrink with its deletions. That takes one rebuild, which waits for a start with enough room.
+    pub(super) fn make_shrinkable(&mut self) {
+        let converted = self.pragma("auto_vacuum").and_then(|mode| {
+            if mode != 0 {
+                return Ok(());
+            }
+            self.connection.execute_batch("PRAGMA auto_vacuum = FULL")?;
+            self.rebuild()
+        });
+        if let Err(error) = converted {
+            log::info!("the store keeps the room of deleted messages until it can be rebuilt: {error}");
+        }
+    }
+
     /// Removes the copy of a rebuild that a crash has ended.
     pub(super) fn remove_copy(&self) {
         let Some(place) = &self.place else { return };

@@ -1,5 +1,8 @@
 -- The current format.
 
+-- The file shrinks with each deletion. Otherwise only a rebuild would give the disk its room back, and that needs room itself.
+PRAGMA auto_vacuum = FULL;
+
 -- 'user' (the secret key), 'public_key' (to check it), 'current' (a group's name), 'port' (of the UDP socket),
 -- 'history' (a limit below the stored size, of which the user has been warned), 'traces' (a rebuild is due).
 CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
