@@ -28,13 +28,21 @@ pub(super) fn groups_listed(groups: &[GroupSummary]) -> String {
     format!("groups (join one with !j GROUP):\n  {}", lines.join("\n  "))
 }
 
-pub(super) fn members_listed(group: GroupName, members: &[MemberSummary], model: &Model) -> String {
+pub(super) fn members_listed(
+    group: GroupName,
+    members: &[MemberSummary],
+    model: &Model,
+    time: fn(u64) -> String,
+) -> String {
     // If this node is not in the group, it has no contact with many of the members and needs none.
     let outside = members.iter().all(|member| member.reached != Reached::Me);
     let line = |member: &MemberSummary| {
         let mut name = model.name(member.name);
         if let Some(host) = member.host {
             name += &format!(", visitor of {}", model.short_name(host));
+        }
+        if let Some(at) = member.page_closed_at {
+            return format!("{name} (away since {})", time(at));
         }
         let how = match member.reached {
             Reached::Me => return format!("{name} (you)"),
@@ -99,12 +107,15 @@ fn numbers(held: &HeldMessage, state: &OrderState, model: &Model) -> Option<Stri
     })
 }
 
-pub(super) fn spread_listed(members: &[(UserName, Spread)], model: &Model) -> String {
+pub(super) fn spread_listed(members: &[(UserName, Spread)], at_host: &[UserName], model: &Model) -> String {
     if members.is_empty() {
         return "it is not known who has this message".to_owned();
     }
-    let lines = members.iter().map(|&(user, spread)| receipt_line(&model.short_name(user), spread.into()));
-    lines.collect::<Vec<_>>().join("\n")
+    let line = |&(user, spread): &(UserName, Spread)| {
+        let receipt = if at_host.contains(&user) { Receipt::Stored } else { spread.into() };
+        receipt_line(&model.short_name(user), receipt)
+    };
+    members.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
 pub(super) fn receipt_line(name: &str, receipt: Receipt) -> String {

@@ -194,7 +194,7 @@ impl StatusLines {
                 self.members(model, *group, members, away).into()
             }
             SessionEvent::Held { group, waiting, state, .. } => held_listed(*group, waiting, state, model),
-            SessionEvent::Info { members, .. } => spread_listed(members, model).into(),
+            SessionEvent::Info { members, at_host, .. } => spread_listed(members, at_host, model).into(),
             SessionEvent::Invite { group, text, .. } => {
                 self.with_code(text, sentence!("{words}\n{text}", words = self.invitation(*group, text)))
             }
@@ -317,7 +317,7 @@ impl StatusLines {
     ) -> String {
         let waits_for_room = self.standing.waits_for_room(group);
         let away = Vec::from_iter(away.iter().filter(|away| members.iter().all(|it| it.name != away.name)));
-        let mut text = members_listed(group, members, model);
+        let mut text = members_listed(group, members, model, self.settings.time);
         for member in &away {
             let state = match waits_for_room {
                 true => "not with you".to_owned(),
@@ -335,8 +335,9 @@ impl StatusLines {
     /// Formats a list of users, one per line.
     fn users(&self, model: &Model, users: &[UserSummary], more_after: Option<UserName>) -> String {
         let line = |user: &UserSummary| match user {
-            UserSummary { name, is_online: true, .. } => model.name(*name),
-            UserSummary { name, seen_us: Some(at), .. } => {
+            UserSummary { name, is_online: true, page_closed_at: None, .. } => model.name(*name),
+            UserSummary { name, page_closed_at: Some(at), .. }
+            | UserSummary { name, seen_us: Some(at), .. } => {
                 format!("{} (away since {})", model.name(*name), (self.settings.time)(*at))
             }
             UserSummary { name, .. } => format!("{} (away)", model.name(*name)),

@@ -105,7 +105,7 @@ impl NodeDisk {
     pub fn receipts(&self, id: MessageId) -> BTreeMap<UserName, Receipt> {
         let replies = self.0.borrow_mut().run(&[(0, StoreTask::Receipts(id))]);
         match replies.expect("a readable database").pop() {
-            Some(StoreReply::Receipts(receipts)) => receipts,
+            Some(StoreReply::Receipts(receipts, _)) => receipts,
             _ => BTreeMap::new(),
         }
     }

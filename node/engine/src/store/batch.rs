@@ -139,7 +139,9 @@ impl<'a> Batch<'a> {
                     let holdings = self.talk(Chat::Group(group))?.map(Talk::holdings).transpose()?;
                     StoreReply::Holdings(group, holdings.unwrap_or_default())
                 }
-                &StoreTask::Receipts(id) => StoreReply::Receipts(receipts::of(db, id)?),
+                &StoreTask::Receipts(id) => {
+                    StoreReply::Receipts(receipts::of(db, id)?, receipts::message(db, id)?)
+                }
                 StoreTask::Unread(chat, ids, hidden) => {
                     let unread = self.talk(*chat)?.map(|talk| talk.unread_among(ids, hidden)).transpose()?;
                     let (ids, latest) = unread.unwrap_or_default();

@@ -7,6 +7,7 @@ use decury::base::limits::STORE_MESSAGES;
 use decury::identity::UserKey;
 use decury_model::Chat;
 use decury_model::messages::rows::{ByAuthor, MessageRange, Receipt};
+use decury_model::records::journal_record::HistoryEntry;
 use rusqlite::{Connection, Error, params};
 
 use super::reading::Talk;
@@ -23,6 +24,16 @@ pub(super) fn of(db: &Connection, id: MessageId) -> Result<BTreeMap<UserName, Re
         }
     }
     Ok(receipts)
+}
+
+/// Returns that message, if it is a line.
+pub(super) fn message(db: &Connection, id: MessageId) -> Result<Option<Box<HistoryEntry>>, Error> {
+    for talk in Talk::all(db)? {
+        if let Some((_, line)) = talk.find(id)? {
+            return Ok(line.map(Box::new));
+        }
+    }
+    Ok(None)
 }
 
 impl Talk<'_> {

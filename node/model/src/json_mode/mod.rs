@@ -167,7 +167,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Users { users, more_after, .. } => {
             object.list("users", users, |object, user| {
                 object.field("name", user.name).field("online", user.is_online);
-                object.optional("last_seen", user.seen_us);
+                object.optional("last_seen", user.seen_us).optional("page_closed_at", user.page_closed_at);
             });
             object.optional("more_after", *more_after);
         }
@@ -188,9 +188,10 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             });
             clock(object, &state.clock);
         }
-        SessionEvent::Info { id, members, .. } => {
+        SessionEvent::Info { id, members, at_host, .. } => {
             object.string("id", id).list("members", members, |object, &(name, spread)| {
                 object.field("name", name).field("state", Receipt::from(spread));
+                object.flag("at_host", at_host.contains(&name));
             });
         }
         SessionEvent::Progress { group, id, by, state } => {
@@ -316,7 +317,8 @@ fn member(object: &mut Object<impl Write>, member: &MemberSummary) {
         .flag("multicast", member.has_multicast)
         .flag("copies", member.has_copies)
         .flag("verified", member.is_verified)
-        .optional("host", member.host);
+        .optional("host", member.host)
+        .optional("page_closed_at", member.page_closed_at);
 }
 
 #[cfg(test)]

@@ -178,6 +178,7 @@ fn every_other_event_has_exactly_its_fields() {
         obstacle: None,
         is_verified: false,
         host: None,
+        page_closed_at: None,
     };
     let members = vec![
         reached(name("ann"), Reached::Me, None),
@@ -245,8 +246,9 @@ fn answers_have_exactly_their_fields() {
                 re: Some(4),
                 id,
                 members: vec![(name("bob"), Spread::Held), (name("cid"), Spread::Delivered)],
+                at_host: vec![name("cid")],
             },
-            r#""info","at":7,"re":4,"id":"000000000000000a.0-5","members":[{"name":"bob","state":"held"},{"name":"cid","state":"delivered"}]"#,
+            r#""info","at":7,"re":4,"id":"000000000000000a.0-5","members":[{"name":"bob","state":"held"},{"name":"cid","state":"delivered","at_host":true}]"#,
         ),
         (
             SessionEvent::Progress { group, id, by: name("bob"), state: Spread::Sent },

@@ -261,6 +261,8 @@ pub enum SessionEvent {
         id: MessageId,
         /// Its state at the other members. Empty for another user's message from before the current view.
         members: Vec<(UserName, Spread)>,
+        /// The visitors among them whose nodes have it, and whose pages do not.
+        at_host: Vec<UserName>,
     },
     /// A message has come further at a member.
     Progress {
@@ -414,6 +416,8 @@ pub struct UserSummary {
     pub is_online: bool,
     /// When the tracker last saw an absent user, in microseconds since 1970, if it knows.
     pub seen_us: Option<u64>,
+    /// Since when the user is a visitor without a page. Her node is online, but she is away.
+    pub page_closed_at: Option<u64>,
 }
 
 /// A member in a list of members.
@@ -437,6 +441,8 @@ pub struct MemberSummary {
     pub is_verified: bool,
     /// The user on whose computer this member's node runs, if the member is a visitor.
     pub host: Option<UserName>,
+    /// Since when that visitor has no page, in microseconds since 1970. Her node is connected, but she is away.
+    pub page_closed_at: Option<u64>,
 }
 
 impl MemberSummary {
@@ -452,6 +458,7 @@ impl MemberSummary {
             obstacle: None,
             is_verified: false,
             host: None,
+            page_closed_at: None,
         }
     }
 }

@@ -86,7 +86,7 @@ impl StoreTask {
             StoreTask::Rows(_) => StoreReply::Rows(Err(trouble)),
             StoreTask::Quote(chat, id, _) => StoreReply::Quote(chat, Quote::missing(id)),
             StoreTask::Holdings(group) => StoreReply::Holdings(group, ByAuthor::new()),
-            StoreTask::Receipts(..) => StoreReply::Receipts(BTreeMap::new()),
+            StoreTask::Receipts(..) => StoreReply::Receipts(BTreeMap::new(), None),
             StoreTask::Unread(chat, ..) => StoreReply::Unread(chat, Vec::new(), None),
             StoreTask::Backlog(group, user, _) => StoreReply::Backlog(group, user, Err(trouble)),
             StoreTask::LastWords(group) => StoreReply::LastWords(group, Vec::new()),
@@ -126,8 +126,8 @@ pub enum StoreReply {
     Quote(Chat, Quote),
     /// A group's latest messages.
     Holdings(GroupName, ByAuthor),
-    /// How far a message has come at each receiver.
-    Receipts(BTreeMap<UserName, Receipt>),
+    /// How far a message has come at each receiver, and the message itself if it is a line.
+    Receipts(BTreeMap<UserName, Receipt>, Option<Box<HistoryEntry>>),
     /// The unread ones among some messages, and the last of them as it is shown now.
     Unread(Chat, Vec<MessageId>, Option<Box<HistoryEntry>>),
     /// The next messages for a member's mailbox.

@@ -340,14 +340,8 @@ impl Drawing<'_> {
             let known = message.receipts.entry(user).or_insert(live);
             *known = live.max(*known);
         }
-        // Another author's time is from another clock.
-        let written_at = match entry.text.written_at {
-            Some(own_time) if entry.from == me => own_time,
-            _ => entry.at,
-        };
         for (user, receipt) in &mut message.receipts {
-            // Only the visitor's host has it so far.
-            if self.present.pages_seen_at.get(user).is_some_and(|seen_at| *seen_at <= written_at) {
+            if self.present.pages_seen.lacks(*user, entry, me) {
                 *receipt = Receipt::Stored.min(*receipt);
             }
         }

@@ -22,6 +22,7 @@ mod excerpt;
 mod item;
 pub mod lines;
 mod overview;
+mod pages_seen;
 pub mod presence;
 mod present;
 mod reported;
@@ -42,6 +43,7 @@ pub use drawing::Pending;
 pub use excerpt::excerpt;
 pub use item::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 pub use overview::{Conversation, Group, Membership, NearbyGroup, Person, Roles, Route, Standing, by_time};
+pub use pages_seen::PagesSeen;
 pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 

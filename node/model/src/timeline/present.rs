@@ -6,6 +6,7 @@ use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::HeldMessage;
 
 use super::overview::{Membership, Roles};
+use super::pages_seen::PagesSeen;
 use crate::groups::roster::AwayMember;
 use crate::messages::rows::Receipt;
 use crate::{AlertRules, MemberSummary, Names, ScreenNames, Title};
@@ -44,7 +45,7 @@ pub struct Present {
     /// The visitors whose pages are closed, and since when, in microseconds since 1970.
     pub closed_pages: BTreeMap<UserName, u64>,
     /// The time before which each visitor's page has the messages that the visitor's node has.
-    pub pages_seen_at: BTreeMap<UserName, u64>,
+    pub pages_seen: PagesSeen,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
     /// The present and the earlier ids of those that the user is in.

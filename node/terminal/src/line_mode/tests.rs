@@ -13,7 +13,7 @@ use decury_model::records::journal_record::FoundMessage;
 use decury_model::session::sample;
 use decury_model::{Alerts, Notice, Program};
 use decury_model::{ErrorCode, Text};
-use decury_model::{GroupSummary, MemberSummary};
+use decury_model::{GroupSummary, MemberSummary, UserSummary};
 
 use super::*;
 
@@ -365,7 +365,7 @@ fn the_members_that_have_a_message_are_named() {
         (members, "bob has it\ncid has received it, and it waits there\ndan does not have it yet\n"),
         (vec![], "it is not known who has this message\n"),
     ] {
-        assert_eq!(shown(true, &[SessionEvent::Info { re: None, id, members }]).1, words);
+        assert_eq!(shown(true, &[SessionEvent::Info { re: None, id, members, at_host: vec![] }]).1, words);
     }
 }
 
@@ -416,6 +416,7 @@ fn lists_and_notices_are_shown_one_item_a_line() {
         obstacle: None,
         is_verified: false,
         host: None,
+        page_closed_at: None,
     };
     let members = vec![
         member("ann", Reached::Me, None),
@@ -512,10 +513,26 @@ fn notices_and_answers_use_the_name_that_people_see() {
     for event in [
         SessionEvent::Notice { re: None, notice: Notice::PeerSuspected { group: name("lobby"), user } },
         SessionEvent::Stored { id, to: user, text: Text::plain("hi".into()), carrier: None },
-        SessionEvent::Info { re: None, id, members: vec![(user, Spread::Delivered)] },
+        SessionEvent::Info { re: None, id, members: vec![(user, Spread::Delivered)], at_host: vec![] },
         SessionEvent::Nearby { users: vec![user], groups: Vec::new() },
     ] {
         let (_, status) = shown(true, &[SessionEvent::Named { user, name: Some(name("李明")) }, event]);
         assert!(status.contains("李明") && !status.contains("uaa2271"), "{status}");
     }
+}
+
+#[test]
+fn a_visitor_without_a_page_is_away_in_each_list() {
+    let (pia, page_closed_at) = (name("pia"), Some(7));
+    let members = vec![MemberSummary { page_closed_at, ..MemberSummary::new(pia, Reached::Direct) }];
+    let users = vec![UserSummary { name: pia, is_online: true, seen_us: None, page_closed_at }];
+    let id = MessageId { sender: ANN, count: 1 };
+    let events = [
+        SessionEvent::Members { re: None, group: name("lobby"), members, away: vec![] },
+        SessionEvent::Users { re: None, users, more_after: None },
+        SessionEvent::Info { re: None, id, members: vec![(pia, Spread::Delivered)], at_host: vec![pia] },
+    ];
+    let lists =
+        "in #lobby:\n  pia (away since <7>)\nusers:\n  pia (away since <7>)\npia is away, and it is stored\n";
+    assert_eq!(shown(true, &events).1, lists);
 }

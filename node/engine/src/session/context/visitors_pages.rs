@@ -8,6 +8,7 @@ use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury_model::people::visit::Page;
+use decury_model::timeline::PagesSeen;
 
 use super::Core;
 
@@ -84,7 +85,7 @@ impl Core {
     }
 
     /// Returns when the other visitors' pages were last known to be there.
-    pub(crate) fn pages_seen_at(&self) -> BTreeMap<UserName, u64> {
+    pub(crate) fn pages_seen(&self) -> PagesSeen {
         let mut seen = BTreeMap::new();
         for (user, key) in self.people.iter() {
             let at = self.page_seen_at(key);
@@ -97,13 +98,13 @@ impl Core {
                 seen.insert(user, at);
             }
         }
-        seen
+        PagesSeen(seen)
     }
 
     /// Returns those of them that are closed.
     pub(crate) fn closed_pages(&self) -> BTreeMap<UserName, u64> {
         let page_of = |user| self.pages.others.get(&self.people.key(user)?);
-        let mut closed = self.pages_seen_at();
+        let PagesSeen(mut closed) = self.pages_seen();
         closed.retain(|&user, _| page_of(user).is_some_and(|page| !page.is_open()));
         closed
     }

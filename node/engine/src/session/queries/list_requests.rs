@@ -130,6 +130,7 @@ pub(crate) fn own_members(
         let member = view.as_ref()?.members.iter().find(|member| member.name == name)?;
         core.host_name(member.id.incarnation)
     };
+    let closed_pages = core.closed_pages();
     let by_multicast = core.endpoint.reached_by_multicast(group);
     let summary = |MemberStatus { id, name, reached, rtt }: MemberStatus| MemberSummary {
         name,
@@ -141,6 +142,7 @@ pub(crate) fn own_members(
         obstacle: None,
         is_verified: users.is_verified(name),
         host: host_of(name),
+        page_closed_at: closed_pages.get(&name).copied(),
     };
     let mut members: Vec<MemberSummary> = core.endpoint.members(group).into_iter().map(summary).collect();
     let reached = Reached::Via(core.config.name);
@@ -186,7 +188,13 @@ fn emit_members(core: &mut Core, re: Option<u64>, group: GroupName, result: Resu
 
 /// Lists users. `found` are those that the tracker knows, and `more` says whether there are others after them.
 fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: bool) {
-    let summary = |name, is_online, seen_us| UserSummary { name, is_online, seen_us };
+    let closed_pages = core.closed_pages();
+    let summary = |name, is_online, seen_us| UserSummary {
+        name,
+        is_online,
+        seen_us,
+        page_closed_at: closed_pages.get(&name).copied(),
+    };
     let seen = core.seen().keys().map(|&name| summary(name, false, None));
     let found_users = found.iter().map(|user| summary(user.name, user.seen_us.is_none(), user.seen_us));
     let mut in_reach = core.users_in_reach();

@@ -8,6 +8,8 @@ use decury::base::time::Instant;
 use decury::endpoint::Spread;
 use decury::machine::Wakeup;
 use decury_model::messages::rows::Receipt;
+use decury_model::records::journal_record::HistoryEntry;
+use decury_model::timeline::PagesSeen;
 use decury_model::{Arrival, Chat, Notice, Origin, SessionEvent, StoreTask};
 
 use crate::session::context::{Core, Effect, Part};
@@ -31,12 +33,14 @@ pub(crate) struct Progress {
     awaited: Option<(Option<u64>, GroupName, MessageId)>,
 }
 
-/// An `!info` about a message of an earlier view, with what is known without the store.
+/// An `!info` that waits for the store, with what is known without it.
 #[derive(Clone, Debug)]
 struct AskedInfo {
     re: Option<u64>,
     id: MessageId,
     members: Vec<(UserName, Spread)>,
+    /// Whether those states lack nothing. The store then only says when the message came, which decides if a visitor has it.
+    is_complete: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -78,7 +82,7 @@ impl Progress {
         let Some(group) = core.groups.joined().find(|group| {
             core.endpoint.has_delivered(*group, id) || !spread(core, keeper, *group, id).is_empty()
         }) else {
-            return self.ask_store(core, AskedInfo { re, id, members: Vec::new() });
+            return self.ask_store(core, AskedInfo { re, id, members: Vec::new(), is_complete: false });
         };
         if lacks_news(core, group, id) {
             core.endpoint.ask_for_spread(core.now, group);
@@ -100,14 +104,18 @@ impl Progress {
         let mut members = spread(core, keeper, group, id);
         // Members beside another computer of the user confirm through that, and so only to the store.
         if core.endpoint.is_past(group, id) || core.company_elsewhere(group).next().is_some() {
-            return self.ask_store(core, AskedInfo { re, id, members });
+            return self.ask_store(core, AskedInfo { re, id, members, is_complete: false });
         }
         for away in core.away(group) {
             if members.iter().all(|(user, _)| *user != away.name) {
                 members.push((away.name, Spread::Sent));
             }
         }
-        core.emit(SessionEvent::Info { re, id, members });
+        let PagesSeen(visitors) = core.pages_seen();
+        if members.iter().any(|(user, _)| visitors.contains_key(user)) {
+            return self.ask_store(core, AskedInfo { re, id, members, is_complete: true });
+        }
+        core.emit(SessionEvent::Info { re, id, members, at_host: Vec::new() });
     }
 
     fn ask_store(&mut self, core: &mut Core, info: AskedInfo) {
@@ -116,15 +124,26 @@ impl Progress {
     }
 
     /// Completes the oldest such report with the store's receipts.
-    pub(crate) fn handle_receipts(&mut self, core: &mut Core, mut receipts: BTreeMap<UserName, Receipt>) {
-        let Some(AskedInfo { re, id, members }) = self.asked.pop_front() else { return };
-        receipts.remove(&core.config.name);
-        for (user, spread) in members {
-            let known = receipts.entry(user).or_insert(Receipt::Sent);
-            *known = Receipt::from(spread).max(*known);
+    pub(crate) fn handle_receipts(
+        &mut self,
+        core: &mut Core,
+        mut receipts: BTreeMap<UserName, Receipt>,
+        message: Option<&HistoryEntry>,
+    ) {
+        let Some(AskedInfo { re, id, mut members, is_complete }) = self.asked.pop_front() else { return };
+        let (me, pages) = (core.config.name, core.pages_seen());
+        if !is_complete {
+            receipts.remove(&me);
+            for (user, spread) in members {
+                let known = receipts.entry(user).or_insert(Receipt::Sent);
+                *known = Receipt::from(spread).max(*known);
+            }
+            members = receipts.into_iter().map(|(user, receipt)| (user, receipt.into())).collect();
         }
-        let members = receipts.into_iter().map(|(user, receipt)| (user, receipt.into())).collect();
-        core.emit(SessionEvent::Info { re, id, members });
+        let delivered =
+            members.iter().filter(|(_, spread)| *spread == Spread::Delivered).map(|(user, _)| *user);
+        let at_host = delivered.filter(|user| message.is_some_and(|it| pages.lacks(*user, it, me))).collect();
+        core.emit(SessionEvent::Info { re, id, members, at_host });
     }
 
     /// Whether another `!info` may wait for the store.

@@ -110,7 +110,9 @@ impl Session {
                 self.draw_screens();
             }
             StoreReply::Quote(chat, quote) => core.handle_quote(chat, quote),
-            StoreReply::Receipts(receipts) => self.progress.handle_receipts(core, receipts),
+            StoreReply::Receipts(receipts, message) => {
+                self.progress.handle_receipts(core, receipts, message.as_deref())
+            }
             StoreReply::Holdings(group, stored) => self.holdings.handle_stored(core, group, stored),
             StoreReply::Served(node, number, answer) => {
                 self.sync.source.handle_served(core, (node, number), *answer);

@@ -135,7 +135,7 @@ impl Session {
                 .filter_map(|(user, _)| Some((user, core.people.host_of(user)?)))
                 .collect(),
             closed_pages: core.closed_pages(),
-            pages_seen_at: core.pages_seen_at(),
+            pages_seen: core.pages_seen(),
             roles: groups.keys().filter_map(|&group| Some((group, self.facts.roles(core, group)?))).collect(),
             members: groups.keys().map(members).collect(),
             away: groups.keys().map(|&group| (group, core.away(group))).collect(),

@@ -168,7 +168,7 @@ fn both_computers_talk_at_once_and_the_second_takes_over() {
     assert_eq!(stored(&mut world, laptop, "@bob"), ["psst", "yes?"]);
     let receipts = world.nodes[laptop].store.preview(&[StoreTask::Receipts(id)]);
     assert!(
-        matches!(&receipts[..], [StoreReply::Receipts(by)] if by[&"cid".parse().unwrap()] == Receipt::Delivered)
+        matches!(&receipts[..], [StoreReply::Receipts(by, _)] if by[&"cid".parse().unwrap()] == Receipt::Delivered)
     );
     for (from, to) in [(BOB, laptop), (laptop, CID)] {
         let photo = files.write(&format!("{from}.jpg"), 50_000 + from);

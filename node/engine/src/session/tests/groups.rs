@@ -175,6 +175,7 @@ fn a_group_that_one_is_not_in_is_known_or_not() {
         obstacle: None,
         is_verified: false,
         host: None,
+        page_closed_at: None,
     };
     assert_eq!(members, [ann], "the tracker says so");
     for line in ["!w nowhere", "!lm nowhere", "!e nowhere"] {

@@ -194,7 +194,10 @@ fn users_are_found_among_peers_and_absent_ones_are_reported_after_a_moment() {
     world.kill(0);
     world.pass(20 * SECOND);
     let SessionEvent::Users { users, .. } = world.answer(2, "!u *n*") else { panic!() };
-    assert_eq!(users, [UserSummary { name: "ann".parse().unwrap(), is_online: false, seen_us: None }]);
+    assert_eq!(
+        users,
+        [UserSummary { name: "ann".parse().unwrap(), is_online: false, seen_us: None, page_closed_at: None }]
+    );
     let SessionEvent::Users { users, .. } = world.answer(2, "!u /^(bob|cid)$/") else { panic!() };
     assert!(users.len() == 2 && users.iter().all(|user| user.is_online));
     let away = world.answer(2, "!p ann are you there?");

@@ -582,3 +582,29 @@ fn a_visitor_is_away_while_her_page_is_closed_and_only_her_host_has_new_messages
     world.nodes[pia].session.handle_request(world.now, 0, Request::Next);
     assert_eq!(shown(&mut world, ann), (0, vec![Delivery::Delivered; 3]));
 }
+
+#[test]
+fn commands_say_of_a_visitor_without_a_page_what_the_screens_show() {
+    let mut world = camp();
+    let pia = enter(&mut world, "pia", BOB, Some(BOB));
+    let answers = |world: &mut SessionWorld| {
+        world.pass(5 * SECOND);
+        let SessionEvent::Info { members, at_host, .. } = world.answer(ANN, "!info last") else { panic!() };
+        // A program still learns that her node has the message.
+        assert!(members.iter().all(|(_, spread)| *spread == decury::endpoint::Spread::Delivered));
+        let SessionEvent::Members { members, .. } = world.answer(ANN, "!lm") else { panic!() };
+        let SessionEvent::Users { users, .. } = world.answer(ANN, "!u") else { panic!() };
+        let away = members.iter().filter(|it| it.page_closed_at.is_some()).count();
+        assert_eq!(users.iter().filter(|it| it.page_closed_at.is_some()).count(), away);
+        (away, at_host.len(), *marks(&open(world, ANN, "#camp")).last().unwrap())
+    };
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Open(None));
+    world.answer(ANN, "one");
+    follow(&mut world, pia, &mut Scene::default());
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Close);
+    assert_eq!(answers(&mut world), (1, 0, Delivery::Delivered));
+    world.answer(ANN, "two");
+    assert_eq!(answers(&mut world), (1, 1, Delivery::Stored));
+    world.nodes[pia].session.handle_request(world.now, 0, Request::Open(None));
+    assert_eq!(answers(&mut world), (0, 0, Delivery::Delivered));
+}

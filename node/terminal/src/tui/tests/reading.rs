@@ -270,6 +270,7 @@ fn a_visitor_is_shown_with_the_host() {
         obstacle: None,
         is_verified: false,
         host: Some(user("bob")),
+        page_closed_at: None,
     }];
     stage.scene.people[2].host = Some(user("bob"));
     stage.settle();
