@@ -17,6 +17,7 @@ use crate::cli::NodeArgs;
 /// Returns what follows from the options alone, for a person at a terminal. The simulator starts from this too.
 pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection) -> SessionConfig {
     SessionConfig {
+        program: args.program,
         tracker_token: args.tracker_token,
         tracker_choice: args.tracker_choice(),
         peers: args.peer.clone(),

@@ -17,7 +17,7 @@ use decury_files::typed_path;
 use decury_model::FrontEnd;
 use decury_model::json_mode::JsonMode;
 use decury_model::records::journal_record::HistoryQuery;
-use decury_model::{AlertRules, Chat, HistoryPart, HostName, Program, Restored, SessionEvent};
+use decury_model::{AlertRules, Chat, HistoryPart, Program, Restored, SessionEvent};
 use decury_terminal::line_editor::editor::LineEditor;
 use decury_terminal::line_editor::line_history::LineHistory;
 use decury_terminal::line_editor::screen::{Caller, Screen, ScreenWriter};
@@ -63,7 +63,7 @@ pub(crate) enum TakenTerminal {
 /// What a front end begins with.
 pub(crate) struct Beginning<'a> {
     pub(crate) ui: Ui,
-    pub(crate) trackers: Vec<HostName>,
+    pub(crate) has_trackers: bool,
     pub(crate) alerts: AlertRules,
     pub(crate) data: Option<&'a Path>,
     pub(crate) restored: &'a Restored,
@@ -126,7 +126,7 @@ fn screen_settings(args: &NodeArgs, beginning: &Beginning<'_>) -> tui::Settings 
         colours,
         dims: colours && io::stderr().is_terminal(),
         alerts: beginning.alerts.clone(),
-        trackers: beginning.trackers.clone(),
+        has_trackers: beginning.has_trackers,
         seeks_peers: beginning.seeks_peers,
         time: local_time::shown,
         clock: local_time::clock,

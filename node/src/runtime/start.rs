@@ -119,7 +119,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     }
     let beginning = Beginning {
         ui,
-        trackers,
+        has_trackers: !trackers.is_empty(),
         alerts: alerts.clone(),
         data: data.path(),
         restored: &restored,

@@ -11,8 +11,8 @@ use decury_model::messages::rows::GroupChange;
 use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    AlertRules, Arrival, Chat, HostName, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice,
-    Origin, Program, Sentence, SessionEvent, UserSummary, sentence,
+    AlertRules, Arrival, Chat, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice, Origin,
+    Program, Sentence, SessionEvent, UserSummary, sentence,
 };
 use decury_tracker::protocol::figures::Figures;
 
@@ -37,8 +37,8 @@ pub struct LineSettings {
     pub alerts: AlertRules,
     /// Whether to dim lines about members that come and go, so that messages stand out.
     pub dims: bool,
-    /// The configured trackers, to name them when none responds. Without trackers, peers find each other.
-    pub trackers: Vec<HostName>,
+    /// Whether a tracker is set. Without one, peers find each other.
+    pub has_trackers: bool,
     /// Whether the command line names peers or enables local discovery.
     pub seeks_peers: bool,
     /// Formats a time in microseconds since 1970.
@@ -133,27 +133,13 @@ impl StatusLines {
         }
     }
 
-    /// Explains why the node has no tracker, and what to do.
-    fn without_tracker(&self) -> String {
-        let LineSettings { program, trackers, seeks_peers, .. } = &self.settings;
-        let advice = match program {
-            Program::Node if trackers.iter().all(is_on_this_computer) => {
-                "probably none runs there: start one with `tracker`, or run it in this program with `node --host`"
-            }
-            Program::Node => {
-                "perhaps none runs there, a firewall is in the way, or it listens only on its own computer: \
-                 see `tracker --listen`"
-            }
-            Program::Decury => "`decury --no-tracker` forgets it",
-        };
-        if !trackers.is_empty() {
-            return format!("no tracker answers at {}; still trying\n({advice})", listed(trackers));
-        }
-        match (program, seeks_peers) {
-            (Program::Decury, _) => "!j NAME joins or starts a group - !help".to_owned(),
-            (Program::Node, true) => "looking for peers without a tracker".to_owned(),
+    /// Says how a node that has no tracker finds others.
+    fn without_tracker(&self) -> &'static str {
+        match (self.settings.program, self.settings.seeks_peers) {
+            (Program::Decury, _) => "!j NAME joins or starts a group - !help",
+            (Program::Node, true) => "looking for peers without a tracker",
             (Program::Node, false) => {
-                "no tracker and no peers yet; connect with !peer ADDR, or start with --discover".to_owned()
+                "no tracker and no peers yet; connect with !peer ADDR, or start with --discover"
             }
         }
     }
@@ -165,6 +151,8 @@ impl StatusLines {
                 Some(tracker) => {
                     sentence!("you are {user}, at {udp}, signed in at {tracker}")
                 }
+                // A notice follows.
+                None if self.settings.has_trackers => sentence!("you are {user}, at {udp}"),
                 None => sentence!("you are {user}, at {udp}; {advice}", advice = self.without_tracker()),
             },
             SessionEvent::Current { group: Some(group), .. } if here(model, *group) == 0 => {
@@ -418,17 +406,6 @@ pub(super) fn place(chat: Chat) -> Sentence {
         Chat::Group(group) => sentence!("{group}"),
         Chat::User(user) => sentence!("[private with {user}]", user = Sentence::in_full(user)),
     }
-}
-
-fn is_on_this_computer(host: &HostName) -> bool {
-    match host {
-        HostName::Address(address) => address.ip().is_loopback(),
-        HostName::Name(name) => name.starts_with("localhost:"),
-    }
-}
-
-fn listed<T: ToString>(items: &[T]) -> String {
-    items.iter().map(T::to_string).collect::<Vec<_>>().join(", ")
 }
 
 /// Returns what is unusual about a message, in brackets.

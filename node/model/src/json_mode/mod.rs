@@ -67,6 +67,8 @@ impl<W: Write> FrontEnd for JsonMode<W> {
                 return Ok(());
             }
             SessionEvent::Over(_) => return Ok(()),
+            // A program has this from `ready`, or from an error.
+            SessionEvent::Notice { notice: Notice::NoTracker { .. }, .. } => return Ok(()),
             _ => {}
         }
         self.show_named(at, event, &Names::default())

@@ -24,6 +24,7 @@ use strum::IntoStaticStr;
 use crate::base::chat::Chat;
 use crate::base::host_name::HostName;
 use crate::base::obstacle::Obstacle;
+use crate::base::program::Program;
 use crate::messages::alerts::{AlertRules, Alerts};
 use crate::records::journal_record::{HistoryExcess, StoreTrouble};
 use crate::records::sync::SyncProgress;
@@ -75,7 +76,16 @@ pub enum Notice {
         /// The member.
         user: UserName,
     },
-    /// No tracker responds.
+    /// A tracker is set, and none has signed this node in since the start.
+    NoTracker {
+        /// The trackers.
+        trackers: Vec<HostName>,
+        /// The reason, if one has answered.
+        why: Option<String>,
+        /// The program, whose options are the remedy.
+        program: Program,
+    },
+    /// No tracker responds any more.
     TrackerLost,
     /// This node has signed in at a tracker after it was ready.
     TrackerBack {

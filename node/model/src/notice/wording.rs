@@ -14,7 +14,7 @@ use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warnin
 use super::question::confirmation;
 use crate::notice::account_notice::name_taken;
 use crate::records::sync::SyncProgress;
-use crate::{Chat, Replaced, ScreenNames, Sentence, sentence};
+use crate::{Chat, HostName, Program, Replaced, ScreenNames, Sentence, sentence};
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -65,6 +65,9 @@ impl Notice {
             }
             Notice::WaitingFor { group, user } => {
                 plain(sentence!("{group} is waiting for {user} to respond"))
+            }
+            Notice::NoTracker { trackers, why, program } => {
+                no_tracker(trackers, why.as_deref(), *program).lasts(Standing)
             }
             Notice::TrackerLost => {
                 plain("lost the connection to the tracker; still trying. Your groups continue without it")
@@ -256,6 +259,35 @@ impl Notice {
     }
 }
 
+fn no_tracker(trackers: &[HostName], why: Option<&str>, program: Program) -> Presentation {
+    let places = Vec::from_iter(trackers.iter().map(HostName::to_string)).join(", ");
+    if let Some(why) = why {
+        return plain(format!("you are not signed in at the tracker at {places}: {why}"));
+    }
+    let advice = match program {
+        Program::Node if trackers.iter().all(is_on_this_computer) => {
+            "Probably none runs there: start one with `tracker`, or run it in this program with `node --host`"
+        }
+        Program::Node => {
+            "Perhaps none runs there, a firewall is in the way, or it listens only on its own computer: see \
+             `tracker --listen`"
+        }
+        Program::Decury => {
+            "If it has moved, start with `decury --tracker ADDR`; `decury --no-tracker` forgets it"
+        }
+    };
+    plain(format!("no tracker answers at {places}; still trying")).typing(advice).clicking(
+        "Until one does, people in other networks may be out of reach. Ask its owner whether it has moved",
+    )
+}
+
+fn is_on_this_computer(host: &HostName) -> bool {
+    match host {
+        HostName::Address(address) => address.ip().is_loopback(),
+        HostName::Name(name) => name.starts_with("localhost:"),
+    }
+}
+
 fn who_is(user: UserName, candidates: &[UserName]) -> Presentation {
     let known = Sentence::list(candidates, " or ");
     let yes = |person| match candidates.len() {
@@ -387,6 +419,22 @@ mod tests {
         assert!(of("192.0.2.1:7467", "127.0.0.1:7467").contains("in no network"));
         assert!(of("192.0.2.1:7467", "192.0.2.2:7467").contains("firewall"));
         assert!(of("127.0.0.1:7000", "127.0.0.1:7467").contains("a node runs there"));
+    }
+
+    #[test]
+    fn the_advice_about_a_silent_tracker_fits_its_place_and_the_program() {
+        for (tracker, program, advice) in [
+            ("127.0.0.1:7400", Program::Node, "Probably none runs there"),
+            ("192.0.2.7:7400", Program::Node, "Perhaps none runs there, a firewall"),
+            ("192.0.2.7:7400", Program::Decury, "If it has moved"),
+        ] {
+            let trackers = vec![HostName::Address(tracker.parse().unwrap())];
+            let text = Notice::NoTracker { trackers, why: None, program }.to_string();
+            assert!(
+                text.starts_with(&format!("no tracker answers at {tracker}; still trying. {advice}")),
+                "{text}"
+            );
+        }
     }
 
     #[test]

@@ -161,6 +161,15 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             | Notice::SignedInElsewhere,
             Notice::TrackerBack { .. },
         )
+        | (
+            Notice::NoTracker { .. },
+            Notice::NoTracker { .. }
+            | Notice::TrackerBack { .. }
+            | Notice::TrackerFull { .. }
+            | Notice::NameTaken { .. }
+            | Notice::SignedInElsewhere
+            | Notice::Device(DeviceNotice::SignedIn),
+        )
         | (Notice::StoreTrouble { .. }, Notice::StoreBack { .. } | Notice::StoreTrouble { .. })
         | (Notice::TrackerLost, Notice::SignedInElsewhere | Notice::Device(DeviceNotice::SignedIn))
         | (Notice::SignedInElsewhere, Notice::Device(DeviceNotice::Met))

@@ -45,7 +45,7 @@ fn shown(interactive: bool, events: &[SessionEvent]) -> (String, String) {
 }
 
 fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (String, String) {
-    let (time, trackers) = (|at: u64| format!("<{at}>"), vec![name("127.0.0.1:7400")]);
+    let time = |at: u64| format!("<{at}>");
     let settings = LineSettings {
         clock: |_| "10:54".to_owned(),
         program: Program::Node,
@@ -53,7 +53,7 @@ fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (Str
         colours,
         dims: colours,
         alerts: Default::default(),
-        trackers,
+        has_trackers: true,
         seeks_peers: false,
         time,
     };
@@ -91,7 +91,9 @@ fn the_users_own_line_is_printed_where_the_group_decides_its_place() {
 
 #[test]
 fn without_a_tracker_the_attempts_and_the_remedy_are_shown() {
-    let (_, status) = shown(true, &[ready(None)]);
+    let notice =
+        Notice::NoTracker { trackers: vec![name("127.0.0.1:7400")], why: None, program: Program::Node };
+    let (_, status) = shown(true, &[ready(None), SessionEvent::Notice { re: None, notice }]);
     for words in ["no tracker answers at 127.0.0.1:7400", "still trying", "node --host"] {
         assert!(status.contains(words), "{status}");
     }

@@ -188,7 +188,7 @@ impl App {
             }
             // The first screen says how to begin.
             (SessionEvent::Ready { .. }, _)
-                if self.words.settings.trackers.is_empty() && self.words.settings.seeks_peers => {}
+                if !self.words.settings.has_trackers && self.words.settings.seeks_peers => {}
             // The marks say the rest. These words would quote a text that the user may withdraw.
             (SessionEvent::Receipt { .. }, _) => {}
             (SessionEvent::Stored { to, carrier: None, .. }, _) => self.note(absence(Some(*to))),

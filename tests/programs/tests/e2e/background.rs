@@ -466,3 +466,13 @@ fn the_short_help_names_every_command() {
         assert!(short.contains(&format!(" {name}")), "{name}");
     }
 }
+
+#[test]
+fn the_status_says_that_the_tracker_has_gone_from_its_address() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    tracker.kill();
+    ann.runs(&["start"], 0);
+    assert_eq!(ann.runs(&["status", "--json"], 0)[0]["notices"][0]["kind"], "no_tracker");
+}

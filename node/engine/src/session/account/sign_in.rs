@@ -20,6 +20,20 @@ const ENDS_WITHIN: Duration = Duration::from_secs(3);
 pub(crate) struct SignInStatus {
     pub(crate) signed_in_before: bool,
     has_heard_tracker: bool,
+    first_answer: FirstAnswer,
+    /// The last notice about it.
+    reported: Option<Notice>,
+}
+
+/// What the trackers have answered before any has signed this node in.
+#[derive(Clone, Debug, Default)]
+enum FirstAnswer {
+    #[default]
+    Nothing,
+    /// A refusal, a wrong key or another version. The words that explain it pass, and the state lasts.
+    Unusable(String),
+    /// A refusal that has a standing notice of its own.
+    Explained,
 }
 
 impl SignInStatus {
@@ -30,12 +44,62 @@ impl SignInStatus {
         }
     }
 
+    /// Says that no tracker has signed this node in, unless the user knows that or the start still waits for one.
+    pub(crate) fn report_absence(&mut self, core: &mut Core) {
+        if self.signed_in_before
+            || core.config.trackers.is_empty()
+            || !matches!(core.phase, SessionPhase::Running)
+        {
+            return;
+        }
+        let why = match &self.first_answer {
+            FirstAnswer::Nothing => None,
+            FirstAnswer::Unusable(why) => Some(why.clone()),
+            FirstAnswer::Explained => return,
+        };
+        let notice =
+            Notice::NoTracker { trackers: core.config.trackers.clone(), why, program: core.config.program };
+        if self.reported.as_ref() != Some(&notice) {
+            self.reported = Some(notice.clone());
+            core.notice(None, notice);
+        }
+    }
+
+    /// Reports that a tracker has too many connections.
+    pub(crate) fn handle_full(&mut self, core: &mut Core, tracker: SocketAddr) {
+        self.first_answer = FirstAnswer::Explained;
+        core.notice(None, Notice::TrackerFull { tracker });
+    }
+
+    /// Reports that a tracker has a different key from the known one.
+    pub(crate) fn handle_wrong_key<K: Display>(
+        &mut self,
+        core: &mut Core,
+        tracker: SocketAddr,
+        expected: K,
+        found: K,
+    ) {
+        let text = format!(
+            "the tracker at {tracker} has the key {found} instead of {expected}, so you are not signed in there; \
+             another program may pretend to be the tracker, or it was set up again: ask its owner for the key, and start \
+             with --tracker-key KEY"
+        );
+        core.error(None, ErrorCode::KeyMismatch, text);
+        self.handle_unusable(core, "it has another key than expected".to_owned());
+    }
+
+    /// Reports why a tracker that has answered is of no use.
+    pub(crate) fn handle_unusable(&mut self, core: &mut Core, why: String) {
+        self.first_answer = FirstAnswer::Unusable(why);
+        self.report_absence(core);
+    }
+
     /// Reports a refusal. Returns the reason to end if it concerns the first sign-in.
     ///
     /// A tracker that is only remembered, or was just adopted from an invitation, cannot end the session.
     #[must_use]
     pub(crate) fn handle_refused(
-        &self,
+        &mut self,
         core: &mut Core,
         refusal: TrackerRefusal,
         is_adopted: bool,
@@ -46,6 +110,7 @@ impl SignInStatus {
         let has_new_key = core.people.is_successor(core.me) || core.people.is_retired(core.me);
         if is_adopted || self.signed_in_before || core.has_optional_tracker || has_new_key {
             log::warn!("the tracker refused to sign {user} in: {refusal}");
+            self.first_answer = FirstAnswer::Explained;
             match refusal {
                 TrackerRefusal::NameTaken => {
                     // Groups are entered now, and their messages must not wait for a sign-in that will not come.
@@ -62,6 +127,7 @@ impl SignInStatus {
                     if let Some((code, text)) = tracker_token::explain(refusal) {
                         core.error(None, code, format!("{text}. Your groups continue without the tracker"));
                     }
+                    self.handle_unusable(core, refusal.to_string());
                 }
             }
             return None;
@@ -75,14 +141,4 @@ impl SignInStatus {
         core.emit(SessionEvent::Refused { code, text: text.clone() });
         Some(Ending::Refused(text))
     }
-}
-
-/// Reports that a tracker has a different key from the known one.
-pub(crate) fn report_wrong_key<K: Display>(core: &mut Core, tracker: SocketAddr, expected: K, found: K) {
-    let text = format!(
-        "the tracker at {tracker} has the key {found} instead of {expected}, so you are not signed in there; \
-         another program may pretend to be the tracker, or it was set up again: ask its owner for the key, and start \
-         with --tracker-key KEY"
-    );
-    core.error(None, ErrorCode::KeyMismatch, text);
 }

@@ -8,7 +8,7 @@ use decury::base::id::UserName;
 use decury::base::limits::SUSPECT_AFTER;
 use decury::endpoint::Protection;
 use decury::identity::UserKey;
-use decury_model::{AlertRules, FaultRule, HostName};
+use decury_model::{AlertRules, FaultRule, HostName, Program};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
@@ -17,6 +17,8 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 pub struct SessionConfig {
     /// The user.
     pub name: UserName,
+    /// The program, for advice that names its options.
+    pub program: Program,
     /// How datagrams are protected. This running node's number belongs to it.
     pub protection: Protection,
     /// Whether the user's key ends with this run, because nothing is stored.
@@ -76,6 +78,7 @@ impl SessionConfig {
     pub fn new(name: UserName, protection: Protection) -> SessionConfig {
         SessionConfig {
             name,
+            program: Program::Node,
             protection,
             is_guest: false,
             tracker_key: None,

@@ -76,6 +76,7 @@ impl Session {
             self.core.notice(None, PeopleNotice::Blocked(user, true));
         }
         self.core.requeue(earlier);
+        self.sign_in.report_absence(&mut self.core);
     }
 
     /// Starts to leave all groups. Every unanswered line gets its answer.

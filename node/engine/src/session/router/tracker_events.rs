@@ -10,7 +10,6 @@ use decury_tracker::client::{
 use decury_tracker::protocol::messages::{Closing, TrackerContact, TrackerNotice};
 
 use crate::session::Session;
-use crate::session::account::sign_in;
 use crate::session::context::{Answer, Asker, Part, SessionPhase};
 use crate::session::groups::node_contact;
 use crate::session::queries::list_requests::own_members;
@@ -27,16 +26,21 @@ impl Session {
                 log::info!("no tracker at {tracker}: {why}");
                 match why {
                     ConnectionTrouble::Stream(error) => {
-                        self.foreign_traffic.report(core, tracker, error.other_version())
+                        self.foreign_traffic.report(core, tracker, error.other_version());
+                        if let Some(version) = error.other_version() {
+                            self.sign_in.handle_unusable(core, format!("it {version}"));
+                        }
                     }
                     ConnectionTrouble::Closing(Closing::TooManyConnections) => {
-                        core.notice(None, Notice::TrackerFull { tracker });
+                        self.sign_in.handle_full(core, tracker)
                     }
                     _ => {}
                 }
+                // The start has said so already, unless an invitation has brought the tracker since.
+                self.sign_in.report_absence(core);
             }
             TrackerClientEvent::WrongKey { tracker, expected, found } => {
-                sign_in::report_wrong_key(core, tracker, expected, found);
+                self.sign_in.handle_wrong_key(core, tracker, expected, found);
             }
             TrackerClientEvent::NewTracker { tracker, key } => {
                 core.append(JournalRecord::TrackerMet { tracker, key })

@@ -125,7 +125,13 @@ fn without_a_tracker_a_session_is_ready_after_two_seconds_and_goes_on_when_one_c
     world.pass(2 * SECOND - Duration::from_millis(1));
     assert!(world.nodes[ann].events.is_empty() && !world.nodes[ann].session.wants_input());
     world.pass(Duration::from_millis(1));
-    assert!(matches!(world.nodes[ann].events[..], [SessionEvent::Ready { tracker: None, .. }]));
+    assert!(matches!(
+        world.nodes[ann].events[..],
+        [
+            SessionEvent::Ready { tracker: None, .. },
+            SessionEvent::Notice { notice: Notice::NoTracker { .. }, .. }
+        ]
+    ));
     world.start_tracker();
     let back = Notice::TrackerBack { tracker: tracker_address(), first: true };
     world.wait(ann, |event| *event == SessionEvent::Notice { re: None, notice: back.clone() });

@@ -21,6 +21,41 @@ fn person(world: &mut SessionWorld, name: &str) -> usize {
     node
 }
 
+/// Returns the standing notices of a screen that opens now.
+fn standing(world: &mut SessionWorld, node: usize) -> Vec<String> {
+    super::timeline::open(world, node, "#lobby").notices.into_iter().map(|notice| notice.text).collect()
+}
+
+#[test]
+fn a_notice_stands_until_a_tracker_that_is_set_has_signed_the_user_in() {
+    let mut world = SessionWorld::deserted();
+    world.tracker_choice = TrackerChoice::Remembered;
+    let ann = person(&mut world, "ann");
+    world.pass(60 * SECOND);
+    assert!(
+        matches!(&standing(&mut world, ann)[..], [it] if it.starts_with("no tracker answers at 10.0.0.1:7400"))
+    );
+    assert_eq!(world.nodes[ann].events.iter().filter(|it| is_notice(it, "no_tracker")).count(), 1);
+
+    let config = ServerConfig { token: "sesame".parse().ok(), ..Default::default() };
+    world.tracker = Some(Server::new(config, StreamProtection::Plain));
+    world.pass(60 * SECOND);
+    assert!(
+        matches!(&standing(&mut world, ann)[..], [it] if it.contains("not signed in") && it.contains("token"))
+    );
+
+    world.stop_tracker();
+    let bob = person(&mut world, "bob");
+    assert_eq!(standing(&mut world, bob).len(), 1);
+    world.start_tracker();
+    world.wait(bob, |event| is_notice(event, "tracker_back"));
+    assert_eq!(standing(&mut world, bob), [""; 0]);
+
+    world.trackers.clear();
+    let cid = person(&mut world, "cid");
+    assert_eq!(standing(&mut world, cid), [""; 0]);
+}
+
 #[test]
 fn a_stored_group_is_entered_without_tracker_or_peer_and_its_lines_arrive_later() {
     let mut world = with_accounts(&["ann", "bob"]);

@@ -3,11 +3,10 @@
 use decury::endpoint::Reached;
 use decury_model::groups::roster::AwayMember;
 use decury_model::timeline::{Flag, excerpt};
-use decury_model::{HostName, MemberSummary, PeopleNotice};
+use decury_model::{MemberSummary, PeopleNotice};
 use ratatui::style::{Color, Modifier};
 
 use super::*;
-use crate::status_lines::StatusLines;
 
 fn has_warning(stage: &Stage) -> bool {
     stage.picture.cells.content.iter().any(|cell| matches!(cell.fg, Color::Yellow | Color::Red))
@@ -192,25 +191,4 @@ fn a_list_of_members_explains_the_limit_and_calls_no_one_away_who_may_be_connect
     stage.settle();
     stage.shows("#camp · waiting for room");
     stage.shows("Not with you");
-}
-
-#[test]
-fn a_silent_tracker_on_another_computer_may_well_be_running() {
-    for (tracker, advice) in [
-        ("127.0.0.1:7400", "probably none runs there"),
-        ("192.0.2.7:7400", "perhaps none runs there, a firewall"),
-    ] {
-        let mut settings = Stage::new(None).app.words.settings;
-        settings.program = Program::Node;
-        settings.trackers = vec![HostName::Address(tracker.parse().unwrap())];
-        let udp = "192.0.2.1:7467".parse().unwrap();
-        let ready = SessionEvent::Ready { user: user("ann"), udp, tracker: None, key: UserKey([1; 32]) };
-        let (_, words) = StatusLines::new(settings).apply(&mut Default::default(), NOW, &ready);
-        assert!(
-            words
-                .unwrap()
-                .to_string()
-                .contains(&format!("no tracker answers at {tracker}; still trying\n({advice}"))
-        );
-    }
 }

@@ -105,7 +105,7 @@ impl Stage {
             colours: true,
             alerts: Default::default(),
             dims: true,
-            trackers: Vec::new(),
+            has_trackers: false,
             seeks_peers: true,
             time: |at| at.to_string(),
             clock: |at| at.to_string(),
