@@ -9,7 +9,7 @@ use std::io::{self, BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use decury_cli::platform::daemon;
+use decury_cli::platform::{daemon, desktop};
 use decury_cli::status::{self, STARTED};
 use decury_files::data_dir::DataError;
 use decury_files::{pipe, private_file};
@@ -24,12 +24,17 @@ const STARTING: &str = "%starting";
 const LOG: &str = "%log";
 /// How often a client starts a node that is gone again before it can call.
 const STARTS_MAX: usize = 3;
+/// What a node says if its data takes long to open. Its client shows this line at once, and all others after the start.
+pub(crate) const SLOW_START: &str =
+    "opening your data takes a while, as it can after an upgrade or a deletion";
 
 /// What starts a node.
 pub(crate) struct Launch {
     pub(crate) command: Command,
     /// Further arguments, which must not show in the list of processes for as long as the node runs.
     pub(crate) secret_arguments: Vec<OsString>,
+    /// Whether no one reads this process's output, so that the desktop must show its words.
+    pub(crate) is_unread: bool,
 }
 
 /// What the node reads from its stdin.
@@ -120,10 +125,21 @@ fn start(directory: &Path, launch: &mut Launch) -> io::Result<(String, bool)> {
         if line == STARTED {
             return Ok((said, true));
         }
-        said += &format!("{line}\n");
+        if line == SLOW_START {
+            tell_of_slow_start(launch.is_unread);
+        } else {
+            said += &format!("{line}\n");
+        }
     }
     child.wait()?;
     Ok((said, false))
+}
+
+fn tell_of_slow_start(is_unread: bool) {
+    status::print_status(SLOW_START);
+    if is_unread && let Err(error) = desktop::notify("Decury is starting", SLOW_START, None) {
+        log::info!("cannot show the slow start on the desktop: {error}");
+    }
 }
 
 /// Takes the first steps of a node that a client has started. Call this before anything else. Returns further arguments.
@@ -149,7 +165,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut command = Command::new("sh");
         command.args(["-c", "echo >>\"$0\"; echo \"$1\""]).arg(scratch.join("starts")).arg(STARTED);
-        let launch = Launch { command, secret_arguments: Vec::new() };
+        let launch = Launch { command, secret_arguments: Vec::new(), is_unread: false };
         let call = Call { task: Task::Start, directory: OsString::new(), joins: Vec::new(), desktop: None };
         assert!(call_or_start(&scratch, &call, launch).is_err());
         assert_eq!(fs::read_to_string(scratch.join("starts")).unwrap().lines().count(), STARTS_MAX);

@@ -83,14 +83,20 @@ fn complain(args: &NodeArgs, why: &str) {
     show_on_desktop(args, "Decury cannot start", why);
 }
 
-/// Repeats a failure in a notification, if the command may have come from an icon or the login. No one reads its output then.
-fn show_on_desktop(args: &NodeArgs, title: &str, body: &str) {
-    let is_unread = match args.command {
+/// Whether the command may have come from an icon or the login. No one reads its output then.
+fn is_unread(args: &NodeArgs) -> bool {
+    match args.command {
         Some(NodeCommand::Task(TaskCommand::Open)) => !io::stderr().is_terminal() || cfg!(windows),
         Some(NodeCommand::Task(TaskCommand::Start)) => !io::stderr().is_terminal() && !is_stderr_pipe(),
         _ => false,
-    };
-    if is_unread && let Err(error) = desktop::notify(title, body, None) {
+    }
+}
+
+/// Repeats a failure of such a command in a notification.
+fn show_on_desktop(args: &NodeArgs, title: &str, body: &str) {
+    if is_unread(args)
+        && let Err(error) = desktop::notify(title, body, None)
+    {
         log::info!("cannot show the failure on the desktop: {error}");
     }
 }
@@ -366,7 +372,7 @@ fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> Result<L
             _ = small_text::read_bytes(path, CERTIFICATE_FILE_MAX);
         }
     }
-    Ok(Launch { command: node, secret_arguments: secret })
+    Ok(Launch { command: node, secret_arguments: secret, is_unread: is_unread(args) })
 }
 
 /// Returns a note about the typed options that a running node cannot take.

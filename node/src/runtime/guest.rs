@@ -107,9 +107,12 @@ pub(super) fn run(
     config.alerts = remembered.notify.clone();
     let settings = (remembered, guest.home.clone());
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
-    let mut session = Session::new(config, restored, driver.now());
-    match open_cache(cache, cache_limit) {
-        Ok(contents) => session.set_file_cache(driver.now(), contents),
+    let cache = open_cache(cache, cache_limit);
+    // The driver's own time is still that of before the store was opened.
+    let now = driver.clock().now();
+    let mut session = Session::new(config, restored, now);
+    match cache {
+        Ok(contents) => session.set_file_cache(now, contents),
         Err(error) => log::warn!("a visitor's private files are not fetched unasked: {error}"),
     }
     let files = UserFiles::start(wake(&driver), uploads)?;

@@ -16,7 +16,7 @@ use decury::machine::Wakeup;
 use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
 use decury_cli::status::{self, print_status};
-use decury_engine::session::{Ending, Session};
+use decury_engine::session::{CacheContents, Ending, Session};
 use decury_engine::user_files::open_cache;
 use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
@@ -300,13 +300,9 @@ impl Host {
     }
 
     /// Gives the session its file cache, unless it has that already.
-    pub(super) fn open_cache(&mut self, session: &mut Session, now: Instant) {
-        let Some((directory, limit)) = self.unopened_cache.take() else { return };
-        match open_cache(directory, limit) {
-            Ok(contents) => session.set_file_cache(now, contents),
-            Err(error) => {
-                print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"))
-            }
+    fn open_cache(&mut self, session: &mut Session, now: Instant) {
+        if let Some(contents) = self.unopened_cache.take().and_then(read_cache) {
+            session.set_file_cache(now, contents);
         }
     }
 
@@ -497,4 +493,11 @@ impl Host {
         }
         Ok(None)
     }
+}
+
+/// Opens the file cache in this directory and of this size, or says why it cannot.
+pub(super) fn read_cache((directory, limit): (PathBuf, u64)) -> Option<CacheContents> {
+    let complain =
+        |error| print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"));
+    open_cache(directory, limit).map_err(complain).ok()
 }

@@ -12,6 +12,7 @@
 //! | `web` | HTTP, TLS and WebSockets for all browsers |
 //! | `local`, `client`, `task` | accept local clients; read one's socket; run its task |
 //! | `backup`, `welcome` | write or check a backup for a screen; work on the answer to the first page |
+//! | `start` | says so if the data takes long to open |
 //! | `browser` | starts the browser, and waits for its end |
 //! | `notifier` | shows notifications on the desktop |
 //! | `tracker` | the built-in tracker, as with `--host` |
@@ -34,6 +35,7 @@ mod notifier;
 mod own_tracker;
 mod posting;
 pub mod program;
+mod slow_start;
 mod start;
 mod upkeep;
 mod welcome;

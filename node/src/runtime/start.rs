@@ -23,11 +23,12 @@ use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::front_end::{self, Beginning, FrontEndHandles};
-use super::host::Host;
+use super::host::{Host, read_cache};
 use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
+use super::slow_start::SlowStartWatch;
 use super::upkeep::{Caretaker, Restart};
 use super::wake;
 use super::{browser, guest, new_device};
@@ -68,6 +69,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let fresh = UserSecret::from_bytes(&random_bytes()?);
     let file = data.path().map(|path| path.join(STORE_FILE));
     let limit = if args.is_transient() { HistoryLimit::Suspended } else { HistoryLimit::Enforced };
+    let watch = SlowStartWatch::start()?;
     let (mut store, mut restored) =
         Store::open(file.as_deref(), name, limit(args.history()), &fresh, wake(&driver))?;
     data.note_store();
@@ -103,6 +105,10 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         print_status(&excess.to_string());
     }
     open_uploads(&data.uploads(), &mut restored.files);
+    let mut unopened_cache = data.file_cache().map(|directory| (directory, args.file_cache()));
+    // A cache deletes files to make room, and a command that only sends or reads must not.
+    let cache = unopened_cache.take_if(|_| !args.is_transient()).and_then(read_cache);
+    drop(watch);
     let key = Arc::new(Mutex::new(restored.user.key()));
     let pages =
         serve_pages(args, network.bound.port(), &data, &restored, key.clone(), &mut settings, &driver)?;
@@ -134,7 +140,12 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let files = UserFiles::start(wake(&driver), data.uploads())?;
     config.alerts = alerts;
     config.resolves_quotes = ui == Ui::Line;
-    let mut session = Session::new(config, restored, driver.now());
+    // The driver's own time is still that of before the store was opened, and the session's deadlines must not count from then.
+    let now = driver.clock().now();
+    let mut session = Session::new(config, restored, now);
+    if let Some(contents) = cache {
+        session.set_file_cache(now, contents);
+    }
     if let Some(chat) = resumed_chat {
         front_end::show_last_lines(&mut output, &mut store, &session, chat);
     }
@@ -147,7 +158,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
             waker.wake();
         })?;
     }
-    let mut host = Host {
+    let host = Host {
         program: args.program,
         key,
         streams,
@@ -176,14 +187,10 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         waiting_since: None,
         dropped_before_end: None,
         input_failure: None,
-        unopened_cache: data.file_cache().map(|directory| (directory, args.file_cache())),
+        unopened_cache,
         data_checked_at: driver.now(),
         data,
     };
-    // A cache deletes files to make room, and a command that only sends or reads must not.
-    if !args.is_transient() {
-        host.open_cache(&mut session, driver.now());
-    }
     host.run(MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files })
 }
 

@@ -272,7 +272,7 @@ impl Session {
             address_book: AddressBook::default(),
             name_conflicts: NameConflicts::default(),
             foreign_traffic: ForeignTraffic::default(),
-            sleep: SleepDetector::new(now),
+            sleep: SleepDetector::default(),
             shown: ShownEvents::new(std::mem::take(&mut restored.unshown)),
             progress: Progress::default(),
             receipts: Receipts::default(),

@@ -45,6 +45,7 @@ mod relays;
 mod release;
 mod remembered;
 mod resize;
+mod slow_start;
 mod store;
 mod sync;
 mod terminal;

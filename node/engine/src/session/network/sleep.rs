@@ -21,9 +21,10 @@ const SHORTEST: Duration = Duration::from_millis(500);
 const PATIENCE: u32 = 5;
 
 /// The time of the session's last call, and the state of the recovery from a pause.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct SleepDetector {
-    called_at: Instant,
+    /// The time before the first call is the program's start, however long that has taken.
+    called_at: Option<Instant>,
     settling: Option<Settling>,
 }
 
@@ -41,14 +42,10 @@ struct Settling {
 }
 
 impl SleepDetector {
-    pub(crate) fn new(now: Instant) -> SleepDetector {
-        SleepDetector { called_at: now, settling: None }
-    }
-
     /// Notes a call of the session. Returns the shortest pause that counts, if the last call was at least that long
     /// ago.
     pub(crate) fn note_call(&mut self, core: &Core) -> Option<Duration> {
-        let passed = core.now.since(std::mem::replace(&mut self.called_at, core.now));
+        let passed = core.now.since(self.called_at.replace(core.now)?);
         // Shorter than the suspicion time, because other members count from the last heartbeat.
         let shortest = (core.config.suspect_after * 3 / 4).max(SHORTEST);
         (passed >= shortest && !core.phase.has_ended()).then_some(shortest)

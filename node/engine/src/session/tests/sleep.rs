@@ -74,3 +74,12 @@ fn a_short_pause_is_not_reported() {
     world.pass(10 * SECOND);
     assert!(!world.nodes[1].events.iter().any(|event| is_notice(event, "away")));
 }
+
+#[test]
+fn a_slow_start_is_no_pause() {
+    let mut world = SessionWorld::with(&[]);
+    let ann = world.add("ann", true);
+    stop(&mut world, ann, 4 * SECOND);
+    world.pass(5 * SECOND);
+    assert!(!world.nodes[ann].events.iter().any(|event| is_notice(event, "away")));
+}
