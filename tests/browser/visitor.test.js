@@ -118,6 +118,21 @@ test('a visitor is the same person after a new code and a restart, until the hos
   await heading(phone, 'Your visit has ended');
 });
 
+for (const hasDoor of [false, true]) {
+  test(`a page that has missed the end of its visit hears of it ${hasDoor ? 'although the code still works' : 'from a host that lets no one in'}`, async (t) => {
+    const { node, page, network, start } = await host(t, '--join', 'lobby');
+    const phone = await visitor(page);
+    await node.kill();
+    await phone.getByRole('status').getByText('Your messages are sent when it is back').waitFor();
+    network.cut();
+    const again = await start('--join', 'lobby');
+    again.types(hasDoor ? '!deny pia' : '!visitors off\n!deny pia');
+    await again.says(/"denied"/);
+    network.restore();
+    await heading(phone, 'Your visit has ended');
+  });
+}
+
 test('the link opens my own page on my phone, until I end it', async (t) => {
   const { page } = await host(t, '--join', 'lobby');
   await setting(page, 'Devices', 'Open on my phone');

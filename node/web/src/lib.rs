@@ -121,9 +121,9 @@ impl Pages {
         Pages { place, waker, dormant, running: None, port: 0, is_closing: false, join_links }
     }
 
-    /// Whether a former run has left a way in for browsers in the network.
+    /// Whether a former run has left browsers in the network that wait for this server.
     pub fn is_awaited(&self) -> bool {
-        self.dormant.as_ref().is_some_and(|(_, guests)| guests.register().is_open())
+        self.dormant.as_ref().is_some_and(|(_, guests)| guests.register().is_awaited())
     }
 
     /// Starts the thread. Call this only while it does not run.

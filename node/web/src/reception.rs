@@ -28,6 +28,8 @@ const WAITING_MAX: usize = 12;
 const KNOCKS_MAX: usize = 30;
 /// Time after which a knock is forgotten.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(600);
+/// How long a former visitor's page may ask, in microseconds. It would take a port that is closed for a computer that is off.
+const TOLD_WITHIN: u64 = 7 * 24 * 3_600 * 1_000_000;
 
 pub(super) type Refusal = (ErrorCode, Sentence);
 
@@ -42,6 +44,9 @@ pub(crate) struct Register {
     /// The codes, of doors and of the link, that were shown with a self-signed certificate.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     encrypted: BTreeSet<String>,
+    /// The secrets of former visitors whose pages were not connected when the visits ended, each with that time. They open nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    untold: Vec<(String, u64)>,
 }
 
 /// A person who takes part in a group from a browser, or has asked to. A visitor of several groups has one for each.
@@ -100,7 +105,12 @@ pub(super) struct Reception {
 impl Register {
     /// Whether any browser in the network may come in.
     pub(crate) fn is_open(&self) -> bool {
-        *self != Register::default()
+        !self.doors.is_empty() || self.link.is_some() || !self.visitors.is_empty()
+    }
+
+    /// Whether the server must listen in the network: to let browsers in, or to tell one that its visit has ended.
+    pub(crate) fn is_awaited(&self) -> bool {
+        self.is_open() || !self.untold.is_empty()
     }
 
     pub(super) fn visitors(&self) -> &[Visitor] {
@@ -339,6 +349,23 @@ impl Reception {
         let refused = self.waiting.extract_if(.., |it| is_void(it) || matches(&it.visitor, Some(it.until)));
         gone.extend(refused.map(|it| it.visitor));
         gone
+    }
+
+    /// Notes that a visit has ended at this time of day, and that its page does not know.
+    pub(super) fn note_untold(&mut self, visitor: &Visitor, at: u64) {
+        let untold = &mut self.register.untold;
+        untold.push((visitor.secret.clone(), at));
+        untold.drain(..untold.len().saturating_sub(VISITORS_MAX));
+    }
+
+    /// Notes that a page learns that this secret is void.
+    pub(super) fn note_told(&mut self, guess: &str) {
+        self.register.untold.retain(|(secret, _)| !is_same(secret, guess));
+    }
+
+    /// Stops waiting for the pages that have not come in time. A clock that is set back does not prolong that.
+    pub(super) fn expire_untold(&mut self, now: u64) {
+        self.register.untold.retain(|(_, at)| at.abs_diff(now) < TOLD_WITHIN);
     }
 
     /// Returns when the first wait ends.

@@ -272,6 +272,7 @@ impl PageServer {
     /// Sets the time that answers carry, in microseconds since 1970.
     pub(super) fn set_time(&mut self, unix_us: u64) {
         self.unix_us = unix_us;
+        self.reception.expire_untold(unix_us);
     }
 
     /// Returns the next task for the disk, and the connection that its answer goes to.

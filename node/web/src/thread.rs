@@ -96,7 +96,7 @@ impl PageThread {
         if self.ports().any(has_work) {
             self.driver.stay_awake();
         }
-        let is_watching = self.certificate.is_some() || self.guests.register().is_open();
+        let is_watching = self.certificate.is_some() || self.guests.register().is_awaited();
         let look = is_watching
             .then_some(Wakeup { at: self.look_at, reason: "web: check certificate, address and visitors" });
         let now = self.driver.wait(Wakeup::earliest(look, self.streams.poll_timeout(&self.server)))?;
@@ -229,7 +229,7 @@ impl PageThread {
 
     fn serve_own_page(&mut self, ip: IpAddr) {
         self.listener.asked = Some(ip);
-        if let Err(error) = self.listener.set_open(&mut self.streams, self.guests.register().is_open()) {
+        if let Err(error) = self.listener.set_open(&mut self.streams, self.guests.register().is_awaited()) {
             log::error!("cannot serve the page: {error}");
         }
         self.server.inner.access.rebind(self.listener.bound);
@@ -260,13 +260,13 @@ impl PageThread {
 
     /// Brings the disk, the listener and the visitors' sessions in line with who may come in.
     fn follow_register(&mut self) {
-        let (server, was_open) = (&mut self.server.inner, self.guests.register().is_open());
+        let (server, was_open) = (&mut self.server.inner, self.guests.register().is_awaited());
         if let Err(error) = self.guests.save(server.register()) {
             let text =
                 format!("cannot save the list of visitors, so a restart will not know this change: {error}");
             server.report_error(None, ErrorCode::StoreUnavailable, text);
         }
-        if (was_open || self.listener.is_listening_unasked()) && !server.register().is_open() {
+        if (was_open || self.listener.is_listening_unasked()) && !server.register().is_awaited() {
             if let Err(error) = self.listener.set_open(&mut self.streams, false) {
                 log::error!("cannot return to the page's first address: {error}");
             }

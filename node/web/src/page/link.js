@@ -1,7 +1,7 @@
 // The socket to the node: lines go out, events come in. It connects again by itself, and then repeats the lines that
 // have no answer. Each has an id, so the node executes it once.
 
-import { forgetSecret, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
+import { forgetSecret, hasVisitEnded, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
 /** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string }} Failure */
 /** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
@@ -111,7 +111,8 @@ export function connect(given = handlers) {
   own.onclose = ({ code, reason }) => {
     if (!hasOpened) probe();
     if (code === 1008 && !isAccepted) forgetSecret(secret);
-    if (!nextSecret()) drop('refused', reason);
+    if (hasVisitEnded()) drop('denied');
+    else if (!nextSecret()) drop('refused', reason);
     else drop(code === 1000 && reason.includes('elsewhere') ? 'elsewhere' : undefined, reason);
   };
 }

@@ -33,11 +33,14 @@ import { answered, refused, understood } from './writing.js';
 
 const CHOOSE = 'Choose a conversation, or join a group.';
 const NO_STORAGE = 'The browser stores nothing for this page, perhaps because cookies are blocked. Drafts and waiting messages are lost when it closes.';
+const DAY_MS = 86_400_000;
 const { classList } = document.body;
 /** The group to which a visitor was admitted last. */
 let visited = '';
 /** The connections that have ended or failed in a row. */
 let failures = 0;
+/** When the first of them did. */
+let lostAt = 0;
 /** What the page has last said about them. */
 let advised = '';
 
@@ -136,6 +139,7 @@ function connected() {
 /** @type {(end?: string, reason?: string) => void} */
 function closed(end, reason) {
   changed();
+  if (!failures) lostAt = Date.now();
   // A short break shows only in the header.
   if (!end && (++failures < 2 || isAwaitingNode)) return;
   if (!end) return showAdvice(connectionAdvice(reason));
@@ -171,6 +175,8 @@ function absenceInWords() {
   if (!me.user) return 'Connecting to Decury … The computer that runs it is off or out of reach.';
   if (!me.host && me.isLocal) return 'Connecting to Decury … Is it running?';
   const whose = me.host ? `${named(me.host)}’s` : 'Your';
+  // A host stops listening for a former visitor after a while, and its address can change.
+  if (me.host && failures && Date.now() - lostAt > DAY_MS) return `${whose} computer is off or out of reach, or your visit has ended. If it is on, ask for a new code.`;
   return `${whose} computer is off or out of reach. Your messages are sent when it is back.`;
 }
 

@@ -73,6 +73,9 @@ export function nextSecret() {
   return [all.find((visit) => visit.code === code)?.secret, ...others].find((secret) => secret && !refused.has(secret));
 }
 
+/** Whether this page has been inside as a visitor, and all of the visitor's secrets have been refused since. */
+export const hasVisitEnded = () => hasEntered && visits().every(({ secret }) => refused.has(secret));
+
 /** @param {string} secret */
 export function forgetSecret(secret) {
   refused.add(secret);

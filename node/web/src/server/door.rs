@@ -187,8 +187,12 @@ impl PageServer {
 
     /// Sends the matching visitors away, and refuses the matching knocks.
     pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
-        for Visitor { name, group, .. } in self.reception.dismiss(matches) {
+        let absent = self.absent_visitors();
+        for visitor @ &Visitor { name, group, .. } in &self.reception.dismiss(matches) {
             if self.register().groups_of(name).is_empty() {
+                if absent.contains(&name) {
+                    self.reception.note_untold(visitor, self.unix_us);
+                }
                 self.shut_out(name);
                 self.seats.remove(&Some(name));
             } else {
@@ -227,7 +231,10 @@ impl PageServer {
     /// Handles the first message on a socket, if it is not the page's own secret.
     pub(super) fn handle_secret(&mut self, now: Instant, stream: StreamId, secret: &str) {
         let (group, name) = match self.reception.entry(secret) {
-            None => return self.close(stream, CloseCode::Policy, "wrong secret"),
+            None => {
+                self.reception.note_told(secret);
+                return self.close(stream, CloseCode::Policy, "wrong secret");
+            }
             Some(Entry::Link) => return self.admit(now, stream, HOST, true),
             Some(Entry::Visitor(name)) if self.seats.contains_key(&Some(name)) => {
                 return self.admit(now, stream, Some(name), false);

@@ -184,7 +184,31 @@ fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     assert!(test.closes(&late).contains("wrong secret"));
     assert!(matches!(command_of(&mut test, &mut pia, "still here"), Command::Send { .. }));
     test.happens(SessionEvent::Left { re: Some(2), group: name("camp") });
-    assert!(test.closes(&pia).contains("denied") && !test.server.register().is_open());
+    assert!(test.closes(&pia).contains("denied") && !test.server.register().is_awaited());
+}
+
+#[test]
+fn the_server_waits_a_week_for_a_page_that_has_missed_the_end_of_its_visit() {
+    for comes_back in [true, false] {
+        let home = ScratchDir::new();
+        let (mut test, _) = visited(&home);
+        let secret = test.server.register().visitors()[0].secret.clone();
+        test.server.disconnect(Some(name("pia")));
+        test.happens(SessionEvent::Notice {
+            re: None,
+            notice: PeopleNotice::Expelled(name("camp"), name("ann")).into(),
+        });
+        const DAY: u64 = 24 * 3_600 * 1_000_000;
+        test.server.set_time(6 * DAY);
+        assert!(!test.server.register().is_open() && test.server.register().is_awaited());
+        if comes_back {
+            let page = test.enter(&secret);
+            assert!(test.closes(&page).contains("wrong secret"));
+        } else {
+            test.server.set_time(7 * DAY);
+        }
+        assert!(!test.server.register().is_awaited());
+    }
 }
 
 #[test]
