@@ -234,6 +234,11 @@ impl Reception {
         self.waiting.iter().map(|waiting| &waiting.visitor)
     }
 
+    /// Returns the name with which a person waits. The session has not met that person, and knows only the login name.
+    pub(super) fn name_at_door(&self, name: UserName) -> Option<DisplayName> {
+        self.callers().find(|it| it.name == name).map(|it| it.display_name.clone())
+    }
+
     fn everyone(&self) -> impl Iterator<Item = &Visitor> {
         self.callers().chain(&self.register.visitors)
     }
@@ -300,7 +305,7 @@ impl Reception {
         let group = self.waiting[place].visitor.group;
         let replaces_browser = groups.contains(&group);
         if !replaces_browser {
-            self.check_room(group, knocked_as, &members(group), absent)?;
+            self.check_room(group, &self.waiting[place].visitor.display_name, &members(group), absent)?;
         }
         let visitor = Visitor { name, ..self.waiting.remove(place).visitor };
         let visitors = &mut self.register.visitors;
@@ -317,7 +322,7 @@ impl Reception {
     fn check_room(
         &self,
         group: GroupName,
-        name: UserName,
+        name: &DisplayName,
         members: &[UserName],
         absent: &[UserName],
     ) -> Result<(), Refusal> {

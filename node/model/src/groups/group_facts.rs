@@ -12,12 +12,15 @@ use super::handover::{Founding, Terms};
 use super::presence::Presence;
 use crate::Login;
 use crate::base::short_text::Title;
+use crate::people::signed_name::SignedName;
 use crate::people::visit::Visit;
 
 /// The number of earlier ids that a group remembers.
 pub const EARLIER_MAX: usize = 64;
+/// The number of users whose names a group passes on.
+pub const NAMES_MAX: usize = 64;
 
-/// A group's title and, for a secret one, who belongs to it.
+/// A group's title, what its members are called and, for a secret one, who belongs to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupFacts {
     /// The title with the highest version.
@@ -31,6 +34,9 @@ pub struct GroupFacts {
     /// These are encoded behind all else, where release 0.2.0 does not read.
     #[serde(skip)]
     pub details: Details,
+    /// The members' display names. They follow the details, where release 0.7.0 does not read.
+    #[serde(skip)]
+    pub names: BTreeMap<UserKey, SignedName>,
 }
 
 /// The facts that release 0.2.0 neither stores nor passes on.
@@ -90,8 +96,15 @@ impl StoredFacts {
         // Encoding into memory cannot fail.
         let succession = (&self.predecessor, &self.continuations, &self.former_charter);
         let people = (&self.terms, &self.founding, &self.own_ids, &self.presences);
-        postcard::to_stdvec(&(self, &self.facts.details, &self.former_title, succession, people))
-            .unwrap_or_default()
+        postcard::to_stdvec(&(
+            self,
+            &self.facts.details,
+            &self.former_title,
+            succession,
+            people,
+            &self.facts.names,
+        ))
+        .unwrap_or_default()
     }
 
     /// Decodes stored facts. Those of earlier releases end sooner.
@@ -107,7 +120,11 @@ impl StoredFacts {
             (stored.former_charter, rest) = postcard::take_from_bytes(rest)?;
         }
         if !rest.is_empty() {
-            (stored.terms, stored.founding, stored.own_ids, stored.presences) = postcard::from_bytes(rest)?;
+            ((stored.terms, stored.founding, stored.own_ids, stored.presences), rest) =
+                postcard::take_from_bytes(rest)?;
+        }
+        if !rest.is_empty() {
+            stored.facts.names = postcard::from_bytes(rest)?;
         }
         Ok(stored)
     }
@@ -118,6 +135,7 @@ impl GroupFacts {
         let is_small = self.roster.len() <= ROSTER_MAX && self.earlier.len() <= EARLIER_MAX;
         is_small
             && self.details.seen.len() <= ROSTER_MAX
+            && self.names.len() <= NAMES_MAX
             && self.charter.as_ref().is_none_or(Charter::is_bounded)
     }
 }

@@ -46,10 +46,10 @@ pub enum PeopleNotice {
     PageAddress(Option<IpAddr>),
     /// This number of a visitor's files were deleted to make room.
     FilesDeleted(usize),
-    /// A visitor is admitted.
-    Admitted(GroupName, UserName),
-    /// A person who has knocked, or a visitor, is gone.
-    Denied(GroupName, UserName),
+    /// A visitor is admitted. The last field is the name at the door, if the session does not know the person yet.
+    Admitted(GroupName, UserName, Option<DisplayName>),
+    /// A person who has knocked, or a visitor, is gone. The last field is the same.
+    Denied(GroupName, UserName, Option<DisplayName>),
     /// A member is a visitor of another member.
     Visitor {
         /// The group.
@@ -101,14 +101,18 @@ impl PeopleNotice {
             | Admin(group, user)
             | Knock(group, user, _)
             | KnockAgain(group, user, ..)
-            | Admitted(group, user)
+            | Admitted(group, user, _)
             | Visitor { group, user, .. }
             | RosterFull(group, user)
             | LeftOut(group, user)
             | LetIn(group, user)
-            | Denied(group, user) => (Some(group), Some(user)),
+            | Denied(group, user, _) => (Some(group), Some(user)),
         }
     }
+}
+
+fn at_door(user: UserName, name: Option<&DisplayName>) -> Sentence {
+    name.map_or(sentence!("{user}"), |name| sentence!("{name}"))
 }
 
 pub(super) fn listed(users: &[UserName]) -> Sentence {
@@ -202,9 +206,9 @@ impl PeopleNotice {
                 "your files have filled their 1 GiB at the host, so the oldest were deleted there \
                  ({count}); members who have them keep them"
             )),
-            PeopleNotice::Admitted(group, user) => quiet(sentence!("{user} is your visitor in {group}")),
-            PeopleNotice::Denied(group, user) => {
-                quiet(sentence!("{user} has no access to {group} through you"))
+            PeopleNotice::Admitted(group, user, name) => quiet(sentence!("{who} is your visitor in {group}", who = at_door(*user, name.as_ref()))),
+            PeopleNotice::Denied(group, user, name) => {
+                quiet(sentence!("{who} has no access to {group} through you", who = at_door(*user, name.as_ref())))
             }
             PeopleNotice::Visitor { group, user, host } => plain(sentence!(
                 "{user} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can \

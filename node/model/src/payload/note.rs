@@ -59,7 +59,7 @@ impl Note {
         // Encoding into memory cannot fail.
         let mut bytes = postcard::to_extend(self, vec![NOTE]).unwrap_or_default();
         let tail = match self {
-            Note::Facts(_, facts) => Ok(encode_details(facts, MESSAGE_MAX.saturating_sub(bytes.len()))),
+            Note::Facts(_, facts) => Ok(encode_tail(facts, MESSAGE_MAX.saturating_sub(bytes.len()))),
             Note::Farewell(.., Some(presence)) => postcard::to_stdvec(presence),
             Note::Moved(.., Some(invited)) => postcard::to_stdvec(invited),
             _ => Ok(Vec::new()),
@@ -73,7 +73,13 @@ impl Note {
         let (mut note, tail) = postcard::take_from_bytes(payload.strip_prefix(&[NOTE])?).ok()?;
         match &mut note {
             _ if tail.is_empty() => {}
-            Note::Facts(_, facts) => facts.details = postcard::from_bytes(tail).ok()?,
+            Note::Facts(_, facts) => {
+                let (details, names) = postcard::take_from_bytes(tail).ok()?;
+                facts.details = details;
+                if !names.is_empty() {
+                    facts.names = postcard::from_bytes(names).ok()?;
+                }
+            }
             Note::Farewell(.., presence) => *presence = Some(postcard::from_bytes(tail).ok()?),
             Note::Moved(.., invited) => *invited = Some(postcard::from_bytes(tail).ok()?),
             _ => {}
@@ -85,6 +91,16 @@ impl Note {
         };
         is_bounded.then_some(note)
     }
+}
+
+/// Encodes the details, and then the names if there is room for them too.
+fn encode_tail(facts: &GroupFacts, room: usize) -> Vec<u8> {
+    let mut tail = encode_details(facts, room);
+    let names = postcard::to_stdvec(&facts.names).unwrap_or_default();
+    if !tail.is_empty() && !facts.names.is_empty() && tail.len() + names.len() <= room {
+        tail.extend(names);
+    }
+    tail
 }
 
 /// Encodes the details in at most `room` bytes. Visitors who are no longer in the roster give way first.
@@ -105,7 +121,9 @@ mod tests {
 
     use super::*;
     use crate::groups::charter::{Charter, Decision, ROSTER_MAX, Removal};
+    use crate::groups::group_facts::NAMES_MAX;
     use crate::payload::stamp::Stamp;
+    use crate::people::signed_name::SignedName;
     use crate::people::visit::{HostTag, Visit};
 
     /// Returns the largest facts with this many removals.
@@ -130,7 +148,14 @@ mod tests {
         };
         Note::Facts(
             GroupId(1),
-            Box::new(GroupFacts { title, charter: Some(charter), roster, earlier, details }),
+            Box::new(GroupFacts {
+                title,
+                charter: Some(charter),
+                roster,
+                earlier,
+                details,
+                ..GroupFacts::default()
+            }),
         )
     }
 
@@ -140,6 +165,21 @@ mod tests {
         let plain = Note::Facts(id, Box::new(GroupFacts { details: Details::default(), ..*whole }));
         assert_eq!(postcard::from_bytes(&facts(2).encode()[1..]), Ok(plain.clone()));
         assert_eq!(Note::decode(&postcard::to_extend(&plain, vec![NOTE]).unwrap()), Some(plain));
+    }
+
+    #[test]
+    fn names_follow_the_note_of_earlier_releases_unless_it_is_full() {
+        let name =
+            SignedName::signed(&UserSecret::from_bytes(&[1; 32]), u64::MAX, "𠀀".repeat(32).parse().ok());
+        let named = |removals, count: usize| {
+            let Note::Facts(id, mut facts) = facts(removals) else { unreachable!() };
+            facts.names = (0..count).map(|n| (UserKey([n as u8; 32]), name.clone())).collect();
+            Note::Facts(id, facts)
+        };
+        assert!(named(2, NAMES_MAX).encode().starts_with(&facts(2).encode()));
+        assert_eq!(Note::decode(&named(2, NAMES_MAX).encode()), Some(named(2, NAMES_MAX)));
+        assert_eq!(Note::decode(&named(2, NAMES_MAX + 1).encode()), None);
+        assert_eq!(Note::decode(&named(32, NAMES_MAX).encode()), Some(facts(32)));
     }
 
     #[test]

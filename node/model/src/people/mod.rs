@@ -6,4 +6,5 @@ pub(crate) mod name_pattern;
 pub mod person;
 pub mod retirement;
 pub mod screen_names;
+pub mod signed_name;
 pub mod visit;

@@ -197,7 +197,7 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
         (Notice::PeerSilent { address, .. }, Notice::PeerMet { address: met, .. }) => address == met,
         (
             Notice::People(PeopleNotice::KnockAgain(.., seat)),
-            Notice::People(PeopleNotice::Admitted(_, user)),
+            Notice::People(PeopleNotice::Admitted(_, user, _)),
         ) if seat == user => true,
         (Notice::PeerSuspected { .. }, Notice::PeerBack { .. })
         | (

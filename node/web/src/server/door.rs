@@ -101,6 +101,7 @@ impl PageServer {
     fn admit_visitor(&mut self, now: Instant, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
         let name = self.reception.find(typed)?;
         let absent = self.absent_visitors();
+        let at_door = self.reception.name_at_door(name);
         let members =
             |group| self.seats.get(&HOST).map(|host| host.snapshot.members(group)).unwrap_or_default();
         let Admission { group, name, knocked_as, replaces_browser } =
@@ -116,7 +117,7 @@ impl PageServer {
             }
         }
         self.update_groups(name);
-        self.notify(re, PeopleNotice::Admitted(group, name));
+        self.notify(re, PeopleNotice::Admitted(group, name, at_door));
         self.let_in(now, name);
         Ok(())
     }
@@ -188,6 +189,7 @@ impl PageServer {
     /// Sends the matching visitors away, and refuses the matching knocks.
     pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
         let absent = self.absent_visitors();
+        let admitted = Vec::from_iter(self.register().visitors().iter().map(|it| it.name));
         for visitor @ &Visitor { name, group, .. } in &self.reception.dismiss(matches) {
             if self.register().groups_of(name).is_empty() {
                 if absent.contains(&name) {
@@ -201,7 +203,8 @@ impl PageServer {
                 self.flush();
                 self.disconnect(Some(name));
             }
-            self.notify(re, PeopleNotice::Denied(group, name));
+            let at_door = (!admitted.contains(&name)).then(|| visitor.display_name.clone());
+            self.notify(re, PeopleNotice::Denied(group, name, at_door));
         }
     }
 

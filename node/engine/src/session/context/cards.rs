@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{Incarnation, UserName};
 use decury::identity::UserKey;
-use decury_model::ScreenNames;
 use decury_model::payload::stamp::Stamp;
 use decury_model::people::visit::{HostTag, Page};
+use decury_model::{DisplayName, ScreenNames};
 
 use super::Core;
 
@@ -22,7 +22,7 @@ const ATTENDED_FOR: u64 = 30 * DAY;
 /// The cards of peers.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cards {
-    /// The nodes that show one.
+    /// The nodes that show one, unless their users have chosen another name since.
     nodes: BTreeSet<Incarnation>,
     /// The users for whom this node carries messages.
     receivers: BTreeSet<UserKey>,
@@ -149,6 +149,39 @@ impl Core {
                 people.edit(user, key, |person| (person.display_name, person.named_at) = (name, micros));
             });
         }
+    }
+
+    /// Does the same for a name that the user has signed at this time.
+    pub(crate) fn take_signed_name(&mut self, user: UserName, key: UserKey, stamp: Stamp) {
+        let is_news = match self.people.get(key) {
+            // At the same date, this could undo for ever what another computer of this node's user says.
+            Some(person) => {
+                person.display_name != stamp.name && (person.named_at < stamp.micros || person.named_at == 0)
+            }
+            None => stamp.name.is_some(),
+        };
+        if is_news {
+            self.take_stamp(user, key, stamp);
+        }
+    }
+
+    /// Handles that a user has given up a name for another one. If the former is still shown, the new one is later whatever the clocks say.
+    pub(crate) fn take_renaming(
+        &mut self,
+        key: UserKey,
+        former: Option<&DisplayName>,
+        Stamp { micros, name }: Stamp,
+    ) {
+        let Some(person) = self.people.get(key).filter(|_| key != self.me) else { return };
+        if person.display_name.as_ref() != former || person.display_name == name {
+            return;
+        }
+        let login = person.name;
+        // After a sleep, this node still has the last card of a node that has gone since.
+        self.cards.nodes.retain(|node| self.endpoint.certificate(*node).is_none_or(|its| its.user != key));
+        self.update_people(|people| {
+            people.edit(login, key, |person| (person.display_name, person.named_at) = (name, micros));
+        });
     }
 
     /// Takes in new cards, and those of users who have become known. Returns whether anything about people is new.

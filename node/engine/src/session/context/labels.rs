@@ -17,7 +17,7 @@ use decury_model::payload::private_codec;
 use decury_model::payload::stamp::Stamp;
 use decury_model::{Chat, LiveDelivery, Notice, Origin, Restored};
 
-use super::Core;
+use super::{Core, Effect};
 
 /// How far a member's clock may be ahead before the user is told.
 const AHEAD_MAX: Duration = Duration::from_secs(3_600);
@@ -91,10 +91,11 @@ impl Core {
         let stamp = label.as_deref().and_then(Stamp::decode);
         let written = stamp.as_ref().map(|stamp| stamp.micros);
         // A label without a name may come from a member who does not know it.
-        if let Some(stamp) = stamp.filter(|stamp| stamp.name.is_some())
-            && let Some(key) = self.author(message)
-        {
-            self.take_stamp(message.from, key, stamp);
+        if let Some(stamp) = stamp.filter(|stamp| stamp.name.is_some()) {
+            match self.author(message) {
+                Some(key) => self.take_stamp(message.from, key, stamp),
+                None => self.keep_waiting_label(message.from, stamp),
+            }
         }
         let sort_time = match label.as_deref().and_then(Stamp::sort_time) {
             Some(named) => times::believed(named, written),
@@ -103,6 +104,19 @@ impl Core {
         self.sort_times.note_past(Chat::Group(group), sort_time);
         self.sort_times.note_caught_up(group, sort_time);
         Times { written, sort_time: Some(sort_time) }
+    }
+
+    /// Keeps the name of an author whose key is unknown. A newcomer cannot check the signatures from before a removal.
+    fn keep_waiting_label(&mut self, author: UserName, stamp: Stamp) {
+        self.waiting_labels.insert(author, stamp);
+        self.push(Effect::ShowNames);
+    }
+
+    /// Takes such a name, now that a group has told the author's key.
+    pub(crate) fn take_waiting_label(&mut self, author: UserName, key: UserKey) {
+        if let Some(stamp) = self.waiting_labels.remove(&author) {
+            self.take_stamp(author, key, stamp);
+        }
     }
 
     /// Returns the key that has signed a message, or else that of its sender.
@@ -116,7 +130,8 @@ impl Core {
     /// It has the name that the author's key has chosen. The name on this user's screen can rest on a wrong answer about a key,
     /// which must not spread to others.
     fn label(&self, message: &StoredMessage, times: Times) -> Option<Bytes> {
-        let author = self.author(message).and_then(|key| self.people.get(key));
+        let key = self.author(message).or_else(|| self.people.profile_key(message.from));
+        let author = key.and_then(|key| self.people.get(key));
         let name = author.filter(|it| !it.is_blocked).and_then(|it| it.display_name.clone());
         Some(Stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
     }

@@ -38,9 +38,11 @@ use decury::base::time::Instant;
 use decury::endpoint::{self, Correspondent, Endpoint, FoundGroup, Protection, SendError, ViewInfo};
 use decury::identity::{NodeKeys, UserKey};
 use decury::order::Order;
+use decury_model::groups::group_facts::NAMES_MAX;
 use decury_model::groups::invitation::most_useful;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::group_codec;
+use decury_model::payload::stamp::Stamp;
 use decury_model::timeline::{Timeline, lines};
 use decury_model::{
     Arrival, Chat, ErrorCode, Invitation, JournalRecord, Login, Notice, Restored, Sentence, SessionEvent,
@@ -109,6 +111,8 @@ pub(crate) struct Core {
     /// Until when the first sign-in is worth waiting for.
     pub(crate) sign_in_due: Instant,
     sending_times: labels::SendingTimes,
+    /// The last label with a name of each author whose key is unknown.
+    waiting_labels: Recent<UserName, Stamp>,
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
     events: VecDeque<(u64, SessionEvent)>,
@@ -201,6 +205,7 @@ impl Core {
             sort_times: sort_times::SortTimes::new(restored),
             groups: group_states::GroupStates::default(),
             sending_times: labels::SendingTimes::default(),
+            waiting_labels: Recent::new(NAMES_MAX),
             config,
             endpoint,
             tracker,

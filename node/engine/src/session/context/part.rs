@@ -85,6 +85,8 @@ pub(crate) enum Effect {
     Note(UserName, UserKey, Box<Note>),
     /// Peers may lack the facts of a group.
     ShareFacts,
+    /// A name has come for a user whose key a group may know.
+    ShowNames,
     /// A group has a new key, and this node must join it under that key.
     Follow(GroupName, Order),
     /// A group has a new key, or other users are entitled to it.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, UserName};
 use decury::identity::UserKey;
 use decury_model::people::choice::{Choice, DatedChoice};
-use decury_model::{JournalRecord, Person, Restored};
+use decury_model::{DisplayName, JournalRecord, Person, Restored};
 
 use crate::session::context::{Core, People};
 
@@ -72,6 +72,14 @@ impl Choices {
 
     fn holds(&self, choice: &Choice) -> bool {
         self.made.get(&choice.subject()).map_or(choice.is_default(), |dated| dated.choice == *choice)
+    }
+
+    /// Returns the date of the user's last choice of a display name, and that name.
+    pub(crate) fn nick(&self) -> Option<(u64, Option<&DisplayName>)> {
+        match self.made.get(&Choice::Nick(None).subject())? {
+            DatedChoice { at, choice: Choice::Nick(name) } => Some((*at, name.as_ref())),
+            _ => None,
+        }
     }
 
     /// Whether the user has typed `!keep off` for a group.

@@ -57,8 +57,8 @@ impl Facts {
     /// Sends the facts to the members of each view that lack them, and a new key to all who are entitled to it.
     pub(crate) fn share(&mut self, core: &mut Core) {
         for (&group, known) in &mut self.groups {
-            let GroupFacts { title, charter, .. } = &known.stored.facts;
-            let has_content = title.0 > 0 || charter.is_some();
+            let GroupFacts { title, charter, names, .. } = &known.stored.facts;
+            let has_content = title.0 > 0 || charter.is_some() || !names.is_empty();
             let has_new_key = charter.as_ref().and_then(Charter::key).is_some();
             let Some(id) = present_id(core, group).filter(|_| has_content) else { continue };
             let view = core.view(group);
@@ -170,6 +170,7 @@ impl Facts {
         let is_believed = core.people.get(*from).is_none_or(|person| !person.is_blocked);
         let by = facts.details.title_by.filter(|_| is_believed);
         known.take_title(core, group, None, by, facts.title.clone());
+        known.merge_names(core, group, facts);
         if core.secrets.contains(group) {
             known.enrol_theirs(core, group, facts, |_| true);
             known.merge_visits(facts, &BTreeSet::new());

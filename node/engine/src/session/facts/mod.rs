@@ -1,4 +1,4 @@
-//! The facts of each group: its title and, for a secret one, its charter and members.
+//! The facts of each group: its title, its members' names and, for a secret one, its charter and members.
 //!
 //! A member sends all it knows to each node that enters its view, and both keep the union. After a removal, it also sends
 //! that to all users in reach who may have the new key. So an absent member gets the key from the first member it meets.
@@ -8,6 +8,7 @@ mod following;
 mod handover;
 mod hearsay;
 mod left_out;
+mod names;
 mod presence;
 mod removal;
 mod retired_keys;

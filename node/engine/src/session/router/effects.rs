@@ -48,6 +48,7 @@ impl Session {
         match effect {
             Effect::RetryLines => self.waiting.take().into_iter().for_each(|line| self.retry(line)),
             Effect::RosterMerged(group, before) => {
+                self.facts.show_names(core);
                 self.groups.record_missed_presence(core, group, &before, &self.facts.removed(group));
             }
             Effect::JoinFailed(group) => {
@@ -146,6 +147,10 @@ impl Session {
                 self.facts.take_due_offers(core);
                 self.devices.look(core);
                 self.groups.tell_of_full_views(core);
+                if let Some((at, name)) = self.devices.choices.nick() {
+                    self.facts.sign_name(core, at, name);
+                }
+                self.facts.show_names(core);
                 self.facts.show_changes(core);
                 self.facts.share(core);
                 self.facts.share_presences(core);
@@ -156,6 +161,7 @@ impl Session {
                 self.files.handle_peers(core);
                 core.push(Effect::Carry);
             }
+            Effect::ShowNames => self.facts.show_names(core),
             Effect::Carry => {
                 self.carrier.look(core, &self.private.queues.stranded());
                 self.carrier.post(core, outbox);

@@ -18,6 +18,7 @@ mod journal;
 mod keep;
 mod known_users;
 mod mailbox;
+mod names;
 mod namesakes;
 mod nearby;
 mod network;

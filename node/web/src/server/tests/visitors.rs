@@ -212,6 +212,21 @@ fn the_server_waits_a_week_for_a_page_that_has_missed_the_end_of_its_visit() {
 }
 
 #[test]
+fn the_answers_to_a_knock_have_the_name_at_the_door() {
+    let home = ScratchDir::new();
+    let (mut test, _) = visited(&home);
+    for (person, answer) in [("王芳", DoorRequest::Admit as fn(_) -> _), ("Zoë Miller", DoorRequest::Deny)]
+    {
+        test.knock(person);
+        let Some(SessionEvent::Notice { notice, .. }) = test.host_asks(answer(person.to_owned())).pop()
+        else {
+            panic!()
+        };
+        assert!(notice.to_string().starts_with(person), "{notice}");
+    }
+}
+
+#[test]
 fn knocks_visitors_and_their_pages_have_limits() {
     let home = ScratchDir::new();
     let (mut test, _) = visited(&home);
@@ -273,7 +288,7 @@ fn a_visitor_without_her_secret_gets_her_seat_back_even_in_a_full_group() {
     assert_eq!(test.reports(), [notice(None, knock)]);
     assert_eq!(test.events(&mut new), [Value::Null; 0]);
     let answer = test.host_asks(DoorRequest::Admit("Pia".to_owned()));
-    assert_eq!(answer, [notice(Some(1), PeopleNotice::Admitted(name("camp"), name("pia")))]);
+    assert_eq!(answer, [notice(Some(1), PeopleNotice::Admitted(name("camp"), name("pia"), None))]);
     assert!(matches!(command_of(&mut test, &mut new, "hello"), Command::Send { .. }));
     assert!(test.closes(&old).contains("denied"));
     let late = test.enter(&old_secret);
@@ -315,7 +330,7 @@ fn a_host_without_free_seats_learns_who_is_absent() {
     test.host_asks(DoorRequest::Deny("pia".to_owned()));
     assert_eq!(
         test.host_asks(DoorRequest::Admit("p17".to_owned())),
-        [notice(Some(1), PeopleNotice::Admitted(name("g2"), name("p17")))]
+        [notice(Some(1), PeopleNotice::Admitted(name("g2"), name("p17"), Some(name("p17"))))]
     );
 }
 
