@@ -130,6 +130,7 @@ fn screen_settings(args: &NodeArgs, beginning: &Beginning<'_>) -> tui::Settings 
         seeks_peers: beginning.seeks_peers,
         time: local_time::shown,
         clock: local_time::clock,
+        date: local_time::date,
     };
     tui::Settings {
         lines,

@@ -13,6 +13,11 @@ pub(crate) fn clock(at: u64) -> String {
     format(at, "%H:%M")
 }
 
+/// The same with only the day.
+pub(crate) fn date(at: u64) -> String {
+    format(at, "%A, %Y-%m-%d")
+}
+
 /// A time outside the calendar's range stays a number.
 fn format(at: u64, pattern: &str) -> String {
     let time = i64::try_from(at).ok().and_then(|micros| Timestamp::from_microsecond(micros).ok());

@@ -28,6 +28,8 @@ pub struct LineMode<M, T> {
     model: Arc<SharedModel>,
     /// The user's own messages that were typed in another front end, until they are delivered.
     typed_elsewhere: BTreeSet<MessageId>,
+    /// The day to which the hours on the screen belong: that of the start, or of the last line with a date.
+    day: Option<String>,
 }
 
 impl<M: Write, T: Write> LineMode<M, T> {
@@ -36,7 +38,7 @@ impl<M: Write, T: Write> LineMode<M, T> {
     /// It updates `model`, which other threads read.
     pub fn new(messages: M, status: T, settings: LineSettings, model: Arc<SharedModel>) -> LineMode<M, T> {
         let lines = StatusLines::new(settings);
-        LineMode { messages, status, lines, model, typed_elsewhere: BTreeSet::new() }
+        LineMode { messages, status, lines, model, typed_elsewhere: BTreeSet::new(), day: None }
     }
 
     fn place(&self, chat: Chat) -> String {
@@ -157,6 +159,20 @@ impl<M: Write, T: Write> LineMode<M, T> {
         format!("{}: {}", self.model.read(|model| model.name(author)), Text::plain(text.into()).excerpt())
     }
 
+    /// Writes the date at a terminal if it has changed, since messages have only the hour and the minute.
+    fn write_date(&mut self, at: u64) -> io::Result<()> {
+        let LineSettings { interactive, dims, date, .. } = self.lines.settings;
+        if !interactive {
+            return Ok(());
+        }
+        let today = date(at);
+        if self.day.replace(today.clone()).is_none_or(|former| former == today) {
+            return Ok(());
+        }
+        let line = format!("--- {today} ---");
+        self.write_status(&if dims { colour::dimmed(&line) } else { line })
+    }
+
     /// Writes a line that is not a message. Earlier messages are flushed first, to keep the order.
     fn write_status(&mut self, words: &str) -> io::Result<()> {
         self.messages.flush()?;
@@ -169,12 +185,18 @@ impl<M: Write, T: Write> LineMode<M, T> {
 impl<M: Write, T: Write> FrontEnd for LineMode<M, T> {
     fn show(&mut self, at: u64, event: &SessionEvent) -> io::Result<()> {
         let (summary, words) = self.model.update(|model| self.lines.apply(model, at, event));
+        let message = self.message(at, event);
+        if summary.is_some()
+            || words.is_some()
+            || (message.is_some() && matches!(event, SessionEvent::Message(_)))
+        {
+            self.write_date(at)?;
+        }
         for sentence in summary.iter().chain(&words) {
             let line = self.model.read(|model| sentence.worded(model.names()));
             let dims = self.lines.settings.dims && is_about_presence(event);
             self.write_status(&if dims { colour::dimmed(&line) } else { line })?;
         }
-        let message = self.message(at, event);
         match event {
             SessionEvent::Sent { re: None, id, .. } => _ = self.typed_elsewhere.insert(*id),
             SessionEvent::Message(arrival) => _ = self.typed_elsewhere.remove(&arrival.message.id),

@@ -8,7 +8,8 @@ use decury_model::{GroupSummary, Sentence, sentence};
 use super::model::Model;
 
 pub(super) const NO_ONE_NEARBY: &str = "no one else is in sight yet; people appear when they start Decury in this network\n\
-    (if they have, send them a group's !invite, or let firewalls allow UDP at the ports 7467 and 7468)";
+    (`node` appears only if it starts with --discover. Otherwise send a group's !invite, or let firewalls allow UDP at the ports \
+    7467 and 7468)";
 
 /// The users and groups of the last list.
 #[derive(Debug, Default)]

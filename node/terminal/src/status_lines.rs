@@ -45,6 +45,8 @@ pub struct LineSettings {
     pub time: fn(u64) -> String,
     /// The same with only the hour and the minute.
     pub clock: fn(u64) -> String,
+    /// The same with only the day.
+    pub date: fn(u64) -> String,
 }
 
 /// What the words depend on.

@@ -107,6 +107,7 @@ fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
         | Notice::Progress { .. }
         | Notice::Alerts { .. }
         | Notice::AlertChoices(_)
+        | Notice::NoPrivateMessages { .. }
         | Notice::Exported { .. }
         | Notice::StoreTrouble { .. }
         | Notice::StoreBack { .. }

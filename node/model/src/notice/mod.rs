@@ -325,6 +325,11 @@ pub enum Notice {
         /// The member.
         by: UserName,
     },
+    /// The user has written in private to a program of the library, which cannot read that.
+    NoPrivateMessages {
+        /// The receiver.
+        user: UserName,
+    },
     /// The node ends, and no other member has the user's last message to a group.
     OnlyHere {
         /// The group.
@@ -463,6 +468,7 @@ impl Notice {
             | Notice::MemberLeft { user, .. }
             | Notice::ClockAhead { user, .. }
             | Notice::Carried { user, .. }
+            | Notice::NoPrivateMessages { user }
             | Notice::Outbox { user, .. } => Some(*user),
             Notice::Syncing(progress) | Notice::Synced(progress) => progress.source,
             Notice::Account(account) => account.about().1,

@@ -9,7 +9,7 @@ use decury::membership::Exclusion;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
 use super::Notice;
-use super::presentation::Lifetime::{Kept, Standing, Unseen};
+use super::presentation::Lifetime::{Kept, Standing, Unseen, UntilDismissed};
 use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warning};
 use super::question::confirmation;
 use crate::notice::account_notice::name_taken;
@@ -167,7 +167,7 @@ impl Notice {
                     "no one else was found in your network{origin}; still trying. Some networks hide \
                      computers from each other"
                 ))
-                .typing("use !invite in a group and send the invitation, or !peer ADDR")
+                .typing("another `node` needs --discover too. Or use !invite in a group and send the invitation, or !peer ADDR")
                 .clicking("an invitation may still work")
                 .lasts(Standing)
             }
@@ -205,6 +205,10 @@ impl Notice {
             Notice::Carried { user, by } => plain(sentence!(
                 "{by} keeps what you wrote to {user}, sealed, and hands it over when {user} is back"
             )),
+            Notice::NoPrivateMessages { user } => plain(sentence!(
+                "{user} is another kind of program, such as a bot, and takes no private messages; write in a group instead"
+            ))
+            .lasts(UntilDismissed),
             Notice::OnlyHere { group } => plain(sentence!(
                 "no other member has confirmed what you last wrote in {group}; they get it when you and one \
                  of them are both running again"
@@ -266,7 +270,8 @@ fn no_tracker(trackers: &[HostName], why: Option<&str>, program: Program) -> Pre
     }
     let advice = match program {
         Program::Node if trackers.iter().all(is_on_this_computer) => {
-            "Probably none runs there: start one with `tracker`, or run it in this program with `node --host`"
+            "Probably none runs there: start one with `tracker`, or run it in this program with `node --host`. To meet \
+             `decury`, which needs no tracker, start with `node --discover`"
         }
         Program::Node => {
             "Perhaps none runs there, a firewall is in the way, or it listens only on its own computer: see \

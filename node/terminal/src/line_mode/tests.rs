@@ -45,9 +45,18 @@ fn shown(interactive: bool, events: &[SessionEvent]) -> (String, String) {
 }
 
 fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (String, String) {
+    shown_at(interactive, colours, events.iter().map(|event| (0, event)))
+}
+
+fn shown_at<'a>(
+    interactive: bool,
+    colours: bool,
+    events: impl IntoIterator<Item = (u64, &'a SessionEvent)>,
+) -> (String, String) {
     let time = |at: u64| format!("<{at}>");
     let settings = LineSettings {
         clock: |_| "10:54".to_owned(),
+        date: |at| format!("day {}", at / 24),
         program: Program::Node,
         interactive,
         colours,
@@ -59,8 +68,8 @@ fn shown_with(interactive: bool, colours: bool, events: &[SessionEvent]) -> (Str
     };
     let (mut messages, mut status) = (Vec::new(), Vec::new());
     let mut mode = LineMode::new(&mut messages, &mut status, settings, Arc::default());
-    for event in events {
-        mode.show(0, event).unwrap();
+    for (at, event) in events {
+        mode.show(at, event).unwrap();
     }
     (String::from_utf8(messages).unwrap(), String::from_utf8(status).unwrap())
 }
@@ -537,4 +546,15 @@ fn a_visitor_without_a_page_is_away_in_each_list() {
     let lists =
         "in #lobby:\n  pia (away since <7>)\nusers:\n  pia (away since <7>)\npia is away, and it is stored\n";
     assert_eq!(shown(true, &events).1, lists);
+}
+
+#[test]
+fn a_terminal_gets_a_line_with_the_date_when_it_changes() {
+    let (ready, hello) = (ready(None), message("bob", "hello"));
+    let events = [(1, &ready), (23, &hello), (24, &hello), (25, &hello), (99, &hello)];
+    let dates = |interactive| {
+        Vec::from_iter(shown_at(interactive, false, events).1.lines().skip(1).map(str::to_owned))
+    };
+    assert_eq!(dates(true), ["--- day 1 ---", "--- day 4 ---"]);
+    assert_eq!(dates(false), [""; 0]);
 }

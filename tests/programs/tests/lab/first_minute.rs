@@ -4,6 +4,7 @@ use serde_json::json;
 
 use crate::harness::RunningNode;
 use crate::hosts::TestLab;
+use crate::process::program;
 
 /// All tests in this file.
 pub(crate) const ALL: &[(&str, fn())] = &[
@@ -11,6 +12,7 @@ pub(crate) const ALL: &[(&str, fn())] = &[
     ("a_host_that_starts_without_a_network_says_so_and_meets_others_later", without_network),
     ("a_firewall_gets_a_hint_with_the_ports_that_open_it", firewall),
     ("a_second_user_of_one_host_gets_another_port", port_in_use),
+    ("decury_and_node_on_one_host_meet_with_the_option_that_both_name", beside_node),
     ("hosts_meet_with_only_broadcast_or_only_multicast", one_way),
 ];
 
@@ -73,6 +75,19 @@ fn port_in_use() {
     ann.sees("camp", &["ann"]);
     let bob = lab.decury("ann", &["--name", "bob", "--join", "camp"]);
     bob.says("another program has the UDP port 7467");
+    talk(&mut ann, &bob, "next door");
+}
+
+fn beside_node() {
+    let lab = TestLab::new(1);
+    for (name, user) in [("decury", "ann"), ("node", "bob")] {
+        let mut command = program(name);
+        command.args(["--name", user, "--data", ":memory:", "--ui", "line"]);
+        let has_option = |line: &String| line.contains("--discover");
+        lab.run("ann", command).until("the hint", |said| said.errors.iter().any(has_option).then_some(()));
+    }
+    let mut ann = lab.decury("ann", &["--name", "ann", "--join", "camp"]);
+    let bob = lab.node_of("ann", "bob", &["--bind", "[::]:0", "--discover", "--join", "camp"]);
     talk(&mut ann, &bob, "next door");
 }
 

@@ -16,6 +16,7 @@ use crate::process::{Process, program, signal};
 pub(crate) const ALL: &[(&str, fn())] = &[
     ("replicas_are_linearizable_through_partitions_pauses_and_crashes", replicas),
     ("the_bot_answers_decury_also_after_either_was_killed", bot),
+    ("a_person_learns_that_a_library_program_takes_no_private_messages", private_message),
 ];
 
 const ARGUMENT: &str = "--library-replica";
@@ -45,6 +46,18 @@ fn bot() {
             bot = start_bot();
         }
     }
+}
+
+fn private_message() {
+    let lab = TestLab::new(3);
+    let [mut ann, _cid] = ["ann", "cid"].map(|name| lab.decury(name, &["--name", name, "--join", "lobby"]));
+    let _bob = lab.library_node("bob", "0.0.0.0:0", None);
+    ann.sees("lobby", &["ann", "bob", "cid"]);
+    for user in ["cid", "bob"] {
+        let line = ann.types(&format!("!p {user} hello"));
+        assert_eq!(ann.answer(line)["event"], "sent");
+    }
+    assert_eq!(ann.notice("no_private_messages")["user"], "bob");
 }
 
 /// Waits until each of these clients has had further calls answered.

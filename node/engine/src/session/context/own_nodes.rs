@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
-use decury::wire::{ERASED_RUNS, IDENTITIES, KEYED_RECEIPTS, KEYED_SYNC, PEOPLE, SYNC, WITHDRAWN_LISTS};
+use decury::wire::{
+    CARDS, ERASED_RUNS, IDENTITIES, KEYED_RECEIPTS, KEYED_SYNC, PEOPLE, SYNC, WITHDRAWN_LISTS,
+};
 use decury_model::Login;
 use decury_model::payload::device::{Status, is_key_request};
 
@@ -88,6 +90,19 @@ impl Core {
         self.endpoint.card(node).is_some()
             && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
             && !self.is_retired_node(node)
+    }
+
+    /// Whether a node is a program of the library. It could show a card and has none, and it does not tell people apart.
+    ///
+    /// Nor did a messenger before release 0.5.0, whose card may still be on its way. So a node of that age counts only in a view.
+    pub(crate) fn is_library_program(&self, node: Incarnation) -> bool {
+        let Some(shared) = self.endpoint.shared_capabilities(node) else { return false };
+        let is_member = || {
+            let views = self.groups.joined().filter_map(|group| self.endpoint.view(group));
+            views.flat_map(|view| view.members).any(|member| member.id.incarnation == node)
+        };
+        let lacks_card = shared.has(CARDS) && self.endpoint.card(node).is_none();
+        lacks_card && !shared.has(PEOPLE) && (shared.has(WITHDRAWN_LISTS) || is_member())
     }
 
     /// Whether a node reads notes about retired keys and about namesakes.

@@ -228,6 +228,8 @@ impl PrivateMessages {
                 core.push(Effect::RepeatOffer(to, key));
             }
             let payload = private_codec::encode(message.id, &message.text);
+            // It is sent all the same, because a script expects its answers, and a program can decode the bytes itself.
+            let is_unreadable = message.re.is_some() && core.is_library_program(node.incarnation);
             match core.send_private(node, payload) {
                 Ok(id) => {
                     core.meet_node(node.incarnation);
@@ -235,6 +237,9 @@ impl PrivateMessages {
                         self.queues.sent((to, core.people.key(to)), id)
                     {
                         core.record_sent(re, to, id, text);
+                    }
+                    if is_unreadable {
+                        core.notice(None, Notice::NoPrivateMessages { user: to });
                     }
                 }
                 Err(SendError::Busy) => {

@@ -109,6 +109,7 @@ impl Stage {
             seeks_peers: true,
             time: |at| at.to_string(),
             clock: |at| at.to_string(),
+            date: |at| at.to_string(),
         };
         let settings = Settings {
             lines,
