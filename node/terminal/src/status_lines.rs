@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::{Cause, Reached};
+use decury::endpoint::{Cause, Reached, ViewInfo, ViewMember};
 use decury::order::Order;
 use decury_model::base::qr_code;
 use decury_model::groups::roster::AwayMember;
@@ -12,7 +12,7 @@ use decury_model::timeline::lines;
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
     AlertRules, Arrival, Chat, Invitation, Lifetime, MemberSummary, MembershipNotice, Notice, Origin,
-    Program, Sentence, SessionEvent, UserSummary, sentence,
+    PeopleNotice, Program, Sentence, SessionEvent, UserSummary, sentence,
 };
 use decury_tracker::protocol::figures::Figures;
 
@@ -56,7 +56,9 @@ pub(super) struct StatusLines {
     files: FileLines,
     nearby: NearbyLines,
     /// The members that are missing since this node has entered a group anew, with its new key or to avoid a retired one.
-    following: BTreeMap<GroupName, Vec<UserName>>,
+    following: BTreeMap<GroupName, Vec<ViewMember>>,
+    /// The members of each group's last view. A name can pass to another key, whose user has not been here yet.
+    members: BTreeMap<GroupName, Vec<ViewMember>>,
     /// The members that have said that they leave for good, and are still in the view.
     leaving: BTreeSet<(GroupName, UserName)>,
     /// The summary of a pause of this node, while its consequences are not complete.
@@ -71,6 +73,7 @@ impl StatusLines {
             files: FileLines::default(),
             nearby: NearbyLines::default(),
             following: BTreeMap::new(),
+            members: BTreeMap::new(),
             leaving: BTreeSet::new(),
             absence: None,
             standing: StandingNotices::default(),
@@ -87,11 +90,7 @@ impl StatusLines {
         if self.absence.is_none() {
             self.absence = AbsenceSummary::begin(event, model);
         }
-        if let SessionEvent::Joined { group, view, .. } = event {
-            let before = model.group(*group).into_iter().flat_map(|group| group.members.iter().copied());
-            self.following
-                .insert(*group, before.filter(|user| view.names().all(|name| name != *user)).collect());
-        }
+        self.follow_members(event);
         if let SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } = *event {
             self.leaving.insert((group, user));
         }
@@ -122,10 +121,34 @@ impl StatusLines {
         (summary, self.words(model, at, event))
     }
 
+    fn follow_members(&mut self, event: &SessionEvent) {
+        match event {
+            SessionEvent::Joined { group, view, .. } => {
+                let mut missing = self.members.insert(*group, view.members.to_vec()).unwrap_or_default();
+                missing.retain(|member| !is_in(view, member));
+                self.following.insert(*group, missing);
+            }
+            SessionEvent::View { group, view, .. } => _ = self.members.insert(*group, view.members.to_vec()),
+            SessionEvent::Left { group, .. } => {
+                self.members.remove(group);
+                self.following.remove(group);
+            }
+            // One who is invited again joins like a newcomer.
+            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
+                for members in
+                    [self.members.get_mut(group), self.following.get_mut(group)].into_iter().flatten()
+                {
+                    members.retain(|member| member.name != *user);
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Whether an event, which is not applied yet, shows that members have followed a group to its new key.
     pub(super) fn is_about_new_key(&self, event: &SessionEvent) -> bool {
-        let SessionEvent::View { group, joined, .. } = event else { return false };
-        self.following.get(group).is_some_and(|users| users.iter().any(|user| joined.contains(user)))
+        let SessionEvent::View { group, view, .. } = event else { return false };
+        self.following.get(group).is_some_and(|members| members.iter().any(|member| is_in(view, member)))
     }
 
     fn farewell(&self, figures: &Figures, why: Option<&str>) -> String {
@@ -164,8 +187,8 @@ impl StatusLines {
             SessionEvent::Joined { group, view, current, is_open, .. } => {
                 joined(model, *group, view.order, *current, *is_open)
             }
-            SessionEvent::View { group, joined, left, cause, .. } => {
-                self.changes(model, *group, joined, left, *cause)?
+            SessionEvent::View { group, view, joined, left, cause } => {
+                self.changes(model, (*group, view), joined, left, *cause)?
             }
             // Only a command leaves a group for good, perhaps after the question about a successor.
             SessionEvent::Left { re: None, group }
@@ -260,7 +283,7 @@ impl StatusLines {
     fn changes(
         &mut self,
         model: &Model,
-        group: GroupName,
+        (group, view): (GroupName, &ViewInfo),
         joined: &[UserName],
         left: &[UserName],
         cause: Cause,
@@ -274,7 +297,8 @@ impl StatusLines {
         }
         let was_here = |name: &UserName| cause == Cause::Merge && model.was_member(group, *name);
         let following = self.following.entry(group).or_default();
-        let followed: Vec<UserName> = following.extract_if(.., |user| joined.contains(user)).collect();
+        let followed: Vec<UserName> =
+            following.extract_if(.., |member| is_in(view, member)).map(|member| member.name).collect();
         let joined = joined.iter().filter(|user| !followed.contains(user));
         let (back, new): (Vec<UserName>, Vec<UserName>) = joined.partition(|name| was_here(name));
         let went = if cause <= Cause::Suspected { "disconnected from" } else { "went away from" };
@@ -362,6 +386,11 @@ impl StatusLines {
             None => words,
         }
     }
+}
+
+/// Whether the user of a member of an earlier view is in this one.
+fn is_in(view: &ViewInfo, member: &ViewMember) -> bool {
+    view.members.iter().any(|other| (other.name, other.key) == (member.name, member.key))
 }
 
 /// Returns the line for a notice, unless other lines say the same.

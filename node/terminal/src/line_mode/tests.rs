@@ -11,7 +11,7 @@ use decury::endpoint::{VectorClock, ViewInfo, ViewMember};
 use decury::identity::UserKey;
 use decury_model::records::journal_record::FoundMessage;
 use decury_model::session::sample;
-use decury_model::{Alerts, Notice, Program};
+use decury_model::{Alerts, Notice, PeopleNotice, Program};
 use decury_model::{ErrorCode, Text};
 use decury_model::{GroupSummary, MemberSummary, UserSummary};
 
@@ -557,4 +557,28 @@ fn a_terminal_gets_a_line_with_the_date_when_it_changes() {
     };
     assert_eq!(dates(true), ["--- day 1 ---", "--- day 4 ---"]);
     assert_eq!(dates(false), [""; 0]);
+}
+
+#[test]
+fn only_the_same_member_meets_the_user_again() {
+    let SessionEvent::Joined { group, view, .. } = joined(&["ann", "bob"], true) else { panic!() };
+    let removed = SessionEvent::Notice { re: None, notice: PeopleNotice::Removed(group, name("bob")).into() };
+    for (key, notice, words) in [
+        (None, None, "bob met you again in #lobby (2 here)"),
+        (Some(UserKey([2; 32])), None, "bob joined #lobby (2 here)"),
+        (None, Some(removed), "bob joined #lobby (2 here)"),
+    ] {
+        let mut view = view.clone();
+        view.members[1].key = key;
+        let mut events = vec![joined(&["ann", "bob"], true), joined(&["ann"], true)];
+        events.extend(notice);
+        events.push(SessionEvent::View {
+            group,
+            view,
+            joined: vec![name("bob")],
+            left: vec![],
+            cause: Cause::Join,
+        });
+        assert_eq!(shown(true, &events).1.lines().last(), Some(words));
+    }
 }
