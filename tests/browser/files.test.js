@@ -169,3 +169,16 @@ test('the modules of the page import each other in no circle', () => {
   };
   readdirSync(page).filter((name) => name.endsWith('.js')).forEach((name) => visit(name, []));
 });
+
+test('a download shows no speed once the node has gone', async () => {
+  const ann = await world.node('ann', '--join', 'lobby');
+  const bob = await world.node('bob', '--join', 'lobby', '--fault', 'delay=300ms');
+  const page = await world.page(bob);
+  await sees(page, 'ann', 'bob');
+  writeFileSync(world.path('film.bin'), Buffer.alloc(60e6));
+  ann.types(`!send lobby ${world.path('film.bin')}`);
+  await button(rowOf(page, 'film.bin'), /Download|Save/).click();
+  await rowOf(page, 'film.bin').getByText(/B\/s/).waitFor();
+  await bob.kill();
+  await rowOf(page, 'film.bin').getByText(/^\d+ %$/).waitFor();
+});

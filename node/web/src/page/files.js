@@ -3,6 +3,7 @@
 import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, save, shownAs, want } from './copies.js';
 import { make } from './dom.js';
 import { icon } from './icons.js';
+import { isConnected } from './link.js';
 import { duration, isSmall, kindOf } from './media.js';
 import { named } from './names.js';
 import { me } from './scene.js';
@@ -94,7 +95,8 @@ export function downloading(message) {
 function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
   if (author) return `No one in reach has it. ${isolated(author)} may be away, or have deleted it`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
-  if (!speed) return percent;
+  // Without the node, the last speed is no longer true.
+  if (!speed || !isConnected()) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
   const rate = speed < 1e6 ? `${Math.ceil(speed / 1e3)} kB/s` : `${(speed / 1e6).toFixed(1)} MB/s`;
   return `${percent}, ${rate}, ${timeInWords(seconds)} left`;
