@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::FileHash;
 
+/// The number of senders that a recall names. Without a tracker, it would otherwise grow for years.
+const RECALLED_SENDERS_MAX: usize = 256;
+
 /// An unsettled private message of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnconfirmedMessage {
@@ -42,10 +45,14 @@ impl MailRecall {
         }
     }
 
-    /// Returns the letters of both.
+    /// Returns the letters of both, or all if those have too many senders. The others are then posted again.
     pub fn and(self, other: MailRecall) -> MailRecall {
         match (self, other) {
-            (MailRecall::From(one), MailRecall::From(other)) => MailRecall::From(&one | &other),
+            (MailRecall::From(one), MailRecall::From(other))
+                if one.len() + other.len() <= RECALLED_SENDERS_MAX =>
+            {
+                MailRecall::From(&one | &other)
+            }
             _ => MailRecall::All,
         }
     }
@@ -64,4 +71,23 @@ pub struct Filed {
     pub highest: u64,
     /// The files that they offer.
     pub files: BTreeSet<FileHash>,
+}
+
+#[cfg(test)]
+mod tests {
+    use decury::base::id::Incarnation;
+
+    use super::*;
+
+    #[test]
+    fn a_recall_that_no_tracker_takes_stays_small_and_loses_no_letter() {
+        let sender = |join| MemberId { incarnation: Incarnation(1), join };
+        let recalls = |count| (0..count).map(|join| MailRecall::From([sender(join)].into()));
+        let two = recalls(2).reduce(MailRecall::and).unwrap();
+        assert_eq!(
+            [0, 1, 2].map(|join| two.has(MessageId { sender: sender(join), count: 1 })),
+            [true, true, false]
+        );
+        assert_eq!(recalls(RECALLED_SENDERS_MAX as u32 + 1).reduce(MailRecall::and), Some(MailRecall::All));
+    }
 }
