@@ -179,6 +179,11 @@ impl MergedMember {
         Some((former.view, &self.heard[..self.views[n].heard]))
     }
 
+    /// Returns the messages that it had before its first view.
+    fn kept(&self) -> &[MessageId] {
+        &self.heard[..self.views.first().map_or(0, |first| first.heard)]
+    }
+
     fn is_new_in(&self, view: ViewId) -> bool {
         self.views.first().is_some_and(|first| first.view == view)
     }
@@ -267,21 +272,22 @@ impl MergeCheck {
     /// No two messages may be in the opposite order at all members of a side. If they are so at only some members,
     /// that is fine: members that come from different sides themselves have different orders, and several of them may
     /// have sent messages. Messages that two sides had delivered come from only one of them, so they are left out.
-    /// So are those with which a mailbox has filled a hole, because each sender's order counts more.
+    /// So are those with which a mailbox has filled a hole, because each sender's order counts more. A member that has
+    /// restarted or returned is a side of its own, with the messages that it has kept.
     fn judge_order(&self, member: MemberId, seen: &MergedMember, n: usize) -> Verdict {
         let (told, view) = (seen.told(n), &seen.views[n]);
         if told.len() < 2 || seen.outgrows_the_store() {
             return Ok(());
         }
         let former = seen.views[n - 1].view;
-        let mut sides: BTreeMap<ViewId, Vec<&[MessageId]>> = BTreeMap::new();
-        for other in &view.members {
+        let mut sides: BTreeMap<String, Vec<&[MessageId]>> = BTreeMap::new();
+        for id in &view.members {
             // A member that crashed before it reported anything may have sent what its disk had, in that order.
-            let Some(other) = self.members.get(other) else { return Ok(()) };
+            let Some(other) = self.members.get(id) else { return Ok(()) };
             match other.came(view.view) {
                 Some((side, _)) if side == former => {}
-                Some((side, log)) => sides.entry(side).or_default().push(log),
-                None if other.is_new_in(view.view) => {}
+                Some((side, log)) => sides.entry(side.to_string()).or_default().push(log),
+                None if other.is_new_in(view.view) => _ = sides.insert(id.to_string(), vec![other.kept()]),
                 // This member crashed before its events were read. It may have sent anything.
                 None => return Ok(()),
             }
