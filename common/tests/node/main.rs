@@ -159,6 +159,16 @@ fn advertised_addresses_replace_those_of_the_machine() {
     }
 }
 
+#[test]
+fn numbers_that_are_no_address_are_not_advertised() {
+    for wrong in ["7401", "7401:7401", "192.168.1.010", "192.168.1.010:7401", "192.168.1", "0X7f.0.0.1"] {
+        let refused = Node::builder("ann").bind("127.0.0.1:0").advertise(wrong).start().unwrap_err();
+        let Error::Address { address, reason } = refused else { panic!("{wrong}: {refused}") };
+        assert_eq!(address, wrong);
+        assert!(reason.to_string().starts_with("not an IP address"), "{wrong}: {reason}");
+    }
+}
+
 fn meet(ann: &Node, bob: &Node) {
     for node in [ann, bob] {
         node.join("lobby", Order::Causal).unwrap();
