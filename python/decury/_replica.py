@@ -20,7 +20,8 @@ class StateMachine(Protocol):
 
     If it also has a method `before_apply(index, time)`, that is called before each `apply`. The index rises with every
     command, with gaps. The time is in seconds since 1970, and never goes back. Both are the same at all members.
-    `changed` and `info` count entries instead, and that of a command is `index >> 16`.
+    `changed` and `info` count entries instead, and that of a command is `index >> 16`. Indices begin anew when
+    terms do.
     """
 
     def apply(self, command: Any, /) -> object:
@@ -59,7 +60,12 @@ class ReplicaInfo:
     oldest_version: int = 0
     """The oldest version to which this member can still be rolled back."""
     term: int = 0
-    """The leader's term. Each election has a higher one, so it serves as a fence against a former leader."""
+    """The leader's term. Each election has a higher one, so it serves as a fence against a former leader.
+
+    That holds while most voters keep their state. Terms begin anew when all start empty, as after restoring a saved
+    state or restarting all members in memory. They can also fall back with old directories or `recover`. Reset the
+    fence then.
+    """
 
 
 @dataclass(frozen=True, slots=True)

@@ -200,7 +200,8 @@ class Replica(BaseReplica[S]):
         """Waits until the leader is another than `known`, and returns it. None means that there is none.
 
         A leader that is cut off takes itself for the leader for some seconds beside its successor, and for up to a
-        minute if it rests. Use the `term` in `info` as a fence.
+        minute if it rests. Use the `term` in `info` as a fence, and reset that when terms begin anew, as
+        `ReplicaInfo.term` describes.
         """
         return await _finish(self._replica.leader_changed(known))
 

@@ -10,7 +10,8 @@ use serde::de::DeserializeOwned;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CommandStamp {
-    /// A number that rises with every command, with gaps. It can serve as an id or a fencing token.
+    /// A number that rises with every command, with gaps. It can serve as an id or a fencing token, until it begins anew as
+    /// [terms](crate::ReplicaInfo::term) do.
     ///
     /// Its lowest 16 bits are the command's place in its entry, and the others are the index of that entry,
     /// which [`Replica::changed`](crate::Replica::changed) and [`ReplicaInfo`](crate::ReplicaInfo) use.

@@ -297,8 +297,9 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ///
     /// The result is this member's knowledge. A leader that is cut off takes itself for the leader for some seconds beside
     /// its successor, for up to a minute if it rests, and for as long as its process is paused. So give the
-    /// [term](ReplicaInfo::term) to whatever a leader writes to, and let that refuse a lower one than it has seen. The term also
-    /// shows if the lead has gone to another member and back between two calls.
+    /// [term](ReplicaInfo::term) to whatever a leader writes to, and let that refuse a lower one than it has seen. Reset that
+    /// fence after a restore, a recovery or a restart of all members in memory, as terms can then begin anew. The term also shows
+    /// if the lead has gone to another member and back between two calls.
     ///
     /// # Errors
     ///

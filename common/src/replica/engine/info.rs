@@ -20,6 +20,9 @@ pub struct ReplicaInfo {
     pub leader: Option<UserName>,
     /// The leader's term, or the latest one that this member knows while there is none. Each election has a higher term, and no
     /// term has two leaders. So it shows a change back to the same leader, and serves as a fence against a former one.
+    ///
+    /// That holds while most voters keep their state. Terms begin anew when all start empty, as after restoring a saved state
+    /// or restarting all members in memory. They can also fall back with old directories or `recover`. Reset the fence then.
     pub term: u64,
     /// The index of the last entry that this member has applied. An entry has any number of commands and reads.
     pub applied: u64,

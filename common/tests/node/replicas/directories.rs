@@ -49,6 +49,21 @@ fn state_voters_and_callers_outlast_a_restart_of_all() {
 }
 
 #[test]
+fn terms_rise_with_a_directory_and_begin_anew_without_it() {
+    let term_with = |path: &Path| {
+        let replica = open(&node("ann", &[]), &["ann"], path).unwrap();
+        write(&replica, "!");
+        let term = replica.info().unwrap().term;
+        replica.shutdown().wait().unwrap();
+        term
+    };
+    let (kept, empty) = (tempdir().unwrap(), tempdir().unwrap());
+    let first = term_with(kept.path());
+    assert!(term_with(kept.path()) > first);
+    assert_eq!(term_with(empty.path()), first);
+}
+
+#[test]
 fn a_locked_foreign_or_newer_directory_is_refused_and_stays_whole() {
     let place = tempdir().unwrap();
     let ann = node("ann", &[]);
