@@ -146,6 +146,19 @@ impl Endpoint {
         self.gossip.at(address).map(|(node, peer)| self.translated(node, peer.name()))
     }
 
+    /// Returns the node that answers at this address.
+    #[cfg(feature = "io")]
+    pub(crate) fn node_at(&self, address: SocketAddr) -> Option<NamedNode> {
+        let (incarnation, peer) = self.gossip.at(address)?;
+        Some(NamedNode { incarnation, name: self.translated(incarnation, peer.name()) })
+    }
+
+    /// Whether a node is in one of this node's groups, in any view, or has yet to say that it is not.
+    #[cfg(feature = "io")]
+    pub(crate) fn may_share_group(&self, node: Incarnation) -> bool {
+        self.groups.values().any(|group| group.knows(node))
+    }
+
     /// Returns the groups that this node and the nodes it knows are in, except for secret ones.
     ///
     /// If two groups have the same name, the one that owns the name comes first.

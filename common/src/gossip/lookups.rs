@@ -64,6 +64,12 @@ impl HostLookups {
         self.names.get(name).map_or(&[], |lookup| &lookup.found)
     }
 
+    /// Returns the addresses of all names.
+    #[cfg(feature = "io")]
+    pub(crate) fn all_addresses(&self) -> impl Iterator<Item = SocketAddr> {
+        self.names.values().flat_map(|lookup| lookup.found.iter().copied())
+    }
+
     /// Returns a name for the driver to resolve.
     pub fn poll(&mut self) -> Option<String> {
         self.wanted.pop_front()

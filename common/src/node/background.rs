@@ -123,6 +123,7 @@ impl Background {
             while let Some(link) = node.endpoint.poll_bad_link() {
                 logging::warn!("{link}");
             }
+            peers.warn_of_strangers(now, &node.endpoint);
             node.tidy();
         }
         if let Some(ForeignDatagram { from, version: Some(version) }) = node.endpoint.take_foreign()

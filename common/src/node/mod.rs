@@ -23,6 +23,7 @@ mod peers;
 mod queues;
 mod replica;
 mod shared;
+mod strangers;
 
 use std::future::poll_fn;
 use std::io;

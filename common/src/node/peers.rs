@@ -4,6 +4,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use super::Error;
+use super::strangers::Strangers;
 use crate::base::address::canonical;
 use crate::base::logging;
 use crate::base::time::Instant;
@@ -20,11 +21,18 @@ pub(super) struct NamedPeers {
     fixed: Vec<SocketAddr>,
     lookups: HostLookups,
     resolver: Resolver,
+    strangers: Strangers,
 }
 
 impl NamedPeers {
     pub(super) fn new(bound: SocketAddr, resolver: Resolver) -> NamedPeers {
-        NamedPeers { bound, fixed: Vec::new(), lookups: HostLookups::default(), resolver }
+        NamedPeers {
+            bound,
+            fixed: Vec::new(),
+            lookups: HostLookups::default(),
+            resolver,
+            strangers: Strangers::default(),
+        }
     }
 
     /// Looks for a peer at `HOST:PORT`.
@@ -59,6 +67,14 @@ impl NamedPeers {
         self.lookups.handle_timeout(now, |_, found| found.iter().all(|&at| endpoint.user_at(at).is_none()));
         while let Some(name) = self.lookups.poll() {
             self.resolver.look_up(name);
+        }
+    }
+
+    /// Warns of each peer that answers, but shares no group with this node. Call this every few seconds.
+    pub(super) fn warn_of_strangers(&mut self, now: Instant, endpoint: &Endpoint) {
+        let addresses = self.fixed.iter().copied().chain(self.lookups.all_addresses());
+        for stranger in self.strangers.check(now, endpoint, addresses) {
+            logging::warn!("{stranger}");
         }
     }
 
