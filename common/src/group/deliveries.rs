@@ -116,6 +116,11 @@ impl Deliveries {
         self.catch_up.is_none() && self.is_empty()
     }
 
+    /// Whether earlier messages are on their way, behind which all newer ones wait.
+    pub(super) fn awaits_history(&self) -> bool {
+        self.catch_up.is_some()
+    }
+
     pub(super) fn has_event(&self) -> bool {
         !self.ready.is_empty()
     }
@@ -201,11 +206,11 @@ impl Deliveries {
         let (mut has_dropped, mut is_later_view) = (false, false);
         for Item { event, begins } in std::mem::take(&mut self.waiting) {
             is_later_view |= begins.is_some();
-            let Delivery::Batch(Batch { ref stored, position: None, .. }) = event else { continue };
+            let Delivery::Batch(Batch { ref stored, position, .. }) = event else { continue };
             let (id, clock) = (stored.last(), &stored.clock);
             if id.sender != me {
                 has_dropped = true;
-            } else if is_later_view || has_dropped && !clock.is_empty() {
+            } else if is_later_view || position.is_some() || has_dropped && !clock.is_empty() {
                 return false;
             } else {
                 self.history.learn(std::iter::once(id));

@@ -98,7 +98,7 @@ pub enum Event {
     Left {
         /// The group.
         group: GroupName,
-        /// False if leaving timed out: the others may lack this node's last messages.
+        /// False if leaving timed out: the others may lack this node's last messages, or it has not delivered them itself.
         clean: bool,
     },
     /// The group did not accept this node. The join is over.

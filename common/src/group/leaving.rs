@@ -4,11 +4,14 @@ use std::time::Duration;
 
 use super::active_view::ActiveView;
 use super::{Event, Group, SendError};
+use crate::base::id::MessageId;
 use crate::base::time::Instant;
 use crate::machine::Wakeup;
-use crate::mesh::Mesh;
+use crate::mesh::{Health, Mesh};
 use crate::wire::membership::PriorCut;
 
+/// How long a leaver waits for the history that holds back its own messages.
+const CATCH_UP_LIMIT: Duration = Duration::from_secs(2);
 /// Time after which a leaver goes even if the others have not answered.
 const LEAVE_LIMIT: Duration = Duration::from_secs(3);
 /// How long a node that has left still answers members that do not know the new view.
@@ -18,6 +21,8 @@ const LINGER_LIMIT: Duration = Duration::from_millis(500);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Departure {
     Member,
+    /// About to leave since this time. Its own messages wait behind history, which only a member can fetch.
+    CatchingUp(Instant),
     /// Leaving since this time. The flag says whether the other members know.
     Leaving(Instant, bool),
     /// Out of the view since this time, and still answering members that have not installed the next one.
@@ -29,6 +34,7 @@ impl Departure {
     /// Returns the time at which this stage ends by itself.
     pub(super) fn deadline(self) -> Option<Wakeup> {
         let at = match self {
+            Departure::CatchingUp(since) => since + CATCH_UP_LIMIT,
             Departure::Leaving(since, _) => since + LEAVE_LIMIT,
             Departure::Out(since) => since + LINGER_LIMIT,
             Departure::Member | Departure::Over => return None,
@@ -38,18 +44,42 @@ impl Departure {
 }
 
 impl Group {
-    /// Starts to leave. The messages queued are sent first.
+    /// Starts to leave. The messages queued are sent first, and the history before them is fetched.
     pub fn leave(&mut self, now: Instant) -> Result<(), SendError> {
         if self.stage != Departure::Member {
             return Err(SendError::NotAMember);
         }
-        self.stage = Departure::Leaving(now, false);
+        self.stage = Departure::CatchingUp(now);
         Ok(())
+    }
+
+    /// Whether this member's last message can be delivered only after history that has not come yet.
+    fn is_own_behind_history(&self) -> bool {
+        let last = MessageId { sender: self.membership.me().id, count: self.outbox.last_count() };
+        if last.count == 0 || !self.deliveries.awaits_history() {
+            return false;
+        }
+        !self.has_delivered(last) || self.deliveries.held().any(|held| held.id == last)
+    }
+
+    /// Whether the view has other members, and none of them answers in time.
+    fn is_cut_off(&self, mesh: &Mesh) -> bool {
+        let Some(view) = self.membership.view().filter(|view| view.members.len() > 1) else { return false };
+        let mut others = view.members.iter().filter(|member| member.id != self.membership.me().id);
+        others.all(|it| matches!(mesh.health(it.id.incarnation), Health::Doubted { .. } | Health::Suspected))
     }
 
     /// Takes the next step of leaving, if one is due.
     pub(super) fn advance_leave(&mut self, now: Instant, mesh: &Mesh) {
         match self.stage {
+            Departure::CatchingUp(since) => {
+                // One who is cut off would end in a view of its own, and take its messages for confirmed there.
+                let may_wait = now.since(since) < CATCH_UP_LIMIT && !self.is_cut_off(mesh);
+                if !may_wait || !self.is_own_behind_history() {
+                    self.stage = Departure::Leaving(now, false);
+                    self.advance_leave(now, mesh);
+                }
+            }
             Departure::Leaving(since, asked) => {
                 let alone = self.membership.view().is_none_or(|view| view.members.len() == 1);
                 if alone && self.outbox.is_empty() {

@@ -104,6 +104,11 @@ impl Outbox {
         self.messages.len()
     }
 
+    /// Returns the number of the last message that was queued, or 0 before the first.
+    pub(super) fn last_count(&self) -> u64 {
+        self.count
+    }
+
     /// Returns the length of the next batch, or of its first message.
     pub(super) fn next_len(&self, is_whole: bool) -> Option<usize> {
         self.messages.next_size(is_whole)

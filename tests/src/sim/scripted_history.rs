@@ -267,6 +267,11 @@ impl ScriptedHistory {
         self.tell(host, HostEvent::Left { group: group(), member: member(host), clean: true });
     }
 
+    /// Ends a leave that has timed out.
+    pub(crate) fn left_unheard(&mut self, host: usize) {
+        self.tell(host, HostEvent::Left { group: group(), member: member(host), clean: false });
+    }
+
     pub(crate) fn wait(&mut self, duration: Duration) {
         self.now += duration;
     }

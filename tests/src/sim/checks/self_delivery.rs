@@ -1,11 +1,8 @@
 //! Self delivery: a member that stays in the group delivers its own messages.
 //!
-//! A member that leaves delivers them before it reports a clean leave. This does not hold in `total` and `safe`:
-//! there the other members may have received all messages, and be gone before these are decided.
+//! A member that leaves delivers them before it reports a clean leave.
 //!
 //! Promised: "A member delivers its own messages, as long as it stays in the group."
-
-use decury::order::Order;
 
 use super::{Check, Verdict};
 use crate::sim::host_event::{HistoryRecord, HostEvent};
@@ -22,8 +19,7 @@ impl Check for SelfDelivery {
     fn observe(&mut self, record: &HistoryRecord, before: &SimMembers) -> Verdict {
         if let HostEvent::Left { member, clean: true, .. } = &record.event
             && let Some(seat) = before.seat(*member)
-            && let (Stay::Leaving(_, Some(view)), (sent, delivered)) = (&seat.stay, seat.own)
-            && !matches!(view.order, Order::Total | Order::Safe)
+            && let (Stay::Leaving(_, Some(_)), (sent, delivered)) = (&seat.stay, seat.own)
             && delivered < sent
         {
             return Err(format!("{member} left cleanly with {delivered} of its {sent} messages delivered"));

@@ -237,7 +237,7 @@ mod tests {
                 story.keeps_quiet();
             }
             story.view_with(0, (2, &[0]), &[1], 1);
-            story.left(1);
+            story.left_unheard(1);
             story.end();
             if was_silent { story.holds() } else { story.breaks(PROMISE) }
         }
