@@ -60,11 +60,18 @@ pub(super) struct Heartbeats {
     owes_answer: bool,
     /// Number of heartbeats answered at once since the last proof.
     pub(super) answers: u32,
+    /// When the first of those answers left.
+    answered_at: Instant,
 }
 
 impl Heartbeats {
     pub(super) fn are_brief(&self) -> bool {
         self.beats != Beats::Whole
+    }
+
+    /// Since when answers have left that no proof has followed.
+    pub(super) fn unechoed_since(&self) -> Option<Instant> {
+        (self.answers > 0).then_some(self.answered_at)
     }
 
     /// Returns the echo of the newest heartbeat.
@@ -133,6 +140,9 @@ impl Peer {
     /// Returns the next regular heartbeat.
     pub(super) fn hello(&mut self, now: Instant, probe: bool) -> Hello {
         self.heartbeats.due_at = now + self.timing.usual_pace;
+        if self.heartbeats.answers == 0 {
+            self.heartbeats.answered_at = now;
+        }
         self.heartbeats.answers += u32::from(self.heartbeats.owes_answer);
         self.heartbeats.owes_answer = false;
         self.probing.has_beaten = true;

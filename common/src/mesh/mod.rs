@@ -1,4 +1,4 @@
-//! Finds out which peers can be reached, and how. `docs/internals/mesh.md` has an example, and `thresholds.rs` every number.
+//! Finds out which peers can be reached, and how. `docs/internals/mesh.md` has an example, and `thresholds.rs` the main numbers.
 //!
 //! A node *wants* a peer while one of its groups or conversations needs it. It sends that peer numbered heartbeats, and each
 //! heartbeat echoes the newest number from the other side. An echo is a *proof* that both directions work. At `rest`, a peer
@@ -364,6 +364,9 @@ impl Mesh {
         }
         let has_link_changed = peer.link.way() != way && peer.contact.is_wanted;
         peer.note_proof(now, self.me < node);
+        if hello.probe {
+            peer.handle_question(now);
+        }
 
         // 3. The proof may be the first one, or end a doubt or a suspicion.
         let is_first = !had_met && peer.contact.has_met();

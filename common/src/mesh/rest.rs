@@ -2,6 +2,8 @@
 //!
 //! A node that rests sends a peer no regular heartbeats. It *asks* with one when it has waited for the peer for a while,
 //! when it has news, and as a keepalive. The suspicion time runs from the beginning of the wait.
+//!
+//! The peer's own questions replace the keepalive, but only while they echo the answers. Otherwise they show just one direction.
 
 use std::time::Duration;
 
@@ -113,10 +115,25 @@ impl Peer {
         }
     }
 
-    /// Ends the questions once the last ones are answered, and the direct link has either worked or gone down.
+    /// Asks it at once if it keeps asking, and has echoed none of the answers for as long as it takes to doubt a peer.
+    ///
+    /// The answers get lost then. Only a question of this node makes it doubt their route, and try another one.
+    pub(super) fn handle_question(&mut self, now: Instant) {
+        let limit = self.timing.doubt_after(self.routing.hops);
+        if self.heartbeats.unechoed_since().is_some_and(|since| now.since(since) >= limit) {
+            self.wake(now);
+        }
+    }
+
+    /// Ends the questions and postpones the keepalive, if the peer has echoed what this node has sent.
+    ///
+    /// After a question, the direct link must also have either worked or gone down.
     pub(super) fn note_proof(&mut self, now: Instant, is_lower: bool) {
-        let is_answered = |since| self.contact.mutual_at >= since && self.link.is_settled_since(since);
-        if self.rest.asked_since.is_none_or(is_answered) {
+        let is_proven = match self.rest.asked_since {
+            Some(since) => self.contact.mutual_at >= since && self.link.is_settled_since(since),
+            None => self.heartbeats.unechoed_since().is_none(),
+        };
+        if is_proven {
             self.rest.asked_since = None;
             self.rest.missed_since = None;
             self.rest.keepalive_at = self.rest.keepalive.next_after(now, is_lower);

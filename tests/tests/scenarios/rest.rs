@@ -6,6 +6,7 @@ use decury::order::Order;
 use decury_tests::sim::frames::FrameKind;
 use decury_tests::sim::host::Habits;
 use decury_tests::sim::network::{Effect, Hosts, NetworkRule};
+use decury_tests::sim::plan::Meeting;
 use decury_tests::sim::scripted_world::GroupStage;
 
 use crate::{ALL_ORDERS, N, millis, seconds};
@@ -94,6 +95,50 @@ fn a_link_that_has_died_in_silence_is_avoided_without_a_view_change() {
     let cost = cost(&mut stage, seconds(300));
     assert!(cost <= 200, "{cost} bytes a second");
     stage.ends_well();
+}
+
+/// The reader gets the writer's probes through the tracker, and his direct answers are lost.
+#[test]
+fn the_tracker_soon_relays_to_a_member_who_only_reads() {
+    for (writer, reader) in [(N[0], N[1]), (N[1], N[0])] {
+        let mut stage = GroupStage::of_sessions(2, &Meeting::Tracker, Order::Causal);
+        for &host in &N[..2] {
+            stage.world.habits(host).rests = true;
+            stage.world.start(host);
+            stage.join(host);
+        }
+        stage.until_view(&N[..2]);
+        stage.pass(seconds(65));
+        // The next keepalive would show the fault too, so it must be far off.
+        let keepalives = stage.watch(FrameKind::Hello, reader, writer);
+        stage.until_hit(keepalives, 1);
+        stage.pass(seconds(1));
+
+        stage.cut_both(writer, reader);
+        let cut_at = stage.world.now();
+        let line = stage.says(writer).unwrap();
+        stage.until("the reader has the line", |stage| stage.heard(reader).contains(&line));
+        let took = stage.world.now().since(cut_at);
+        assert!(took <= seconds(8), "{took:?}");
+        stage.ends_well();
+    }
+}
+
+/// One exchange serves both, whichever of them has asked last.
+#[test]
+fn two_silent_members_share_their_keepalives() {
+    for asker in 0..2 {
+        let mut stage = silent(2, Order::Causal);
+        let lost = stage.mute(N[asker], Hosts::ALL);
+        stage.says(N[asker]);
+        stage.pass(millis(500));
+        stage.discard(lost);
+        stage.pass(seconds(60));
+        let heartbeats = stage.watch(FrameKind::Hello, Hosts::ALL, Hosts::ALL);
+        stage.pass(seconds(200));
+        // Ten exchanges take twenty, and a few more repeat the links.
+        assert!(stage.world.hits(heartbeats) < 30, "{}", stage.world.hits(heartbeats));
+    }
 }
 
 #[test]
