@@ -526,7 +526,7 @@ impl Membership {
         if self.roster.forget_ended(cx.mesh) {
             self.refresh_peers();
         }
-        self.update_guard(cx.now, cx.mesh);
+        self.update_guard(cx.mesh);
         // A node that comes back asks again.
         for kind in [BulkKind::HistoryRequest, BulkKind::HistoryChunk] {
             self.bulk.give_up_on(kind, |node| cx.mesh.suspects(node));

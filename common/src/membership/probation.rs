@@ -8,7 +8,9 @@
 //! same time, but take him back without good links.
 //!
 //! Only a member that is well connected with another one does any of this. If all links are bad, there is no one to protect.
-//! Nor is there if the good links lose about as much as his, and have only been luckier.
+//!
+//! No one stays out on a link that would keep him in. So no one gives up on a member whose route is *tolerable*: it is not good,
+//! but loses less than half. If he has dropped out all the same, he returns when he has not been suspected for a while.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,10 +34,6 @@ const LISTED_FOR: Duration = Duration::from_secs(30);
 const REPORTED_LOSS: u8 = 20;
 /// Number of suspicion times within which two waits for a member with bad links add up.
 const WAITS_ADD_UP: u32 = 4;
-/// The percentage of loss on the best link from which all links count as lossy.
-const SHARED_LOSS_MIN: u8 = 10;
-/// The most that is then tolerated on another one. A link that loses more is poor, whatever the others do.
-const SHARED_LOSS_MAX: u8 = 50;
 
 /// The reason why two nodes of a group that hear each other are not in one view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,9 +116,8 @@ impl Holdup {
 
 impl Membership {
     /// Decides whether this node keeps badly connected ones out.
-    pub(super) fn update_guard(&mut self, now: Instant, mesh: &Mesh) {
+    pub(super) fn update_guard(&mut self, mesh: &Mesh) {
         self.roster.is_guarding = self.is_ordered() && self.is_well_connected(mesh);
-        self.roster.tolerated_loss = self.tolerated_loss(now, mesh);
         // A resting node waits for any slow peer. But a member that does not rest would expel him after each return.
         self.roster.too_slow.clear();
         if !mesh.rests() {
@@ -142,17 +139,6 @@ impl Membership {
         self.peers.iter().any(|&node| mesh.health(node).good_since().is_some())
     }
 
-    /// Returns the loss up to which a link is as good as those that count as good, if even these are lossy.
-    fn tolerated_loss(&self, now: Instant, mesh: &Mesh) -> Option<u8> {
-        let good = self.peers.iter().filter(|&&node| mesh.health(node).good_since().is_some());
-        let least = good.map(|&node| mesh.loss(now, node).unwrap_or(0)).min()?;
-        if least < SHARED_LOSS_MIN {
-            return None;
-        }
-        // Two links with the same loss differ by less than that, in the 64 heartbeats that are counted.
-        Some(SHARED_LOSS_MAX.min(least + least / 2))
-    }
-
     fn is_ordered(&self) -> bool {
         matches!(self.order, Order::Total | Order::Safe)
     }
@@ -162,7 +148,7 @@ impl Membership {
         let node = member.incarnation;
         if !mesh.is_failing(now, node)
             || !self.is_well_connected(mesh)
-            || self.roster.tolerates(now, mesh, node)
+            || mesh.tolerable_since(now, node).is_some()
         {
             return;
         }

@@ -22,6 +22,8 @@ const APPLICANT_KEPT: Duration = Duration::from_secs(2);
 pub const PLACE_KEPT: Duration = Duration::from_secs(15);
 /// The first and the longest wait after a failed merge.
 const MERGE_WAIT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(30));
+/// The least wait on a route that is only tolerable, in suspicion times. A flapping link looks so between its outages.
+const TOLERABLE_FOR: u32 = 3;
 /// Time in one view, or in silence, after which a peer's failed merges are forgotten.
 const MERGE_FORGOTTEN: Duration = Duration::from_secs(60);
 
@@ -92,6 +94,14 @@ impl MergeAttempts {
     }
 }
 
+/// Returns when a peer that must wait so long may return, if its links stay as they are.
+fn probation_end(now: Instant, mesh: &Mesh, node: Incarnation, wait: Duration) -> Option<Instant> {
+    let if_good = mesh.health(node).good_since().map(|since| since + wait);
+    let longer_wait = wait.max(mesh.suspect_after_of(node) * TOLERABLE_FOR);
+    let if_tolerable = mesh.tolerable_since(now, node).map(|since| since + longer_wait);
+    if_good.into_iter().chain(if_tolerable).min()
+}
+
 /// A view of this group that this node is not in.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Foreign {
@@ -108,10 +118,8 @@ pub(super) struct Roster {
     contacts: BTreeMap<Incarnation, RosterContact>,
     merges: BTreeMap<Incarnation, MergeAttempts>,
     places: Vec<(UserName, Instant)>,
-    /// Whether a node that has dropped out must have good links to return.
+    /// Whether a node that has dropped out must prove its links to return.
     pub(super) is_guarding: bool,
-    /// The percentage of loss that is no reason to keep a node out, because all links lose about as much.
-    pub(super) tolerated_loss: Option<u8>,
     /// The nodes that are too slow for another member of the view, with their round trips.
     pub(super) too_slow: BTreeMap<Incarnation, Duration>,
 }
@@ -330,7 +338,7 @@ impl Roster {
     /// When the next failed merge may be tried again.
     pub(super) fn next_merge(&self, now: Instant, mesh: &Mesh) -> Option<Instant> {
         let ends = self.merges.iter().flat_map(|(&node, merges)| {
-            [Some(merges.not_before), mesh.health(node).good_since().map(|since| since + merges.wait)]
+            [Some(merges.not_before), probation_end(now, mesh, node, merges.wait)]
         });
         ends.flatten().filter(|&at| at > now).min()
     }
@@ -346,19 +354,13 @@ impl Roster {
         self.merges.get(&node).filter(|merges| merges.merged_at.is_none()).map(|merges| merges.wait)
     }
 
-    /// Whether this node keeps a peer out because its links have not been good for that long, or are too slow.
+    /// Whether this node keeps a peer out because its links have not proven themselves, or are too slow.
     pub(super) fn is_on_probation(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
         if self.too_slow.contains_key(&node) {
             return true;
         }
         let Some(wait) = self.probation(node) else { return false };
-        let is_unproven = mesh.health(node).good_since().is_none_or(|since| now < since + wait);
-        self.is_guarding && is_unproven && !self.tolerates(now, mesh, node)
-    }
-
-    /// Whether the link to a peer is lossy, but no more than the others are.
-    pub(super) fn tolerates(&self, now: Instant, mesh: &Mesh, node: Incarnation) -> bool {
-        self.tolerated_loss.is_some_and(|most| mesh.loss(now, node).is_some_and(|loss| loss <= most))
+        self.is_guarding && probation_end(now, mesh, node, wait).is_none_or(|end| now < end)
     }
 
     /// Notes a successful merge with this peer.

@@ -52,13 +52,23 @@ pub(super) struct Contact {
     pub(super) proof: Option<Proof>,
     /// When the heartbeat of that proof left; at first, when the peer became known.
     pub(super) mutual_at: Instant,
+    /// The same for the proof that ended the last suspicion, or else for the first one.
+    pub(super) connected_at: Instant,
     /// When a datagram of the peer arrived last. That proves only one direction.
     pub(super) heard_at: Option<Instant>,
 }
 
 impl Contact {
     pub(super) fn new(now: Instant) -> Contact {
-        Contact { state: New, is_wanted: false, wanted_at: now, proof: None, mutual_at: now, heard_at: None }
+        Contact {
+            state: New,
+            is_wanted: false,
+            wanted_at: now,
+            proof: None,
+            mutual_at: now,
+            connected_at: now,
+            heard_at: None,
+        }
     }
 
     fn enter(&mut self, next: ContactState) {
@@ -69,6 +79,9 @@ impl Contact {
             _ => false,
         };
         debug_assert!(is_allowed, "{self:?} cannot become {next:?}");
+        if self.is_away() {
+            self.connected_at = self.mutual_at;
+        }
         self.state = next;
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::clock_offset::{self, ClockOffset};
-use super::thresholds::{ECHO_WITHIN, EXPECTED_FOR, LASTING_LOSS, RESTING_KEPT};
+use super::thresholds::{ECHO_WITHIN, EXPECTED_FOR, LASTING_LOSS, RESTING_KEPT, TOLERABLE_LOSS};
 use super::{ContactState, Mesh, Peer, Record, Rtt};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
@@ -80,6 +80,18 @@ impl Mesh {
         let is_bad_outward =
             !peer.routing.hears_me() || peer.reports.theirs.loss >= LASTING_LOSS && is_echo_missing;
         peer.routing.good_since.is_none() && (is_bad_inward || is_bad_outward)
+    }
+
+    /// Returns since when a peer has not been suspected, if it answers in time and its route loses less than half.
+    ///
+    /// Such a route may be poor, but repetitions get every message across. The loss follows a fault only slowly, and behind
+    /// relays it is known for one direction. So a doubt counts too.
+    pub fn tolerable_since(&self, now: Instant, node: Incarnation) -> Option<Instant> {
+        let peer = self.peers.get(&node)?;
+        let loss = self.relayed_loss(now, node).or_else(|| self.loss(now, node))?;
+        let is_in_touch = peer.contact.is_wanted && peer.contact.state() == ContactState::InTouch;
+        let is_tolerable = is_in_touch && loss < TOLERABLE_LOSS && self.slowness(node).is_none();
+        is_tolerable.then_some(peer.contact.connected_at)
     }
 
     /// Returns until when to expect that a suspected peer comes back, if there is reason to.

@@ -138,7 +138,7 @@ impl Record {
     }
 }
 
-/// The record of the heartbeats that relays bring. It only explains a bad route, and decides nothing.
+/// The record of the heartbeats that relays bring. It gives the loss of a route, and no route follows it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RouteRecord {
     pub(super) record: Record,

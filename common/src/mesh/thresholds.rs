@@ -1,4 +1,6 @@
-//! Every threshold of the mesh, with its reason. Times in brackets are those of the default suspicion time, 2 s.
+//! The thresholds of the mesh, each with its reason. Times in brackets are those of the default suspicion time, 2 s.
+//!
+//! Margins that only one formula needs, such as a half or a double, stand in that formula.
 
 use std::time::Duration;
 
@@ -77,6 +79,8 @@ pub(super) const SHORT_PROBATION: u8 = 2;
 pub(super) const FLAPPING: u8 = 3;
 /// The percentage of loss in the last 64 rounds which shows that a fault goes on.
 pub(super) const LASTING_LOSS: u8 = 25;
+/// The percentage of such loss below which a route is *tolerable*: it hardly ever lacks proofs for a whole suspicion time.
+pub(super) const TOLERABLE_LOSS: u8 = 50;
 
 // Round trips
 

@@ -285,6 +285,57 @@ fn a_member_returns_on_links_that_lose_as_much_as_the_others() {
     stage.ends_well();
 }
 
+/// Returns five members in a chain, whose third hop loses so much in both directions.
+fn lossy_chain(rests: bool, percent: u32) -> GroupStage {
+    let mut stage = GroupStage::of_habits(&[Habits { rests, ..Habits::default() }; 5], Order::Total);
+    stage.gather();
+    let hops = N[..5].windows(2).flat_map(|pair| [(pair[0], pair[1]), (pair[1], pair[0])]);
+    stage.cut_all_but(&N[..5], &Vec::from_iter(hops));
+    talk(&mut stage, 5, seconds(15));
+    for (from, to) in [(N[2], N[3]), (N[3], N[2])] {
+        stage.world.add_rule(NetworkRule::on(from, to, Fault::Loss(Ratio(percent, 100))));
+    }
+    stage
+}
+
+/// Cuts that hop until the group has split.
+fn split_chain(stage: &mut GroupStage) {
+    let outage = stage.cut_both(N[2], N[3]);
+    talk(stage, 5, seconds(5));
+    assert!(!is_whole(stage, 5));
+    stage.release_all(outage);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn the_halves_of_a_chain_merge_over_a_hop_that_loses_less_than_half() {
+    for rests in [WATCHFUL, RESTING] {
+        let mut stage = lossy_chain(rests, 30);
+        for _ in 0..2 {
+            talk(&mut stage, 5, seconds(15));
+            split_chain(&mut stage);
+            let healed_at = stage.world.now();
+            while !is_whole(&stage, 5) {
+                assert!(stage.world.now().since(healed_at) < seconds(15), "apart at {}", stage.world.now());
+                talk(&mut stage, 5, millis(1_250));
+            }
+        }
+        stage.ends_well();
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_hop_that_loses_more_than_half_keeps_them_apart() {
+    let mut stage = lossy_chain(WATCHFUL, 65);
+    talk(&mut stage, 5, seconds(10));
+    split_chain(&mut stage);
+    let views = stage.views(N[0]);
+    talk(&mut stage, 5, seconds(30));
+    assert_eq!(stage.views(N[0]), views);
+    stage.ends_well();
+}
+
 #[test]
 fn a_route_may_take_a_good_round_trip_for_each_hop() {
     let mut stage = GroupStage::of_habits(&[Habits::default(); 3], Order::Causal);

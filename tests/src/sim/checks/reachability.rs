@@ -5,8 +5,8 @@
 //! its program has run undisturbed for that long. So the promise covers only links that are good or cut, not bad
 //! ones. A resting member learns of a dead link only when it asks, so many of them at once are an excuse for a while.
 //!
-//! Promised: "No one is suspected while a route of good links exists. In idle mode, the group can still split briefly if five or
-//! more links fail within half a minute."
+//! Promised: "Once two members have met, neither suspects the other while a route of good links exists. In idle mode, the group
+//! can still split briefly if five or more links fail within half a minute."
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -199,7 +199,7 @@ impl Phase<'_> {
         let is_ordered = matches!(self.order, Order::Total | Order::Safe);
         let all_rest = self.healthy.iter().all(|host| self.plan.hosts[host.0].rests);
         if let (Defect::Slow(delay), true) = (defect, all_rest) {
-            // Promised: "If they are all in idle mode, he stays, and sets the pace of `total` and `safe`."
+            // Promised: "If they are all in idle mode, he may drop out once, and then stays, and sets the pace of `total` and `safe`."
             let trip = if is_ordered { delay + self.hop() } else { self.hop() };
             self.talk(delay * 2 * 10);
             let settled_at = self.world.now();
@@ -218,7 +218,7 @@ impl Phase<'_> {
             return self.delivers_within(SUSPECT_AFTER * 2 + self.latency(self.hop()), self.began);
         }
         if !is_ordered {
-            // Promised: "he may come and go, and holds the others up for at most three suspicion times at once"
+            // Promised: "he may come and go, and holds the others up for at most six seconds each time"
             return self.delivers_within(SUSPECT_AFTER * 3, self.began);
         }
         self.waits_rarely(self.latency(self.hop()))
