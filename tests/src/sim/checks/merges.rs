@@ -365,7 +365,7 @@ fn filled_holes(log: &[MessageId]) -> Vec<MessageId> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::scripted_history::{ScriptedHistory, delivered, member};
+    use crate::sim::scripted_history::{ScriptedHistory, delivered, info, member};
 
     const PROMISE: &str = "history after merges";
 
@@ -455,6 +455,31 @@ mod tests {
             tell(&mut story, 0, second);
             story.end();
             if is_right { story.holds() } else { story.breaks(PROMISE) }
+        }
+    }
+
+    /// Host 0 catches up in the reverse order of host 1. Host 2 has restarted.
+    #[test]
+    fn the_kept_messages_of_a_restarted_member_are_a_side() {
+        let [one, next] = [3, 4].map(|from| delivered(1, from, 1).id);
+        let installed = |number, heard, told| InstalledView {
+            group: "g".parse().unwrap(),
+            view: info(number, &[]).id,
+            members: (0..3).map(member).collect(),
+            heard,
+            told,
+            gap: None,
+        };
+        let merged = |heard, views| MergedMember { heard, views, ..MergedMember::default() };
+        for (kept, is_right) in [(vec![one, next], true), (vec![], false)] {
+            let members = [
+                merged(vec![one, next], vec![installed(1, 0, 0), installed(3, 0, 2)]),
+                merged(vec![next, one], vec![installed(2, 0, 0), installed(3, 2, 0)]),
+                merged(kept.clone(), vec![installed(3, kept.len(), 0)]),
+            ];
+            let check =
+                MergeCheck { members: (0..3).map(member).zip(members).collect(), ..Default::default() };
+            assert_eq!(check.judge_order(member(0), &check.members[&member(0)], 1).is_ok(), is_right);
         }
     }
 
