@@ -212,7 +212,7 @@ impl<'a> Batch<'a> {
             &JournalRecord::Voided(group, key, cutoff) => {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), |talk| talk.give_up(self.me, key, cutoff))
             }
-            &JournalRecord::Filed(key, user) => self.file(key, user),
+            &JournalRecord::Filed(known, user) => self.file(known, user),
             JournalRecord::Misplaced(misplaced) => self.reattribute(misplaced),
             JournalRecord::Recanted(recantation) => self.recanted(recantation),
             JournalRecord::Retired(retirement) => self.retired(retirement),

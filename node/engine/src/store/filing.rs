@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{MemberId, MessageId, UserName};
 use decury::identity::UserKey;
 use decury_model::messages::rows::{MessageRange, Receipt};
+use decury_model::people::person::KnownUser;
 use decury_model::records::private::Filed;
 use decury_model::{Chat, FileHash, Login, StoreReply, payload};
 use rusqlite::{Error, params};
@@ -29,7 +30,8 @@ struct Misfiled {
 
 impl Batch<'_> {
     /// Brings the messages that were exchanged with a key to the conversation with this user.
-    pub(super) fn file(&mut self, key: UserKey, user: UserName) -> Result<(), Error> {
+    pub(super) fn file(&mut self, known: KnownUser, user: UserName) -> Result<(), Error> {
+        let key = known.key;
         self.settle()?;
         for source in self.talks()? {
             let Some(other) = source.chat.user().filter(|other| Login::from(user).is_of(*other)) else {
@@ -38,8 +40,7 @@ impl Batch<'_> {
             if other == user {
                 // An earlier answer may have named the key as the author of messages that have none.
                 let sql = "UPDATE messages SET sender = ?1 WHERE number >> 40 = ?2 AND sender = ?3 AND sender != ?1";
-                source
-                    .execute(sql, params![user.as_str(), source.number, user.marked(key.mark()).as_str()])?;
+                source.execute(sql, params![user.as_str(), source.number, known.user.as_str()])?;
                 continue;
             }
             let messages = source.exchanged_with(key, self.me)?;

@@ -87,10 +87,10 @@ pub enum JournalRecord {
     Attributed(GroupName, UserKey, UserName),
     /// What the user has signed in a group with this retired key after this time reaches no one any more.
     Voided(GroupName, UserKey, u64),
-    /// The private messages that were exchanged with this key belong to the conversation with this user.
+    /// The private messages that were exchanged with this known key belong to the conversation with this user.
     ///
     /// [`StoreReply::Filed`](crate::StoreReply::Filed) follows for each other conversation that has had some.
-    Filed(UserKey, UserName),
+    Filed(KnownUser, UserName),
     /// Some private messages that are stored without a key are another user's.
     Misplaced(Box<Misplaced>),
     /// The user has taken back that a key is retired.

@@ -253,12 +253,15 @@ impl People {
     }
 
     /// Returns the known keys under a login name, each with the handle of its person. The user's own former keys have none.
-    pub(crate) fn persons_by_key(&self, name: Login) -> Vec<(UserKey, UserName)> {
-        let current = self.bearers(name).map(|known| (known.key, self.keys.current(known.key)));
-        current
-            .filter(|(_, current)| *current != self.me)
-            .map(|(key, current)| (key, self.name_of(name, current)))
-            .collect()
+    pub(crate) fn persons_by_key(&self, name: Login) -> Vec<(KnownUser, UserName)> {
+        let mut persons = Vec::new();
+        for &known in self.bearers(name) {
+            let current = self.keys.current(known.key);
+            if current != self.me {
+                persons.push((known, self.name_of(name, current)));
+            }
+        }
+        persons
     }
 
     /// Returns the login names under which the user has ever accepted one key for another.

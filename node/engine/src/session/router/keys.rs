@@ -69,8 +69,8 @@ impl Session {
 
     /// Brings each private message under a login name to the conversation of its key's person.
     fn file_messages(&mut self, name: Login) {
-        for (key, person) in self.core.people.persons_by_key(name) {
-            self.core.append(JournalRecord::Filed(key, person));
+        for (known, person) in self.core.people.persons_by_key(name) {
+            self.core.append(JournalRecord::Filed(known, person));
             self.sync.handle_rekeyed(&mut self.core, person);
         }
     }
