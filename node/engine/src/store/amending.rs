@@ -17,7 +17,7 @@ impl Talk<'_> {
         if amendments.is_empty() {
             return Ok(None);
         }
-        let review = line.review(self.chat, amendments, new);
+        let review = line.review(self.chat, amendments, new, |mark| self.knows_mark(mark));
         self.db.execute("UPDATE messages SET amended = 1 WHERE number = ?", [place])?;
         let place_of = |id| Ok::<_, Error>(self.find(id)?.map(|(place, _)| place));
         for &id in &review.void {

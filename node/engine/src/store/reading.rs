@@ -122,7 +122,20 @@ impl<'a> Talk<'a> {
     }
 
     pub(super) fn quote(self, id: MessageId, hidden: &[UserName]) -> Result<Quote, Error> {
-        Ok(self.shown(id, hidden)?.map_or(Quote::missing(id), |(_, line)| line.quote()))
+        Ok(self
+            .shown(id, hidden)?
+            .map_or(Quote::missing(id), |(_, line)| line.quote(|mark| self.knows_mark(mark))))
+    }
+
+    /// Whether a stored key has this mark. After an error, the mark merely stays in a quote.
+    pub(super) fn knows_mark(self, mark: u32) -> bool {
+        let sql = "SELECT 1 FROM (SELECT key FROM users UNION ALL SELECT key FROM people
+                                  UNION ALL SELECT value FROM facts WHERE name = 'public_key')
+                   WHERE substr(key, 1, 4) = ?";
+        self.db
+            .prepare_cached(sql)
+            .and_then(|mut select| select.exists([mark.to_be_bytes()]))
+            .unwrap_or(false)
     }
 
     pub(super) fn add_quote(self, line: &mut HistoryEntry, hidden: &[UserName]) -> Result<(), Error> {

@@ -34,7 +34,8 @@ pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error
             answer.unread.insert(talk.chat, talk.unread(query)?);
             let latest = talk.latest(1, &query.hidden, |entry| entry.text.announcement.is_none())?;
             if let Some(entry) = latest.first() {
-                answer.latest.insert(talk.chat, (entry.quote(), entry.text.written_at.unwrap_or(entry.at)));
+                let quote = entry.quote(|mark| talk.knows_mark(mark));
+                answer.latest.insert(talk.chat, (quote, entry.text.written_at.unwrap_or(entry.at)));
             }
         }
     }

@@ -220,7 +220,8 @@ impl Search {
                 && let Some((_, mut message)) = self.matching(talk, hit.id)?
             {
                 talk.add_quote(&mut message, &self.query.hidden)?;
-                let excerpt = timeline::excerpt(&message.text, &self.query.words);
+                let text = message.text.without_marks(|mark| talk.knows_mark(mark));
+                let excerpt = timeline::excerpt(&text, &self.query.words);
                 found.push(FoundMessage { chat: talk.chat, message, excerpt });
             }
         }

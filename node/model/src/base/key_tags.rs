@@ -1,6 +1,8 @@
 //! A mention that names a key, as in `@Tom#7f3a91c2`, for a name that would also fit another member.
 //!
 //! Each computer has its own names for two Toms, so only the key means the same on all. Earlier releases see the name alone.
+//!
+//! Other texts have that form too, such as `@ann see order#20260104`. So it is a mention only if a known key has the mark.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -17,12 +19,13 @@ pub(crate) fn tagged(name: &str, mark: u32) -> Option<String> {
     (name.len() <= NAME_MAX && !name.contains(NO_NAME)).then(|| format!("{name}#{mark:08x}"))
 }
 
-/// Returns the place of each such mention after its `@`, and its mark.
+/// Returns the place after the `@` of all that has the form of such a mention, and its mark.
 pub(crate) fn find(text: &str) -> impl Iterator<Item = (Range<usize>, u32)> {
     text.match_indices('@').filter_map(|(at, _)| {
         let rest = &text[at + 1..];
         let name = rest.find(NO_NAME).filter(|length| (1..=NAME_MAX).contains(length))?;
-        let digits = rest[name..].strip_prefix('#')?;
+        let digits =
+            rest[name..].strip_prefix('#').filter(|_| !rest[..name].ends_with(char::is_whitespace))?;
         if digits.bytes().take_while(u8::is_ascii_alphanumeric).count() != DIGITS {
             return None;
         }
@@ -43,9 +46,9 @@ pub(crate) fn replaced(text: &str, with: impl Fn(&str, u32) -> Option<String>) -
     if done == 0 { text.into() } else { (result + &text[done..]).into() }
 }
 
-/// Returns a text with the bare names, for a quote or a notification.
-pub(crate) fn without_marks(text: &str) -> Cow<'_, str> {
-    replaced(text, |name, _| Some(name.to_owned()))
+/// Returns a text with the bare names in the mentions of known keys.
+pub(crate) fn without_marks(text: &str, is_known: impl Fn(u32) -> bool) -> Cow<'_, str> {
+    replaced(text, |name, mark| is_known(mark).then(|| name.to_owned()))
 }
 
 #[cfg(test)]
@@ -58,7 +61,9 @@ mod tests {
     fn only_a_name_with_a_whole_mark_counts() {
         let shown = |text| replaced(text, |_, mark| (mark == 0x7f3a_91c2).then(|| "Tom (2)".to_owned()));
         assert_eq!(shown("ask @Tom Miller#7f3a91c2, and @李明#7f3a91c2"), "ask @Tom (2), and @Tom (2)");
-        assert_eq!(without_marks("ask @Tom#7f3a91c2!"), "ask @Tom!");
+        let is_known = |mark| mark == 0x7f3a_91c2;
+        assert_eq!(without_marks("@Tom#7f3a91c2! @Tom#20260104?", is_known), "@Tom! @Tom#20260104?");
+        assert_eq!(shown("@Ann see key #7f3a91c2"), "@Ann see key #7f3a91c2");
         for text in ["@Tom#7f3a91c", "@Tom#7f3a91c22", "@#7f3a91c2", "a.org/@tom/x#7f3a91c2", "@Tom#00000001"]
         {
             assert_eq!(shown(text), text);

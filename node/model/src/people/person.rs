@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use decury::base::id::UserName;
 use decury::base::recent::Recent;
@@ -136,8 +137,14 @@ impl Person {
 }
 
 /// The names that people see, and the way from these back to login names.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
+    /// Copies share these until one of them changes, since there may be thousands.
+    users: Arc<UserNames>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct UserNames {
     shown: BTreeMap<UserName, DisplayName>,
     /// The known users. No display name can stand in for one of them.
     logins: Recent<UserName, ()>,
@@ -145,9 +152,9 @@ pub struct Names {
     marks: Recent<UserName, u32>,
 }
 
-impl Default for Names {
-    fn default() -> Names {
-        Names { shown: BTreeMap::new(), logins: Recent::new(LOGINS_MAX), marks: Recent::new(LOGINS_MAX) }
+impl Default for UserNames {
+    fn default() -> UserNames {
+        UserNames { shown: BTreeMap::new(), logins: Recent::new(LOGINS_MAX), marks: Recent::new(LOGINS_MAX) }
     }
 }
 
@@ -155,17 +162,17 @@ impl Names {
     /// Notes that these users exist.
     pub fn meet(&mut self, users: impl IntoIterator<Item = UserName>) {
         for user in users {
-            self.logins.insert(user, ());
+            Arc::make_mut(&mut self.users).logins.insert(user, ());
         }
     }
 
     /// Notes to which key a handle leads.
     pub fn set_key(&mut self, user: UserName, key: UserKey) {
-        self.marks.insert(user, key.mark());
+        Arc::make_mut(&mut self.users).marks.insert(user, key.mark());
     }
 
     pub(crate) fn mark(&self, user: UserName) -> Option<u32> {
-        self.marks.get(&user).copied()
+        self.users.marks.get(&user).copied()
     }
 
     /// Returns a text in which each mention of a key has the name that its user has here.
@@ -173,28 +180,34 @@ impl Names {
         key_tags::replaced(text, |_, mark| Some(self.of(self.with_mark(mark)?)))
     }
 
+    /// Whether a known key has this mark.
+    pub fn knows_mark(&self, mark: u32) -> bool {
+        self.with_mark(mark).is_some()
+    }
+
     /// Returns the user whose key has this mark.
     pub(crate) fn with_mark(&self, mark: u32) -> Option<UserName> {
-        self.marks.iter().find(|(_, its)| **its == mark).map(|(user, _)| *user)
+        self.users.marks.iter().find(|(_, its)| **its == mark).map(|(user, _)| *user)
     }
 
     /// Shows a user under this display name, or else under the login name.
     pub fn set(&mut self, user: UserName, name: Option<DisplayName>) {
         self.meet([user]);
+        let shown = &mut Arc::make_mut(&mut self.users).shown;
         match name {
-            Some(name) => self.shown.insert(user, name),
-            None => self.shown.remove(&user),
+            Some(name) => shown.insert(user, name),
+            None => shown.remove(&user),
         };
     }
 
     /// Returns the display names.
     pub fn shown(&self) -> &BTreeMap<UserName, DisplayName> {
-        &self.shown
+        &self.users.shown
     }
 
     /// Returns a user's display name, or else the login name. No two users have the same one.
     pub fn of(&self, user: UserName) -> String {
-        self.shown.get(&user).map_or_else(|| user.to_string(), DisplayName::to_string)
+        self.users.shown.get(&user).map_or_else(|| user.to_string(), DisplayName::to_string)
     }
 
     /// Whether a screen may show another user under this one's name, with an addition in brackets.
@@ -204,16 +217,16 @@ impl Names {
         let is_alike = |(other, its): (&UserName, &DisplayName)| {
             its.is_look_alike() && (*other == user || caseless(its.chosen().as_str()) == name)
         };
-        self.logins.keys().any(is_namesake) || self.shown.iter().any(is_alike)
+        self.users.logins.keys().any(is_namesake) || self.users.shown.iter().any(is_alike)
     }
 
     /// Returns the users that a typed name may mean: the one with that login name, or else all with that display name.
     pub fn called(&self, typed: &str) -> Vec<UserName> {
-        if let Some(user) = typed.parse().ok().filter(|user| self.logins.contains(user)) {
+        if let Some(user) = typed.parse().ok().filter(|user| self.users.logins.contains(user)) {
             return vec![user];
         }
         let wanted = caseless(typed);
-        let bearers = self.shown.iter().filter(|(_, name)| caseless(name.chosen().as_str()) == wanted);
+        let bearers = self.users.shown.iter().filter(|(_, name)| caseless(name.chosen().as_str()) == wanted);
         let bearers: Vec<UserName> = bearers.map(|(user, _)| *user).collect();
         if bearers.is_empty() { self.registered_as(typed).into_iter().collect() } else { bearers }
     }
@@ -226,7 +239,7 @@ impl Names {
         let is_distinct =
             typed.contains(' ') || fold(typed).chars().any(|c| c.is_alphabetic() && !c.is_ascii());
         let user = typed.parse::<DisplayName>().ok()?.login()?;
-        let is_unnamed = self.logins.contains(&user) && !self.shown.contains_key(&user);
+        let is_unnamed = self.users.logins.contains(&user) && !self.users.shown.contains_key(&user);
         (has_only_words && is_distinct && is_unnamed).then_some(user)
     }
 }

@@ -41,9 +41,10 @@ pub struct Review {
 }
 
 impl HistoryEntry {
-    /// Returns the beginning of the message, for a reply to show.
-    pub fn quote(&self) -> Quote {
-        let text = self.text.gist();
+    /// Returns the beginning of the message, for a reply to show. `is_known` says which marks are those of keys.
+    pub fn quote(&self, is_known: impl Fn(u32) -> bool) -> Quote {
+        let unmarked = self.text.without_marks(is_known);
+        let text = unmarked.gist();
         let (start, rest) = text.split_at(border_before(&text, QUOTE_BYTES));
         let plain = if markup::applies_to(&self.text) { without_markup(start) } else { start.to_owned() };
         let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
@@ -65,7 +66,13 @@ impl HistoryEntry {
     }
 
     /// Decides what follows now that the message `new` is stored, which is this one or one of its amendments.
-    pub fn review(&self, chat: Chat, all: Vec<Amending>, new: MessageId) -> Review {
+    pub fn review(
+        &self,
+        chat: Chat,
+        all: Vec<Amending>,
+        new: MessageId,
+        is_known: impl Fn(u32) -> bool,
+    ) -> Review {
         let original = self.original(chat);
         let earlier = all.iter().filter(|one| new != self.id && new != one.id).cloned().collect();
         let before = self.clone().revised(chat, earlier, &[]);
@@ -86,7 +93,7 @@ impl HistoryEntry {
         let news = standing.into_iter().filter(|one| new == self.id || new == one.id);
         Review {
             original,
-            quote: if is_unsent { Quote::missing(self.id) } else { before.quote() },
+            quote: if is_unsent { Quote::missing(self.id) } else { before.quote(is_known) },
             changes: news.map(|one| (one.from, one.amendment.change)).collect(),
             erased,
             void: void.iter().map(|one| one.id).collect(),
@@ -96,17 +103,20 @@ impl HistoryEntry {
 }
 
 impl Text {
+    /// Returns the text with the bare names in its mentions of known keys, for a quote, an excerpt or a notification.
+    pub fn without_marks(&self, is_known: impl Fn(u32) -> bool) -> Cow<'_, Text> {
+        match key_tags::without_marks(&self.safe(), is_known) {
+            Cow::Owned(words) if markup::applies_to(self) => Cow::Owned(Text::plain(words.into())),
+            _ => Cow::Borrowed(self),
+        }
+    }
+
     /// Returns the words that stand for the message elsewhere. A list or a notification is no place for a group's key.
     pub(crate) fn gist(&self) -> Cow<'_, str> {
         if let Some(line) = self.invitation() {
             return format!("Invitation to {}", line.screen_name()).into();
         }
-        let Some(name) = self.file_name() else {
-            return match self.safe() {
-                Cow::Borrowed(text) => key_tags::without_marks(text),
-                Cow::Owned(text) => key_tags::without_marks(&text).into_owned().into(),
-            };
-        };
+        let Some(name) = self.file_name() else { return self.safe() };
         let caption = self.caption();
         if !caption.is_empty() {
             return without_markup(&caption).into();

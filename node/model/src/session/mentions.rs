@@ -17,13 +17,15 @@ pub struct Me {
     display: Option<DisplayName>,
     /// The mark of the user's key.
     mark: Option<u32>,
+    /// These tell the mention of another key from a number.
+    names: Names,
 }
 
 impl Me {
     /// Looks the user's display name up. There is no login name before the node is ready.
     pub fn new(login: Option<UserName>, names: &Names) -> Me {
         let display = login.and_then(|login| names.shown().get(&login)).map(DisplayName::chosen);
-        Me { login, display, mark: login.and_then(|login| names.mark(login)) }
+        Me { login, display, mark: login.and_then(|login| names.mark(login)), names: names.clone() }
     }
 
     /// Whether this is that user.
@@ -44,7 +46,7 @@ impl Me {
         if key_tags::find(words).any(|(_, mark)| self.mark == Some(mark)) {
             return true;
         }
-        let rest = key_tags::replaced(words, |_, _| Some(String::new()));
+        let rest = key_tags::replaced(words, |_, mark| self.names.knows_mark(mark).then(String::new));
         let marked = self.login.zip(self.mark).map(|(login, mark)| login.marked(mark));
         let mut logins = self.login.map(UserName::unmarked).into_iter().chain(marked);
         logins.any(|login| mentions(&rest, login.as_str()))
@@ -159,6 +161,9 @@ mod tests {
         assert_eq!(exact(ann, "ann", &members, &names), None);
         assert_eq!(meant("tom~02020202: hello"), [second]);
         assert_eq!(meant("tom, hello"), [first, second]);
+        for text in ["@ann please check order #20260104", "@ann see order#20260104", "@ann#deadbeef"] {
+            assert_eq!(meant(text), [ann], "{text}");
+        }
     }
 
     #[test]
@@ -189,7 +194,7 @@ mod tests {
             ("Ян", "январь", false),
             ("Νίκος", "ΝΊΚΟΣ", true),
         ] {
-            let me = Me { login: "u1".parse().ok(), display: name.parse().ok(), mark: None };
+            let me = Me { login: "u1".parse().ok(), display: name.parse().ok(), ..Me::default() };
             assert_eq!(
                 me.is_mentioned("bob".parse().unwrap(), &Text::plain(text.into())),
                 is_mention,

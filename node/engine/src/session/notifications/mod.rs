@@ -62,7 +62,7 @@ fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEnt
     let names = core.screen_names();
     let author = names.of(latest.from);
     let name = isolated(&author).into_owned();
-    let mut body = latest.text.preview();
+    let mut body = latest.text.without_marks(|mark| core.people.names().knows_mark(mark)).preview();
     let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
     let title = match (chat, messages.len()) {
         (Chat::User(_), 1) => author,

@@ -38,6 +38,19 @@ fn the_answer_to_a_private_question_is_not_posted_in_the_open_group() {
 }
 
 #[test]
+fn a_quote_and_an_excerpt_leave_out_only_the_mark_of_a_known_key() {
+    let mut world = camp();
+    let [ann, bob] = [ANN, BOB].map(|node| world.nodes[node].session.core.me.mark());
+    write(&mut world, ANN, [format!("@Ann#{ann:08x} @Bob#{bob:08x} @cid order#20260104")]);
+    write(&mut world, BOB, ["!re ann yes"]);
+    let expected = "@Ann @Bob @cid order#20260104";
+    let SessionEvent::Found { messages, .. } = world.answer(BOB, "!find order") else { panic!() };
+    assert_eq!(String::from_iter(messages[0].excerpt.iter().map(|(piece, _)| piece.as_str())), expected);
+    let SessionEvent::History { messages, .. } = world.answer(BOB, "!h camp 1") else { panic!() };
+    assert_eq!(messages[0].text.quote.as_ref().unwrap().said.as_ref().unwrap().1, expected);
+}
+
+#[test]
 fn the_correction_of_a_private_line_changes_nothing_in_the_open_group() {
     for is_aside in [false, true] {
         let mut world = camp();
