@@ -24,6 +24,8 @@ pub(super) struct Arguments<'a> {
     pub(super) usage: &'static str,
     /// What no parser has taken yet, as it was typed.
     pub(super) rest: &'a str,
+    /// Whether a program has written the line.
+    pub(super) is_script: bool,
 }
 
 /// Creates a private message from the typed receiver and text, or a message to a group if the receiver begins with `#`.
@@ -324,51 +326,21 @@ impl<'a> Arguments<'a> {
             bare(word).parse().ok().filter(|_| !word.ends_with(is_quote) || word.starts_with(is_quote))
         });
         words.truncate(words.len() - usize::from(order.is_some()));
-        self.refuse_guesses(&words)?;
-        let (group, title) = self.spoken_name(&words)?;
-        let join = if secret.is_empty() {
+        // A script means what it says, and a hint must not change that.
+        let hint = misunderstanding(&words).filter(|_| !self.is_script).map(|why| self.wrong(&why));
+        let (group, title) = self.spoken_name(&words).map_err(|error| hint.clone().unwrap_or(error))?;
+        let mut join = if secret.is_empty() {
             Command::Join { group, order }
         } else {
             Command::CreateSecret { group, order }
         };
-        Ok(match title {
-            Some(title) => Command::Titled(title, Box::new(join)),
+        if let Some(title) = title {
+            join = Command::Titled(title, Box::new(join));
+        }
+        Ok(match hint {
+            Some((_, hint)) => Command::UnlessNew(hint, Box::new(join)),
             None => join,
         })
-    }
-
-    /// Refuses words that mean something else in other programs or in textbooks. They would found a group of that name.
-    fn refuse_guesses(&self, words: &[&str]) -> Result<(), CommandError> {
-        let ([first, ..], [.., last]) = (words, words) else { return Ok(()) };
-        if first.starts_with(is_quote) {
-            return Ok(());
-        }
-        let order = if words.len() > 1 { Some(*last) } else { last.split_once(':').map(|(_, order)| order) };
-        if let Some(word) = order
-            && let Some(meant) = order_by_algorithm(word)
-        {
-            let why = format!("here it is called {meant}; put a name with spaces in quotation marks");
-            return Err(self.wrong(&format!("unknown order {word}: {why}")));
-        }
-        if words.len() > 1 && ["secret", "private"].iter().any(|word| is_keyword(last, word)) {
-            let why =
-                "a group that needs an invitation takes --secret; put a name with spaces in quotation marks";
-            return Err(self.wrong(why));
-        }
-        // The second word may be a password, so it is not repeated.
-        let why = match words {
-            _ if !first.starts_with('#') => return Ok(()),
-            _ if first.trim_end_matches(',').contains(',') || (words.len() > 1 && last.starts_with('#')) => {
-                "join one group at a time"
-            }
-            [_] => return Ok(()),
-            [_, word] if word.starts_with("--") || is_near_order(word) => return Ok(()),
-            _ => {
-                "after a #, a name is one word. Groups have no passwords: --secret starts one that needs an \
-                 invitation. Put a name with spaces in quotation marks"
-            }
-        };
-        Err(self.wrong(why))
     }
 
     /// Parses a group's name as people write it. One that is no handle becomes the title, from which the handle is derived.
@@ -572,7 +544,38 @@ impl<'a> Arguments<'a> {
     }
 }
 
-/// Whether a word is an order with a typing error.
+/// Explains the words of a group's name if they mean something else in other programs or in textbooks.
+fn misunderstanding(words: &[&str]) -> Option<String> {
+    let (first, last) = (*words.first()?, *words.last()?);
+    if first.starts_with(is_quote) {
+        return None;
+    }
+    let order = if words.len() > 1 { Some(last) } else { last.split_once(':').map(|(_, order)| order) };
+    if let Some(word) = order
+        && let Some(meant) = order_by_algorithm(word)
+    {
+        let why = format!("here it is called {meant}; put a name with spaces in quotation marks");
+        return Some(format!("unknown order {word}: {why}"));
+    }
+    let why = match words {
+        [_, _, ..] if is_keyword(last, "secret") || is_keyword(last, "private") => {
+            "a group that needs an invitation takes --secret; put a name with spaces in quotation marks"
+        }
+        _ if !first.starts_with('#') => return None,
+        _ if first.trim_end_matches(',').contains(',') || (words.len() > 1 && last.starts_with('#')) => {
+            "join one group at a time"
+        }
+        [_] => return None,
+        [_, word] if word.starts_with("--") || is_near_order(word) => return None,
+        // The second word may be a password, so it is not repeated.
+        _ => {
+            "after a #, a name is one word. Groups have no passwords: --secret starts one that needs an \
+             invitation. Put a name with spaces in quotation marks"
+        }
+    };
+    Some(why.to_owned())
+}
+
 /// Returns the order that people may know by the name of its algorithm.
 fn order_by_algorithm(word: &str) -> Option<Order> {
     match word.to_lowercase().as_str() {
@@ -583,6 +586,7 @@ fn order_by_algorithm(word: &str) -> Option<Order> {
     }
 }
 
+/// Whether a word is an order with a typing error.
 fn is_near_order(word: &str) -> bool {
     ["fifo", "causal", "total", "safe"]
         .iter()

@@ -720,7 +720,7 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
         None => None,
     };
     let text = resolved.as_ref().map_or(text, |resolved| &resolved.arguments);
-    let mut arguments = Arguments { usage: spec.usage, rest: text };
+    let mut arguments = Arguments { usage: spec.usage, rest: text, is_script: naming.is_script };
     let mut command = parse(&mut arguments)?;
     arguments.end()?;
     if let Command::SendFile { chats, .. } | Command::History { chats, .. } = &mut command

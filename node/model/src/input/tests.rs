@@ -720,7 +720,7 @@ fn a_title_keeps_its_last_emoji_whole_and_names_the_same_group() {
 }
 
 #[test]
-fn habits_from_elsewhere_found_no_group() {
+fn a_person_gets_a_hint_for_a_habit_from_elsewhere() {
     for (line, hint) in [
         ("!j vote isis", "called total"),
         ("!j vote:ISIS", "called total"),
@@ -733,10 +733,23 @@ fn habits_from_elsewhere_found_no_group() {
         ("/join #room hunter2", "no passwords"),
         ("/join #room hunter2 total", "no passwords"),
     ] {
-        let text = refused(line.as_bytes()).1.to_string();
+        let text = match parse_typed(line, &Names::default()).unwrap() {
+            Command::UnlessNew(text, _) | Command::RefuseJoin { text, .. } => text.to_string(),
+            other => panic!("{line}: {other:?}"),
+        };
         assert!(text.contains(hint) && !text.contains("hunter2"), "{line}: {text}");
     }
     for line in ["!j isis", "!j \"vote isis\"", "!j summer camp", "!j #vote total --secret"] {
+        assert_eq!(parse_typed(line, &Names::default()), Some(parsed(line)), "{line}");
         assert_eq!(parsed(line).refusal(), None, "{line}");
     }
+}
+
+#[test]
+fn a_script_gets_no_hint_in_the_place_of_its_group() {
+    for name in ["school uniform", "top secret", "#room hunter2", "#foo,#bar"] {
+        assert_eq!(parsed(&format!("!j {name}")), parsed(&format!("!j \"{name}\"")));
+        assert_eq!(parsed(&format!("!j {name}")).refusal(), None);
+    }
+    assert_eq!(parsed("!j vote:isis").refusal(), Some(ErrorCode::BadName));
 }

@@ -49,6 +49,8 @@ pub enum Command {
     },
     /// Join or create a group with this command, and give it a title unless it has one.
     Titled(Title, Box<Command>),
+    /// Join a group with this command, unless that would found it. Its name looks like a mistake, which the sentence explains.
+    UnlessNew(crate::Sentence, Box<Command>),
     /// Write an invitation to a group.
     Invite {
         /// The group. `None` means the current one.
@@ -366,7 +368,7 @@ impl Command {
                 Some(Chat::Group(*group))
             }
             Command::Accept { invitation } => Some(Chat::Group(invitation.group)),
-            Command::Titled(_, command) => command.destination(),
+            Command::Titled(_, command) | Command::UnlessNew(_, command) => command.destination(),
             Command::TalkTo { user } => Some(Chat::User(*user)),
             _ => None,
         }
@@ -382,7 +384,7 @@ impl Command {
         match self {
             Command::CreateSecret { group, .. } => Some(*group),
             Command::Accept { invitation } => Some(invitation.group),
-            Command::Titled(_, command) => command.keyed_group(),
+            Command::Titled(_, command) | Command::UnlessNew(_, command) => command.keyed_group(),
             _ => None,
         }
     }
@@ -390,7 +392,7 @@ impl Command {
     /// Whether the command may lead to another group than the one whose handle it names.
     pub fn may_mean_namesake(&self) -> bool {
         match self {
-            Command::Titled(_, command) => command.may_mean_namesake(),
+            Command::Titled(_, command) | Command::UnlessNew(_, command) => command.may_mean_namesake(),
             _ => matches!(self, Command::CreateSecret { .. } | Command::Accept { .. }),
         }
     }

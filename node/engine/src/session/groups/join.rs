@@ -23,7 +23,7 @@ use decury::order::Order;
 use decury::wire::membership;
 use decury_model::messages::rows::{GroupChange, SystemLine};
 use decury_model::{ErrorCode, JournalRecord, SessionEvent};
-use decury_model::{MembershipNotice, sentence};
+use decury_model::{MembershipNotice, Sentence, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::{Joined, TrackerContact, TrackerRefusal};
 
@@ -243,9 +243,24 @@ impl Groups {
         }
     }
 
+    /// Lets the join of this line fail with a hint, if neither a tracker nor a peer knows a member.
+    pub(crate) fn refuse_founding(&mut self, line: u64, hint: Sentence) {
+        self.unless_new.insert(line, hint);
+    }
+
+    /// Returns why a request must not found its group, and forgets that.
+    pub(super) fn take_objection(&mut self, intent: JoinIntent) -> Option<Sentence> {
+        self.unless_new.remove(&intent.re?)
+    }
+
     /// Joins the group through its known members.
     pub(super) fn enter(&mut self, core: &mut Core, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
+        let objection = self.take_objection(intent);
+        if let Some(hint) = objection.filter(|_| join.contacts.is_empty()) {
+            core.ask_to_leave(group);
+            return self.fail(core, group, intent, (ErrorCode::BadCommand, hint));
+        }
         let earlier = core.secrets.earlier(group).to_vec();
         core.forget_former_namesake(group, id);
         core.endpoint.shun(group, core.shunned(group));
@@ -401,6 +416,7 @@ impl Groups {
 
     /// Reports a failed join. If the group was current, no group is: text meant for it must not go to another one.
     fn report_failure(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: Refusal) {
+        self.take_objection(intent);
         core.error(intent.re, failure.0, failure.1);
         core.push(Effect::JoinFailed(group));
         if !core.returns_to(group) {

@@ -19,7 +19,7 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
 use decury_model::{
-    Chat, ErrorCode, JournalRecord, Login, Notice, PeopleNotice, Restored, SessionEvent, sentence,
+    Chat, ErrorCode, JournalRecord, Login, Notice, PeopleNotice, Restored, Sentence, SessionEvent, sentence,
 };
 use decury_tracker::protocol::messages::GroupReport;
 
@@ -47,6 +47,8 @@ pub(crate) struct Groups {
     pub(crate) has_failed_join: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
+    /// Lines that may join a group but not found it, each with the reason. Its join takes an entry out, however it ends.
+    unless_new: BTreeMap<u64, Sentence>,
     /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
     aside_until: BTreeMap<GroupName, Instant>,
     /// Groups with a full view of which the user has not been told, and when to tell if this node is still outside.
@@ -327,7 +329,9 @@ impl Groups {
 
     /// Forgets a group that this node is not in, so that it does not return there.
     pub(crate) fn forget(&mut self, core: &mut Core, re: Option<u64>, group: GroupName) {
-        core.groups.0.remove(&group);
+        if let Some(GroupState::Waiting(intent)) = core.groups.0.remove(&group) {
+            self.take_objection(intent);
+        }
         core.release_handle(group);
         core.record_left(group);
         self.end_pending(core, group);

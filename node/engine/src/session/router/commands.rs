@@ -79,7 +79,7 @@ impl Session {
         }
     }
 
-    fn route(&mut self, InputLine { re, command }: InputLine) {
+    pub(super) fn route(&mut self, InputLine { re, command }: InputLine) {
         let core = &mut self.core;
         match command {
             Command::Join { group, order } => self.join(re, group, order),
@@ -89,6 +89,7 @@ impl Session {
                 }
                 self.route(InputLine { re, command: *command });
             }
+            Command::UnlessNew(hint, command) => self.join_unless_new(re, hint, *command),
             Command::Switch { group } => self.act_on(re, Some(group), GroupAction::Switch),
             Command::CreateSecret { group, order } => self.create_secret(re, group, order),
             Command::Invite { group } => self.act_on(re, group, GroupAction::Invite),

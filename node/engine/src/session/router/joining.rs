@@ -6,7 +6,7 @@ use decury::base::id::GroupName;
 use decury::order::Order;
 use decury_model::groups::conversation::GroupIdentity;
 use decury_model::groups::invitation::SECRET_NAME_MAX;
-use decury_model::{Chat, Command, ErrorCode, Invitation, PeopleNotice};
+use decury_model::{Chat, Command, ErrorCode, InputLine, Invitation, PeopleNotice, Sentence};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
@@ -33,9 +33,7 @@ impl Session {
             let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
             return core.error(re, ErrorCode::BadName, text);
         }
-        let own =
-            core.secrets.names().filter(|group| *group == name || core.public_name(*group) == name).min();
-        if let Some(group) = own {
+        if let Some(group) = self.own_secret(name) {
             return self.act_on(re, Some(group), GroupAction::Join(order));
         }
         if self.replaces_twin(re, name, || Command::CreateSecret { group: name, order }) {
@@ -46,6 +44,26 @@ impl Session {
         core.assign_handle(group, name);
         core.secrets.create(group, order.unwrap_or_default(), core.me);
         self.act_on(re, Some(group), GroupAction::Join(order));
+    }
+
+    /// Returns the user's secret group of this name.
+    fn own_secret(&self, name: GroupName) -> Option<GroupName> {
+        let core = &self.core;
+        core.secrets.names().filter(|group| *group == name || core.public_name(*group) == name).min()
+    }
+
+    /// Executes a command to join, but answers with the hint if the group turns out to be new.
+    pub(super) fn join_unless_new(&mut self, re: Option<u64>, hint: Sentence, command: Command) {
+        match (command.keyed_group(), command.destination(), re) {
+            (Some(name), ..) if self.own_secret(name).is_none() => {
+                return self.core.error(re, ErrorCode::BadCommand, hint);
+            }
+            (None, Some(Chat::Group(name)), Some(line)) if self.core.conversation(name).is_none() => {
+                self.groups.refuse_founding(line, hint);
+            }
+            _ => {}
+        }
+        self.route(InputLine { re, command });
     }
 
     /// Leaves an empty group that has the name of the one that a line means. Returns true if the line waits for that.

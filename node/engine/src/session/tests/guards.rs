@@ -23,6 +23,33 @@ fn type_in_camp(world: &mut SessionWorld, is_aside: bool, text: &str) -> Session
 }
 
 #[test]
+fn a_name_that_looks_like_a_mistake_gets_a_hint_only_if_its_group_would_be_new() {
+    for has_tracker in [true, false] {
+        let mut world = match has_tracker {
+            true => SessionWorld::sealed_with(&["ann", "bob"]),
+            false => camp(),
+        };
+        for line in ["!j school uniform", "!j top secret --secret"] {
+            let answer = type_in_camp(&mut world, false, line);
+            assert_eq!(code(&answer), Some(ErrorCode::BadCommand), "{line}: {answer:?}");
+        }
+        assert!(!has_tracker || !world.tracks(group("school-uniform")));
+
+        world.join(BOB, "!j school uniform");
+        world.join(ANN, "!j top secret --secret");
+        world.pass(5 * SECOND);
+        let answer = type_in_camp(&mut world, false, "!j school uniform");
+        assert!(
+            matches!(&answer, SessionEvent::Joined { view, .. } if view.members.len() == 2),
+            "{answer:?}"
+        );
+        for line in ["!j top secret --secret", "!j school uniform"] {
+            assert!(matches!(type_in_camp(&mut world, false, line), SessionEvent::Current { .. }), "{line}");
+        }
+    }
+}
+
+#[test]
 fn the_answer_to_a_private_question_is_not_posted_in_the_open_group() {
     for is_aside in [false, true] {
         let mut world = camp();
