@@ -28,7 +28,7 @@ pub enum TaskCommand {
     /// Post a text or offer a file. The exit code is 0 once another member or a mailbox has it, 3 if it is kept and sent
     /// later, and 1 if it is refused
     Send {
-        /// A group that you are in, or a user
+        /// A group that you are in, by its name or its title, or a user
         #[arg(value_name = "GROUP|@USER")]
         to: String,
         /// The message, which is never a command. With -, or with neither TEXT nor --file, the input is the message

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::Spread;
-use decury_model::input;
+use decury_model::input::{self, line_reader::InputText};
 use decury_model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
 
 use super::connection::{Arrival, Connection, Stop};
@@ -39,7 +39,7 @@ pub(super) fn run(
     file: Option<OsString>,
     wait: Duration,
 ) -> Result<Exit, Stop> {
-    let chat = connection.chat(to)?;
+    let chat = named_chat(connection, to)?;
     // The parser drops this line break, and so keeps the text's own.
     let message = text.map(|text| input::as_text(&format!("{text}\n"), Some(chat)));
     if let Some(Command::Refuse { text, .. }) = message {
@@ -71,6 +71,29 @@ pub(super) fn run(
         }
         Ok(()) | Err(Stop::NodeEnded) => Ok(posting.result(chat, &connection.surroundings)),
         Err(stop) => Err(stop),
+    }
+}
+
+/// Returns the conversation that an argument names: a person, a group with that handle, or else one with that title.
+pub(super) fn named_chat(connection: &mut Connection<'_>, name: &str) -> Result<Chat, Stop> {
+    let line = format!("!w {name}");
+    let of_script = connection.chat(name);
+    let by_handle = input::parse(InputText::Whole(line.as_bytes())).and_then(|it| it.destination());
+    let is_own =
+        |chat: Chat| chat.group().is_some_and(|it| connection.surroundings.model.names().groups.contains(it));
+    if matches!(of_script, Ok(Chat::User(_))) || by_handle.is_some_and(is_own) {
+        return of_script;
+    }
+    // No event tells of a group that `--join` is still joining. The answer shows that the session has taken those lines.
+    let question = connection.run(Command::Figures);
+    while !matches!(connection.next(None)?, Arrival::Event(_, event) if event.re() == Some(question)) {}
+    if let Some(listed) = connection.scene()?.conversations.iter().find(|it| Some(it.chat) == by_handle) {
+        return Ok(listed.chat);
+    }
+    match input::parse_typed(&line, connection.surroundings.model.names()) {
+        Some(Command::Switch { group }) => Ok(Chat::Group(group)),
+        Some(Command::RefuseJoin { code: ErrorCode::BadName, text }) => Err(Stop::Refused(text.to_string())),
+        _ => of_script,
     }
 }
 

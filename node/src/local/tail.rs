@@ -16,6 +16,7 @@ use decury_terminal::model::SharedModel;
 
 use super::connection::{Arrival, Connection, Stop};
 use super::frames::Exit;
+use super::send::named_chat;
 
 /// The number of messages before the last printed one that are read again after a gap. Those that were written at the
 /// same time may stand there.
@@ -49,7 +50,7 @@ pub(super) fn run(
     format: Format,
 ) -> Result<Exit, Stop> {
     let chat = match name {
-        Some(name) => connection.chat(name)?,
+        Some(name) => named_chat(connection, name)?,
         None => connection
             .surroundings
             .usual_chat()

@@ -5,6 +5,7 @@ pub(crate) mod chat;
 pub(crate) mod error_code;
 pub(crate) mod fault_rule;
 pub(crate) mod fold;
+pub(crate) mod group_names;
 pub(crate) mod host_name;
 pub(crate) mod key_tags;
 pub mod line_number;

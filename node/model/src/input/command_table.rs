@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::arguments::{Arguments, amend, manage};
 use super::naming::{Naming, UserPlace};
 use super::suggest::suggestion;
+use super::titles;
 use super::words::{CommandError, shortened, user_name};
 use crate::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, Pattern, PeopleCommand};
 
@@ -101,7 +102,7 @@ static COMMANDS: &[CommandSpec] = &[
         brief: "switch to a group or a person",
         aliases: &["goto"],
         usage: "!w GROUP|@USER",
-        about: "switch to another group, or to your private conversation with @USER: your text then goes there",
+        about: "switch to another group, by its name or its title, or to your private conversation with @USER: your text then goes there",
         example: "!w lobby",
         everyday: Some(2),
         user: Some(UserPlace::WholeUnlessGroup),
@@ -118,6 +119,7 @@ static COMMANDS: &[CommandSpec] = &[
                 that person gets it in private, and is asked whether to join",
         example: "!invite lobby",
         everyday: Some(3),
+        user: Some(UserPlace::BesideGroup),
         parse: Some(|arguments| arguments.invite()),
         ..PLAIN
     },
@@ -593,6 +595,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "move to the group that a member has started with !secret, and take your history along; name the USER if several \
                 have done that",
         example: "!follow camp",
+        user: Some(UserPlace::WholeAfterGroup),
         parse: Some(|arguments| {
             let group = arguments.group_or_none()?;
             let user = if arguments.peek().is_empty() { None } else { Some(arguments.user()?) };
@@ -715,6 +718,23 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
     {
         return Ok(Command::TalkTo { user });
     }
+    let mut command = titles::parse(text, naming, |text| parse_arguments(spec, parse, text, naming))?;
+    if let Command::Users { pattern, .. } = &mut command
+        && sign == '/'
+        && name.eq_ignore_ascii_case("list")
+    {
+        *pattern = pattern.take().map(Pattern::loosened);
+    }
+    Ok(command)
+}
+
+/// Parses a command's arguments, in which groups go by their handles.
+fn parse_arguments(
+    spec: &CommandSpec,
+    parse: Parser,
+    text: &str,
+    naming: Naming<'_>,
+) -> Result<Command, CommandError> {
     let resolved = match spec.user {
         Some(place) => naming.resolve(place, text)?,
         None => None,
@@ -727,12 +747,6 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
         && let Some(group) = resolved.and_then(|resolved| resolved.group)
     {
         chats.insert(0, Chat::Group(group));
-    }
-    if let Command::Users { pattern, .. } = &mut command
-        && sign == '/'
-        && name.eq_ignore_ascii_case("list")
-    {
-        *pattern = pattern.take().map(Pattern::loosened);
     }
     Ok(command)
 }

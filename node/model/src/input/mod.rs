@@ -11,6 +11,7 @@ pub mod line_kind;
 pub mod line_reader;
 pub mod naming;
 pub mod suggest;
+mod titles;
 pub mod typed;
 mod words;
 
@@ -199,7 +200,7 @@ fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
         (_, "") => Err(wrong("no text given")),
         (name, _) => match naming.whole(name)? {
             Some(user) => arguments::message(Some(Chat::User(user)), text),
-            None => arguments::private(name, text),
+            None => titles::parse(name, naming, |name| arguments::private(name, text)),
         },
     }
 }

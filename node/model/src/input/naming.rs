@@ -7,21 +7,27 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 
-use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word};
-use crate::{Alerts, Arrival, Chat, ErrorCode, Names, Restored, SessionEvent};
+use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word, user_name};
+use crate::{Alerts, Arrival, Chat, ErrorCode, GroupNames, NamedGroup, Names, Restored, SessionEvent};
 
 /// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
-const TYPED_MAX: usize = 400;
+pub(super) const TYPED_MAX: usize = 400;
 
-/// Returns the users of former runs. Their display names follow as events.
+/// Returns the users and groups of former runs. Display names follow as events.
 pub fn restore(restored: &Restored) -> Names {
     let mut names = Names::default();
     names.meet(restored.correspondents());
+    for &group in restored.conversations.keys() {
+        let title = restored.facts.get(&group).and_then(|stored| stored.facts.title.1.clone());
+        let is_left = restored.groups.iter().all(|stored| stored.group != group);
+        *names.groups.entry(group) = NamedGroup { title, is_left };
+    }
     names
 }
 
-/// Notes the users and names in an event.
+/// Notes the users, groups and names in an event.
 pub fn learn(names: &mut Names, event: &SessionEvent) {
+    learn_group(&mut names.groups, event);
     match event {
         SessionEvent::Named { user, name } => names.set(*user, name.clone()),
         SessionEvent::Joined { view, .. } | SessionEvent::View { view, .. } => {
@@ -37,6 +43,21 @@ pub fn learn(names: &mut Names, event: &SessionEvent) {
         SessionEvent::Ready { user, .. }
         | SessionEvent::Message(Arrival { chat: Chat::User(user), .. })
         | SessionEvent::PrivateSent { to: user, .. } => names.meet([*user]),
+        _ => {}
+    }
+}
+
+fn learn_group(groups: &mut GroupNames, event: &SessionEvent) {
+    match event {
+        // The handle of a group that the user has left may now be another one's. Its title follows.
+        SessionEvent::Joined { group, .. } => {
+            let named = groups.entry(*group);
+            if named.is_left {
+                *named = NamedGroup::default();
+            }
+        }
+        SessionEvent::Titled { group, title, .. } => groups.entry(*group).title.clone_from(title),
+        SessionEvent::Left { group, .. } => groups.entry(*group).is_left = true,
         _ => {}
     }
 }
@@ -70,6 +91,10 @@ pub(super) enum UserPlace {
     WholeWithSpaces,
     /// They are any number of users.
     List,
+    /// A user with `@` may stand before or after a group.
+    BesideGroup,
+    /// A group, and then one user.
+    WholeAfterGroup,
     /// A user with `@` may follow the choice of `!notify`.
     AfterAlerts,
     /// They begin with a message, which its author may stand for.
@@ -102,6 +127,8 @@ impl Naming<'_> {
         let (head, text) = match place {
             UserPlace::AuthorAfterGroup if bare(first).starts_with('#') => (first, rest),
             UserPlace::AfterAlerts if bare(first).parse::<Alerts>().is_ok() => (first, rest),
+            UserPlace::BesideGroup if !first.starts_with('@') => (first, rest),
+            UserPlace::WholeAfterGroup => (first, rest),
             _ => ("", arguments),
         };
         if !self.may_be_user(place, text) {
@@ -112,6 +139,7 @@ impl Naming<'_> {
             UserPlace::Whole
             | UserPlace::WholeUnlessGroup
             | UserPlace::WholeWithSpaces
+            | UserPlace::WholeAfterGroup
             | UserPlace::WholeAuthor => self.whole(text)?.map(|user| (user, "")),
             UserPlace::List => return Ok(Some(Resolved { arguments: self.all(text)?, group: None })),
             UserPlace::Addressee => match self.leading(text)? {
@@ -151,6 +179,14 @@ impl Naming<'_> {
             UserPlace::WholeUnlessGroup => group_name(text.trim()).is_err(),
             UserPlace::WholeWithSpaces => !after_word.trim().is_empty(),
             UserPlace::AfterAlerts => bare(word).starts_with('@'),
+            // In these two places, a script's word has always been a login name if it could be one, also with capitals.
+            UserPlace::BesideGroup => {
+                let is_group =
+                    group_name(after_word.trim()).is_ok_and(|group| self.names.groups.contains(group));
+                let is_login = user_name(word).is_ok() && (is_group || after_word.trim().is_empty());
+                word.starts_with('@') && !(self.is_script && is_login)
+            }
+            UserPlace::WholeAfterGroup => !self.is_script || user_name(text.trim()).is_err(),
             UserPlace::Author | UserPlace::AuthorAfterGroup | UserPlace::WholeAuthor => {
                 if is_keyword(word, "last") {
                     return self.names.called("last").iter().any(|user| user.as_str() == "last");

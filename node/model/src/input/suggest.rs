@@ -1,6 +1,10 @@
-//! Suggests existing commands for an unknown one.
+//! Suggests existing commands and groups for unknown ones.
 
 use std::cmp::Reverse;
+
+use decury::base::id::GroupName;
+
+use crate::Title;
 
 /// Commands of other chat programs without a single counterpart here, each with a hint.
 const ELSEWHERE: &[(&[&str], &str)] = &[
@@ -19,12 +23,10 @@ pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> 
         return Some((*hint).to_owned());
     }
     let length = typed.chars().count();
-    let errors = match length {
-        0..=2 => 0,
-        3..=5 => 1,
-        6..=TYPED_MAX => 2,
-        _ => return None,
-    };
+    if length > TYPED_MAX {
+        return None;
+    }
+    let errors = tolerated_errors(length);
     let completed = names.clone().find(|name| length > 1 && name.starts_with(typed));
     // Among equally similar names, prefer the one with the same first letter.
     let rank = |name: &'static str| {
@@ -34,6 +36,36 @@ pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> 
     let nearest = || names.map(rank).min().filter(|(distance, ..)| (1..=errors).contains(distance));
     let name = completed.or_else(|| nearest().map(|(.., name)| name))?;
     Some(format!("did you mean !{name}?"))
+}
+
+/// Returns the number of typing errors with which a word of this length is still recognised.
+fn tolerated_errors(length: usize) -> usize {
+    match length {
+        0..=2 => 0,
+        3..=5 => 1,
+        _ => 2,
+    }
+}
+
+/// Returns the one of these groups that an unknown handle probably means.
+///
+/// That handle may follow from several words, of which only the first ones are a name, as in `!w lobby hello there`.
+pub fn group<'a>(
+    unknown: GroupName,
+    groups: impl Iterator<Item = (GroupName, Option<&'a Title>)>,
+) -> Option<GroupName> {
+    let typed = unknown.as_str();
+    // The whole name with some errors is closer than a part of it, and a longer part is closer than a shorter one.
+    let distance = |name: GroupName| {
+        let errors = strsim::osa_distance(typed, name.as_str());
+        let is_start = typed.strip_prefix(name.as_str()).is_some_and(|rest| rest.starts_with('-'));
+        (is_start || errors <= tolerated_errors(typed.len())).then_some(errors)
+    };
+    let near = groups.filter(|(group, _)| *group != unknown).filter_map(|(group, title)| {
+        let by_title = title.and_then(|title| Title::as_name(title.as_str()).ok()).map(|(name, _)| name);
+        Some(([group].into_iter().chain(by_title).filter_map(distance).min()?, group))
+    });
+    near.min().map(|(_, group)| group)
 }
 
 /// Returns the advice for a message that was probably meant as a command.

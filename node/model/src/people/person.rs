@@ -13,6 +13,7 @@ use super::retirement::{Recantation, Retirement};
 use super::visit::HostTag;
 use crate::Login;
 use crate::base::fold::fold;
+use crate::base::group_names::GroupNames;
 use crate::base::key_tags;
 use crate::base::short_text::{DisplayName, caseless};
 
@@ -141,6 +142,8 @@ impl Person {
 pub struct Names {
     /// Copies share these until one of them changes, since there may be thousands.
     users: Arc<UserNames>,
+    /// The user's groups.
+    pub groups: GroupNames,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -159,6 +162,16 @@ impl Default for UserNames {
 }
 
 impl Names {
+    /// Returns the same users without the groups. That copies nothing.
+    pub(crate) fn of_users(&self) -> Names {
+        Names { users: self.users.clone(), groups: GroupNames::default() }
+    }
+
+    /// Takes the users of other names, and keeps the groups. That copies nothing either.
+    pub fn share_users(&mut self, other: &Names) {
+        self.users = other.users.clone();
+    }
+
     /// Notes that these users exist.
     pub fn meet(&mut self, users: impl IntoIterator<Item = UserName>) {
         for user in users {

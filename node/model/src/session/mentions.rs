@@ -25,7 +25,7 @@ impl Me {
     /// Looks the user's display name up. There is no login name before the node is ready.
     pub fn new(login: Option<UserName>, names: &Names) -> Me {
         let display = login.and_then(|login| names.shown().get(&login)).map(DisplayName::chosen);
-        Me { login, display, mark: login.and_then(|login| names.mark(login)), names: names.clone() }
+        Me { login, display, mark: login.and_then(|login| names.mark(login)), names: names.of_users() }
     }
 
     /// Whether this is that user.

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::background::{Ann, WAIT, one_line};
+use crate::background::{Ann, WAIT, one_line, prints};
 use crate::harness::TestWorld;
 
 #[test]
@@ -115,4 +115,25 @@ fn the_content_of_a_pipe_is_offered_and_outlasts_a_move_of_the_data() {
     bob.types(&format!("!get 1 {}", world.data("fetched.txt").display()));
     bob.downloads(1);
     assert_eq!(fs::read_to_string(world.data("fetched.txt")).unwrap(), "north\n");
+}
+
+#[test]
+fn send_and_tail_take_a_handle_first_and_then_a_title() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let mut bob = ann.meets_bob(&tracker);
+    let tail = ann.begins(&["tail", "-f", "--json", "lobby"]);
+    for title in ["family", "Miller family"] {
+        bob.types(&format!("!topic {title}"));
+        bob.types(&format!("now {title}"));
+        prints(&tail, &format!("now {title}"));
+        ann.runs(&["send", WAIT, title, title], 0);
+        bob.hears("lobby", "ann", title);
+    }
+    // A node that has just started knows the title from its store.
+    ann.runs(&["stop"], 0);
+    assert_eq!(ann.texts("Miller family", 1), ["Miller family"]);
+    ann.runs(&["--join", "Miller family", "send", "--wait", "0s", "Miller family", "elsewhere"], 3);
+    assert_eq!(ann.texts("miller-family", 1), ["elsewhere"]);
 }

@@ -13,7 +13,7 @@ use decury_model::groups::conversation::{Conversation, GroupIdentity};
 use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
 use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::people::screen_names::is_hashed_group;
-use decury_model::{Chat, JournalRecord, MembershipNotice, ScreenNames};
+use decury_model::{Chat, GroupNames, JournalRecord, MembershipNotice, NamedGroup, ScreenNames};
 
 use super::Core;
 
@@ -140,6 +140,16 @@ impl Core {
             self.groups.get(*group).is_none() && !self.conversations.0.contains_key(group)
         };
         handles.find(is_free).unwrap_or(name)
+    }
+
+    /// Returns the groups that input lines can name.
+    pub(crate) fn group_names(&self) -> GroupNames {
+        let mut names = GroupNames::default();
+        for &group in self.conversations.0.keys().chain(self.groups.0.keys()) {
+            let title = self.titles.get(&group).cloned();
+            *names.entry(group) = NamedGroup { title, is_left: !self.is_in_use(group) };
+        }
+        names
     }
 
     /// Names the groups for screens. Of several with one name, all but the first get a number.

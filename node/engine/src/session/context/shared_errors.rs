@@ -3,6 +3,7 @@
 use decury::base::id::GroupName;
 use decury::endpoint::SendError;
 use decury::order::Order;
+use decury_model::input::suggest;
 use decury_model::{ErrorCode, Notice, Sentence, sentence};
 
 use super::Core;
@@ -18,21 +19,28 @@ impl Core {
 
     /// Rejects a line for a group that this node is not in.
     ///
-    /// The error explains how to join, unless the user wanted to leave.
+    /// The error names the user's group that may be meant. Otherwise it explains how to join, unless the user wanted to leave.
     pub(crate) fn not_inside(&mut self, re: Option<u64>, group: GroupName, exists: bool, leaves: bool) {
         let code = if exists { ErrorCode::NotAMember } else { ErrorCode::NoSuchGroup };
-        let text = match (leaves, exists) {
-            (true, _) => sentence!("you are not in {group}"),
-            (false, true) => {
-                Sentence::advising(sentence!("you are not in {group}"), format!("join it with !j {group}"))
-            }
-            (false, false) => {
-                let advice = match self.seen().keys().any(|user| user.as_str() == group.as_str()) {
-                    true => format!("create it with !j {group}, or talk to that user with !w @{group}"),
-                    false => format!("create it with !j {group}"),
-                };
-                Sentence::advising(sentence!("unknown group {group}"), advice)
-            }
+        let fact = match exists || leaves {
+            true => sentence!("you are not in {group}"),
+            false => sentence!("unknown group {group}"),
+        };
+        let own = self.groups.0.keys().map(|own| (*own, self.titles.get(own)));
+        let is_user = self.seen().keys().any(|user| user.as_str() == group.as_str());
+        let text = match suggest::group(group, own) {
+            Some(meant) if exists && !leaves => Sentence::advising(
+                sentence!("{fact}; did you mean {meant}?"),
+                format!("If not, join it with !j {group}"),
+            ),
+            Some(meant) if !is_user => sentence!("{fact}; did you mean {meant}?"),
+            _ if leaves => fact,
+            _ if exists => Sentence::advising(fact, format!("join it with !j {group}")),
+            _ if is_user => Sentence::advising(
+                fact,
+                format!("create it with !j {group}, or talk to that user with !w @{group}"),
+            ),
+            _ => Sentence::advising(fact, format!("create it with !j {group}")),
         };
         self.error(re, code, text);
     }

@@ -19,7 +19,8 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
 use decury_model::{
-    Chat, ErrorCode, JournalRecord, Login, Notice, PeopleNotice, Restored, Sentence, SessionEvent, sentence,
+    Chat, ErrorCode, JournalRecord, Login, Names, Notice, PeopleNotice, Restored, Sentence, SessionEvent,
+    sentence,
 };
 use decury_tracker::protocol::messages::GroupReport;
 
@@ -39,6 +40,8 @@ pub(crate) struct Groups {
     pub(crate) written_to: Option<Chat>,
     /// The same for the screens beside the input.
     pub(crate) written_aside: Option<Chat>,
+    /// What input lines can call people and groups.
+    pub(crate) names: Names,
     /// The latest line that has asked for another current group. Earlier ones that still wait no longer decide that.
     chosen_by: Option<u64>,
     /// Whether that line has made a group current.

@@ -20,9 +20,9 @@ use crate::session::people::BadStatement;
 use crate::session::receipts::holdings::Holdings;
 
 impl Session {
-    /// Returns what people are called now.
+    /// Returns what people and groups are called now.
     pub fn names(&self) -> &Names {
-        self.core.people.names()
+        &self.groups.names
     }
 
     pub(super) fn route_people(&mut self, re: Option<u64>, command: PeopleCommand) {

@@ -6,9 +6,12 @@ use crate::session::Session;
 
 impl Session {
     pub(crate) fn follow_records(&mut self) {
+        // A group's handle and title change with a record that is no message. The stored ones come without any.
+        let mut may_be_renamed = self.groups.names.groups.is_empty();
         while let Some(task) = self.core.journal.poll_new() {
             if let StoreTask::Append(record) = &task {
                 self.sync.handle_record(&mut self.core, record);
+                may_be_renamed |= !matches!(record, JournalRecord::Accepted(_));
                 match record {
                     JournalRecord::Accepted(accepted) => self.follow_messages(accepted),
                     &JournalRecord::Renamed { from, to } => {
@@ -19,6 +22,10 @@ impl Session {
                 }
             }
             self.core.journal.pass_on(task);
+        }
+        self.groups.names.share_users(self.core.people.names());
+        if may_be_renamed {
+            self.groups.names.groups = self.core.group_names();
         }
     }
 

@@ -98,3 +98,34 @@ fn the_correction_of_a_private_line_changes_nothing_in_the_open_group() {
         assert_eq!(stored(&mut world, BOB, "#camp"), ["hello all"]);
     }
 }
+
+#[test]
+fn a_title_leads_to_its_group_and_founds_no_other() {
+    let mut world = camp();
+    write(&mut world, BOB, ["!topic Miller family"]);
+    let home = Some(group("camp"));
+    for line in ["!w Miller family", "!j miller family"] {
+        let answer = type_in_camp(&mut world, false, line);
+        assert!(matches!(answer, SessionEvent::Current { group, .. } if group == home), "{line}: {answer:?}");
+    }
+    write(&mut world, ANN, ["!p #Miller family hello"]);
+    assert_eq!(stored(&mut world, BOB, "#camp"), ["hello"]);
+}
+
+#[test]
+fn a_mistyped_group_gets_the_users_own_in_the_place_of_advice_to_create_it() {
+    let mut world = camp();
+    write(&mut world, BOB, ["!topic Miller family"]);
+    for line in [
+        "!w cmap",
+        "!w camp hello there",
+        "!w Miler family",
+        "!w Miller family hello",
+        "!e cam",
+        "!p #cam hi",
+    ] {
+        let SessionEvent::Error { text, .. } = world.answer(ANN, line) else { panic!("{line}") };
+        let text = text.to_string();
+        assert!(text.contains("did you mean #camp?") && !text.contains("create"), "{line}: {text}");
+    }
+}

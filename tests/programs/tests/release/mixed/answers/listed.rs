@@ -16,11 +16,13 @@ struct Listed {
 }
 
 /// A step whose outcome today is not that of a release.
-struct Case<'a> {
-    release: Build,
-    step: &'a Step,
-    released: &'a Outcome,
-    today: &'a Outcome,
+pub(super) struct Case<'a> {
+    pub(super) release: Build,
+    pub(super) step: &'a Step,
+    /// The titles that Ann's groups have had.
+    pub(super) titles: &'a [String],
+    pub(super) released: &'a Outcome,
+    pub(super) today: &'a Outcome,
 }
 
 const LISTED: &[Listed] = &[
@@ -28,6 +30,18 @@ const LISTED: &[Listed] = &[
         sentence: "A line that was refused as an unknown command may name a new one.",
         applies: |case| {
             case.released.iter().any(is_unknown_command) && !case.today.iter().any(is_unknown_command)
+        },
+    },
+    Listed {
+        sentence: "A line that was refused may now name one of your groups by its title",
+        applies: |case| case.was_refused() && case.titles.iter().any(|title| case.has_words(title)),
+    },
+    Listed {
+        sentence: "`!invite` and `!follow` take a name in the forms that `!p` takes, such as a display name.",
+        applies: |case| {
+            case.was_refused()
+                && (case.has_words("invite ") || case.has_words("follow "))
+                && (case.has_words("Bob Miller") || case.has_words("bob:"))
         },
     },
     Listed {
@@ -49,9 +63,18 @@ fn is_unknown_command(event: &Value) -> bool {
     event["text"] == UNKNOWN_COMMAND || event["code"] == "not_in_this_version"
 }
 
-pub(super) fn explains(release: Build, step: &Step, released: &Outcome, today: &Outcome) -> bool {
-    let case = Case { release, step, released, today };
-    LISTED.iter().any(|listed| is_in_manual(listed.sentence) && (listed.applies)(&case))
+impl Case<'_> {
+    pub(super) fn is_listed(&self) -> bool {
+        LISTED.iter().any(|listed| is_in_manual(listed.sentence) && (listed.applies)(self))
+    }
+
+    fn was_refused(&self) -> bool {
+        self.released.iter().any(|event| event["event"] == "error" || event["code"] == 1)
+    }
+
+    fn has_words(&self, words: &str) -> bool {
+        self.step.words().to_lowercase().contains(&words.to_lowercase())
+    }
 }
 
 fn is_in_manual(sentence: &str) -> bool {

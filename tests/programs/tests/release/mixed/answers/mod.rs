@@ -14,6 +14,7 @@ use std::thread;
 use super::Build::{self, Current, V0_5, V0_6, V0_7};
 use comparison::{Outcome, difference};
 use generator::Generator;
+use listed::Case;
 use stage::{Stage, Step};
 
 /// The two latest releases, the earlier one first.
@@ -59,8 +60,9 @@ fn compare(releases: &[Build], steps: &[Step]) {
         let mut stages = in_parallel(builds.iter().copied(), Stage::new);
         for step in steps.by_ref().take(STEPS_PER_STAGE) {
             let outcomes = in_parallel(&mut stages, |stage| stage.take(step));
+            let titles = stages[releases.len()].titles();
             let (today, released) = outcomes.split_last().unwrap();
-            if let Some(fault) = fault(step, today, releases.iter().copied().zip(released)) {
+            if let Some(fault) = fault(step, today, releases.iter().copied().zip(released), &titles) {
                 eprintln!("{fault}\n");
                 faults += 1;
             }
@@ -78,6 +80,7 @@ fn fault<'a>(
     step: &Step,
     today: &Outcome,
     released: impl Iterator<Item = (Build, &'a Outcome)>,
+    titles: &[String],
 ) -> Option<String> {
     let mut holding: Vec<&Outcome> = Vec::new();
     for (release, outcome) in released {
@@ -86,7 +89,7 @@ fn fault<'a>(
         }
         match difference(today, outcome) {
             None => holding.push(outcome),
-            Some(_) if listed::explains(release, step, outcome, today) => {}
+            Some(_) if (Case { release, step, titles, released: outcome, today }).is_listed() => {}
             Some(what) => return Some(format!("{step:?}, compared with {release:?}:\n{what}")),
         }
     }
