@@ -4,7 +4,21 @@ use std::ffi::OsString;
 use std::net::IpAddr;
 
 use clap::Command;
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+/// The options with which people try to choose an order.
+const ORDER_OPTIONS: [&str; 6] = ["--order", "--ordering", "--fifo", "--causal", "--total", "--safe"];
+
+/// Removes clap's tip to pass an unknown option as a value, as in `-- --order`. Whoever follows it gets a worse error.
+pub(crate) fn without_escape_tip(mut error: clap::Error) -> clap::Error {
+    if let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) {
+        tips.retain(|tip| !tip.to_string().contains("use '-- "));
+        if !tips.is_empty() {
+            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
+        }
+    }
+    error
+}
 
 /// Explains an option whose value follows a space instead of an equals sign.
 ///
@@ -30,7 +44,7 @@ pub(crate) fn switch_value(error: &clap::Error) -> Option<clap::Error> {
     Some(clap::Error::raw(ErrorKind::InvalidValue, why))
 }
 
-/// Names the option that an unknown one probably means. Clap would only suggest a similar word, or passing it as a value.
+/// Names the option that an unknown one probably means. Clap would only suggest a similar word.
 pub(crate) fn guessed_option(
     command: &Command,
     arguments: &[OsString],
@@ -44,16 +58,21 @@ pub(crate) fn guessed_option(
         return None;
     }
     let typed = error.get(ContextKind::InvalidArg)?.to_string();
-    let meant: &[&str] = match typed.split('=').next()? {
+    let guess = typed.split('=').next()?;
+    let meant: &[&str] = match guess {
         "--port" | "-p" | "--address" | "--addr" | "--ip" | "--bind" | "--listen" => &["bind", "listen"],
         "--user" | "--username" | "--nick" | "--login" | "-u" | "-n" => &["name"],
         "--server" | "--connect" => &["tracker"],
         "--group" | "--room" | "--channel" => &["join"],
+        option if ORDER_OPTIONS.contains(&option) => &["join"],
         _ => &[],
     };
     let option = meant.iter().find(|&&name| command.get_arguments().any(|it| it.get_long() == Some(name)));
     let advice = match *option? {
         name @ ("bind" | "listen") => format!("the own address and port go in --{name} IP:PORT"),
+        _ if ORDER_OPTIONS.contains(&guess) => {
+            "each group has its own order: use --join GROUP:ORDER".to_owned()
+        }
         name => format!("you may mean --{name}"),
     };
     Some(clap::Error::raw(ErrorKind::UnknownArgument, format!("unexpected argument '{typed}'; {advice}\n")))
@@ -71,6 +90,28 @@ mod tests {
     use clap::Arg;
 
     use super::*;
+
+    #[test]
+    fn no_unknown_option_gets_the_tip_to_pass_it_as_a_value() {
+        #[derive(clap::Parser, Debug)]
+        struct Options {
+            #[arg(long)]
+            join: Option<String>,
+            #[arg(long)]
+            config: Option<std::path::PathBuf>,
+            invitation: Option<String>,
+        }
+        for (option, advice) in [
+            ("--order", "--join GROUP:ORDER"),
+            ("--total", "GROUP:ORDER"),
+            ("--jion", "'--join'"),
+            ("-x", "'-x'"),
+        ] {
+            let arguments = ["node", option, "total"].map(OsString::from).to_vec();
+            let text = crate::parse_from::<Options>(arguments, None).unwrap_err().to_string();
+            assert!(text.contains(advice) && !text.contains("'-- "), "{text}");
+        }
+    }
 
     #[test]
     fn a_guessed_option_gets_the_one_that_this_program_has() {

@@ -84,7 +84,7 @@ fn resolve<P: Parser>(
             true => hint::with_equals_sign(&defined, &arguments)
                 .or_else(|| hint::switch_value(&error))
                 .or_else(|| hint::guessed_option(&defined, &arguments, &error))
-                .unwrap_or(error),
+                .unwrap_or_else(|| hint::without_escape_tip(error)),
             // Only the definition has the variables, which the help lists.
             false => P::command().try_get_matches_from(&arguments).err().unwrap_or(error),
         })?;

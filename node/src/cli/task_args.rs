@@ -31,7 +31,8 @@ pub enum TaskCommand {
         /// A group that you are in, by its name or its title, or a user
         #[arg(value_name = "GROUP|@USER")]
         to: String,
-        /// The message, which is never a command. With -, or with neither TEXT nor --file, the input is the message
+        /// The message, which is never a command. With -, or with neither TEXT nor --file, the input is the message. A text
+        /// that begins with a hyphen needs two hyphens before it, as a word of their own
         #[arg(value_name = "TEXT|-")]
         text: Option<OsString>,
         /// A file to offer. With -, the input is the file
