@@ -194,7 +194,14 @@ impl Stage {
     /// Types a line. Its answers are among the events that [`Stage::settle`] returns.
     fn line(&mut self, line: &str) -> Vec<Value> {
         let line = self.filled(line);
-        ask(&mut self.ann.node, &line);
+        let answer = ask(&mut self.ann.node, &line);
+        // An offer is reported at once, but the tracker may yet say that there is no such receiver.
+        if answer["state"] == "offered" {
+            self.ann.node.event("the offer's outcome", |event| {
+                let is_sent = event["event"] == "sent" && event["re"] == answer["re"];
+                is_sent || (event["state"] == "failed" && event["number"] == answer["number"])
+            });
+        }
         Vec::new()
     }
 
