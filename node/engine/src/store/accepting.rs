@@ -193,10 +193,11 @@ impl Batch<'_> {
         self.execute(sql, [new.1, former])
     }
 
-    fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
+    pub(super) fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
         if let Some((review, growth)) = self.created(chat)?.review(original, new)? {
             let stored = self.stored(chat)?;
             stored.bytes = stored.bytes.saturating_add_signed(growth);
+            stored.is_changed = true;
             self.answers.push(StoreReply::Reviewed(Box::new(review)));
         }
         Ok(())

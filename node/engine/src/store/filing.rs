@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{MemberId, MessageId, UserName};
 use decury::identity::UserKey;
 use decury_model::messages::rows::{MessageRange, Receipt};
+use decury_model::payload::extra::Extra;
 use decury_model::people::person::KnownUser;
 use decury_model::records::private::Filed;
 use decury_model::{Chat, FileHash, Login, StoreReply, payload};
@@ -26,6 +27,8 @@ struct Misfiled {
     sort_time: u64,
     bytes: u64,
     file: Option<FileHash>,
+    /// The message that it changes, if any.
+    amends: Option<MessageId>,
 }
 
 impl Batch<'_> {
@@ -52,8 +55,25 @@ impl Batch<'_> {
             let files = messages.iter().filter_map(|message| message.file).collect();
             let filed = Filed { from: other, is_emptied: source.is_empty()?, to: user, highest, files };
             self.answers.push(StoreReply::Filed(Box::new(filed)));
+            self.review_joined(target, &messages)?;
+            self.settle()?;
         }
         self.execute("UPDATE outbox SET recipient = ? WHERE correspondent = ?", params![user.as_str(), key.0])
+    }
+
+    /// Applies the amendments that meet their messages only now. Bob may have deleted an old one before Ann accepted his new key.
+    fn review_joined(&mut self, target: Talk<'_>, moved: &[Misfiled]) -> Result<(), Error> {
+        let ids = BTreeSet::from_iter(moved.iter().map(|message| message.id));
+        for &Misfiled { id, amends, .. } in moved {
+            let has_met = match amends {
+                Some(original) => !ids.contains(&original),
+                None => target.amendments(id)?.iter().any(|amendment| !ids.contains(&amendment.id)),
+            };
+            if has_met {
+                self.review(target.chat, amends.unwrap_or(id), id)?;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -78,6 +98,10 @@ impl Talk<'_> {
                 sort_time: number(row, 5)?,
                 bytes: MESSAGE_COST + text.len() as u64,
                 file: payload::text(self.chat, &text).file(),
+                amends: match payload::hidden(self.chat, &text) {
+                    Some(Extra::Amendment(amendment)) => Some(amendment.target),
+                    _ => None,
+                },
             });
         }
         Ok(messages)

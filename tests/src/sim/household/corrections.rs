@@ -19,7 +19,7 @@ impl HouseholdRun<'_> {
         let (user, stranger) = (self.setup.owner(laptop), self.setup.stranger());
         let [answering, sibling] = if self.rng.chance(1, 2) { [user, laptop] } else { [laptop, user] };
         self.meet(&[user, laptop, NAMESAKE])?;
-        self.exchange(answering, NAMESAKE, &[user, NAMESAKE, stranger])?;
+        self.exchange(answering, NAMESAKE, &[user, NAMESAKE])?;
         self.meet(&[])?;
         self.night();
 
@@ -79,7 +79,14 @@ impl HouseholdRun<'_> {
         let (user, stranger) = (self.setup.owner(computer), self.setup.stranger());
         let greeting = self.write_for(stranger, &format!("!p {user} "), &[user, stranger]);
         self.wait(|_, diary| checks::has_text(diary, computer, greeting, PROMISE))?;
-        self.diary.borrow_mut().users[user.0].is_misled = true;
+        let mut diary = self.diary.borrow_mut();
+        diary.users[user.0].is_misled = true;
+        // Promised: "A private message reaches only the person of the key that you wrote it to, unless you have confirmed a wrong code."
+        for audience in diary.audiences.values_mut().filter(|audience| **audience == [user, NAMESAKE].into())
+        {
+            audience.insert(stranger);
+        }
+        drop(diary);
         self.run_line(computer, format!("!trust {} --as {NAMESAKE}", self.address_of(stranger)));
         self.exchange(computer, stranger, &[user, stranger])?;
         self.world.run_for(VISIT);

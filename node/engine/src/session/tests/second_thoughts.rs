@@ -281,6 +281,19 @@ fn a_message_that_waited_for_the_first_bob_reaches_him_after_the_correction() {
 }
 
 #[test]
+fn a_deletion_under_a_new_key_takes_effect_with_the_yes() {
+    let mut world = camp();
+    run(&mut world, BOB, "!p ann regret");
+    run(&mut world, BOB, "!newkey");
+    let id = world.nodes[BOB].store.messages(Chat::User("ann".parse().unwrap()))[0].id;
+    run(&mut world, BOB, &format!("!unsend {id}"));
+    stop(&mut world, BOB);
+    assert!(has_trace(&mut world, ANN, "regret"));
+    run(&mut world, ANN, "!trust bob");
+    assert!(!has_trace(&mut world, ANN, "regret"));
+}
+
+#[test]
 fn a_pi_and_a_visitor_follow_both_answers() {
     let mut world = camp();
     let followers = [pi(&mut world), enter(&mut world, "pia", ANN, Some(ANN))];
