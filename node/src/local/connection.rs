@@ -12,7 +12,7 @@ use decury_model::base::line_number::LineNumber;
 use decury_model::input;
 use decury_model::input::line_reader::InputText;
 use decury_model::timeline::{Request, Scene, Update};
-use decury_model::{Chat, Command, InputLine, SessionEvent};
+use decury_model::{Chat, Command, InputLine, Sentence, SessionEvent};
 
 use super::frames::{self, Input, Reply};
 use super::surroundings::Surroundings;
@@ -105,6 +105,11 @@ pub(super) struct Connection<'a> {
 }
 
 impl Connection<'_> {
+    /// Ends a task with an error of the session, which calls people what the screens do.
+    pub(super) fn refusal(&self, text: &Sentence) -> Stop {
+        Stop::Refused(text.worded(self.surroundings.model.names()))
+    }
+
     pub(super) fn next(&mut self, deadline: Option<Instant>) -> Result<Arrival, Stop> {
         loop {
             let news = select_biased! {

@@ -155,18 +155,18 @@ impl Posting {
             SessionEvent::Info { id, members, .. } if members.iter().any(has_it) => self.confirm(id),
             SessionEvent::File { re, file } => self.handle_file(re, &file),
             SessionEvent::Error { re: Some(_), code: ErrorCode::NotAMember, text, .. } => {
-                let Chat::Group(group) = chat else { return Err(Stop::Refused(text.to_string())) };
+                let Chat::Group(group) = chat else { return Err(connection.refusal(&text)) };
                 let scene = connection.scene()?;
                 return Err(Stop::Refused(connection.surroundings.outside(group, &scene)));
             }
             SessionEvent::Error { re: Some(_), code: ErrorCode::NoSuchUser, text, .. } => {
-                return Err(Stop::Refused(text.to_string()));
+                return Err(connection.refusal(&text));
             }
             // A message to a group that the node's end interrupts stays in the store.
             SessionEvent::Error { code: ErrorCode::Abandoned, .. } if chat.group().is_some() => {}
             // A message with an id stays in the outbox.
             SessionEvent::Error { re: Some(_), id: None, text, .. } => {
-                return Err(Stop::Refused(text.to_string()));
+                return Err(connection.refusal(&text));
             }
             _ => {}
         }

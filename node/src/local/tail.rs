@@ -150,7 +150,7 @@ impl Tail<'_, '_> {
                 Arrival::Event(_, event) if event.re() == Some(line) => match *event {
                     SessionEvent::History { messages, .. } => return Ok(messages),
                     SessionEvent::Error { code: ErrorCode::NoSuchGroup, .. } => return Ok(Vec::new()),
-                    SessionEvent::Error { text, .. } => return Err(Stop::Refused(text.to_string())),
+                    SessionEvent::Error { text, .. } => return Err(self.connection.refusal(&text)),
                     _ => {}
                 },
                 arrival => self.note(arrival),

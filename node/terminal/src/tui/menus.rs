@@ -68,8 +68,8 @@ pub(super) fn conversations(state: &State, mut listed: Vec<Chat>, query: &str) -
     let is_offered = |chat| listed.contains(&chat) || state.scene.nearby.iter().any(|it| it.chat == chat);
     match query.trim().trim_start_matches('#').parse::<GroupName>() {
         Ok(group) if !is_offered(Chat::Group(group)) => items.extend([
-            run(&format!("Join or start #{group}"), format!("!j {group}")),
-            run(&format!("Start #{group}, by invitation only"), format!("!j {group} --secret")),
+            run(&format!("Join or start #{group}"), format!("!j #{group}")),
+            run(&format!("Start #{group}, by invitation only"), format!("!j #{group} --secret")),
         ]),
         _ => {}
     }

@@ -101,7 +101,7 @@ export async function askToJoin() {
 /** @type {(group: Listed) => Item} */
 const listed = ({ name, members, limit }) => [`group ${name}`, () => {
   const onclick = async () => {
-    if (!await run(`!j ${name}`)) return;
+    if (!await run(`!j #${name}`)) return;
     closeSheet();
     open(`#${name}`);
   };
@@ -117,6 +117,6 @@ function joinForm() {
     if (!name) {
       throw { text: 'No open group has this name. If your friends’ group is secret, ask them for an invitation.' };
     }
-    return enter(`!j ${name}`);
+    return enter(`!j #${name}`);
   });
 }

@@ -112,7 +112,7 @@ function conversationEntry(conversation) {
 
 /** @type {(group: NearbyGroup) => Item} */
 function nearbyEntry({ chat, members }) {
-  const enter = () => run(`!j ${chat.slice(1)}`).then((answer) => answer && choose(chat));
+  const enter = () => run(`!j ${chat}`).then((answer) => answer && choose(chat));
   const create = () => entry(chat, enter, make('small', {}, `Open group · ${members} online`), make('b', { class: 'invite' }, 'Join'));
   return [`nearby ${chat} ${titleOf(chat)} ${members}`, create];
 }
