@@ -52,12 +52,12 @@ impl Batch<'_> {
         }
     }
 
-    /// A message that this computer has begun to send stays its task.
+    /// Adds a message, or replaces the text of another computer's.
     pub(super) fn add_to_outbox(&self, message: &UnconfirmedMessage) -> Result<(), Error> {
         let UnconfirmedMessage { to, key, id, ref text, is_elsewhere } = *message;
         let (incarnation, joined, count) = id_columns(id);
         let sql = "INSERT INTO outbox (incarnation, joined, count, recipient, text, correspondent, is_elsewhere)
-                   VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET is_elsewhere = is_elsewhere AND excluded.is_elsewhere";
+                   VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET text = excluded.text WHERE is_elsewhere";
         let key = key.map(|key| key.0);
         self.execute(sql, params![incarnation, joined, count, to.as_str(), &text[..], key, is_elsewhere])
     }

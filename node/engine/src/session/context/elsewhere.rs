@@ -1,14 +1,16 @@
 //! The private messages that the user's other computers have written, and that their receivers have not confirmed.
 //!
-//! This computer doesn't send them. But the user can take them back here, and then it must know which ones may have copies on
-//! their way. Sync brings that news with each message, and ends it.
+//! The user can take them back here, and then this computer must know which ones may have copies on their way. Sync brings that
+//! news with each message, and ends it. A recall copies them into this computer's queue, but they never become its own: only their
+//! writer is sure to hear what the user does with them later.
 
+use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
 use decury_model::records::private::UnconfirmedMessage;
 use decury_model::{Chat, JournalRecord, Restored};
 use decury_tracker::limits::{MAILBOX_BYTES, MAILBOX_MESSAGES};
 
-use super::Core;
+use super::{Core, Effect};
 
 /// The messages in the order in which this computer has heard of them. Beyond the size of a mailbox, it forgets the oldest.
 #[derive(Clone, Debug)]
@@ -19,6 +21,10 @@ impl UnconfirmedElsewhere {
         UnconfirmedElsewhere(restored.outbox.extract_if(.., |message| message.is_elsewhere).collect())
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &UnconfirmedMessage> {
+        self.0.iter()
+    }
+
     pub(crate) fn to(&self, user: UserName) -> impl Iterator<Item = &UnconfirmedMessage> {
         self.0.iter().filter(move |message| message.to == user)
     }
@@ -27,16 +33,10 @@ impl UnconfirmedElsewhere {
         self.0.iter().any(|message| message.id == id)
     }
 
-    /// Removes and returns the matching messages to a user, in the order of writing.
-    pub(crate) fn take(
-        &mut self,
-        to: UserName,
-        matches: impl Fn(MessageId) -> bool,
-    ) -> Vec<UnconfirmedMessage> {
-        let mut taken =
-            Vec::from_iter(self.0.extract_if(.., |message| message.to == to && matches(message.id)));
-        taken.sort_by_key(|message| message.id.count);
-        taken
+    pub(super) fn handle_record(&mut self, record: &JournalRecord) {
+        if let JournalRecord::Settled { id } = *record {
+            self.0.retain(|message| message.id != id);
+        }
     }
 
     /// Moves the messages to a user who has another handle from now on.
@@ -62,15 +62,25 @@ impl Core {
         self.append(JournalRecord::Unconfirmed(Box::new(message.clone())));
         self.elsewhere.0.push(message);
         while self.elsewhere.is_overfull() {
-            let oldest = self.elsewhere.0.remove(0);
-            self.append(JournalRecord::Settled { id: oldest.id });
+            let UnconfirmedMessage { to, id: oldest, .. } = self.elsewhere.0[0];
+            self.settle_elsewhere(to, |id| id == oldest);
         }
     }
 
-    /// Notes that a user has the matching ones.
+    /// Gives a message another content, if it is such a message.
+    pub(crate) fn replace_elsewhere(&mut self, id: MessageId, content: &Bytes) {
+        let Some(message) = self.elsewhere.0.iter_mut().find(|message| message.id == id) else { return };
+        message.text = content.clone();
+        let record = JournalRecord::Unconfirmed(Box::new(message.clone()));
+        self.append(record);
+    }
+
+    /// Forgets the matching ones, usually because the user has them.
     pub(crate) fn settle_elsewhere(&mut self, to: UserName, matches: impl Fn(MessageId) -> bool) {
-        for message in self.elsewhere.take(to, matches) {
-            self.append(JournalRecord::Settled { id: message.id });
+        let ids = self.elsewhere.to(to).map(|message| message.id);
+        for id in Vec::from_iter(ids.filter(|id| matches(*id))) {
+            self.append(JournalRecord::Settled { id });
+            self.push(Effect::SettledElsewhere(to, id));
         }
     }
 }

@@ -415,6 +415,7 @@ impl Core {
         self.timeline.handle_record(&record);
         self.rosters.handle_record(&record, &self.sort_times, &self.endpoint);
         self.conversations.handle_record(&record);
+        self.elsewhere.handle_record(&record);
         self.journal.append(record);
     }
 

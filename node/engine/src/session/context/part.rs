@@ -131,6 +131,8 @@ pub(crate) enum Effect {
     Recall(UserName, UserKey, Recall),
     /// The tracker has removed these letters from a user's mailbox.
     MailRecalled(UserName, MailRecall),
+    /// A message of the user's other computer needs no help any more.
+    SettledElsewhere(UserName, MessageId),
     /// The user with this login name and key must learn of being removed from the group that had this id.
     TellRemoved(GroupName, Login, UserKey, GroupId),
     /// The user has not named a successor in time.

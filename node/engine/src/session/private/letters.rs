@@ -139,7 +139,9 @@ impl PrivateMessages {
 
     /// Handles a receipt from the mailbox or a carrier: the receiver's node has the message on its disk.
     pub(crate) fn handle_receipt(&mut self, core: &mut Core, by: UserName, id: MessageId) {
-        if let Some(message) = self.queues.settle(by, id) {
+        if let Some(message) = self.queues.settle(by, id)
+            && !Self::settle_adopted(core, &message)
+        {
             core.record_fate(by, id, Receipt::Delivered);
             core.emit(SessionEvent::Receipt { id, by, late: Some(private_codec::text(id, message.text)) });
         }

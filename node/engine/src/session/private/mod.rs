@@ -328,7 +328,11 @@ impl PrivateMessages {
 
     /// The other's node has a message for good. The message stays in the store until the receipt is shown.
     pub(crate) fn handle_confirmed(&mut self, core: &mut Core, by: UserName, id: MessageId) {
-        let Some(PrivateMessage { re, id, text, status, .. }) = self.queues.confirm(by, id) else { return };
+        let Some(message) = self.queues.confirm(by, id) else { return };
+        if Self::settle_adopted(core, &message) {
+            return;
+        }
+        let PrivateMessage { re, id, text, status, .. } = message;
         // A node acknowledges what a retired key sends, and then drops it.
         if core.people.refuses_me(by) {
             core.give_up_private(by, id);
@@ -381,8 +385,11 @@ impl PrivateMessages {
 impl Part for PrivateMessages {
     /// Tells the user about the messages of a former run that are not confirmed yet.
     fn announce(&mut self, core: &mut Core) {
-        for (user, count) in self.queues.waiting() {
-            core.notice(None, Notice::Outbox { user, count });
+        for (user, _) in self.queues.waiting() {
+            let count = self.queues.to(user).filter(|message| !core.elsewhere.has(message.id)).count();
+            if count > 0 {
+                core.notice(None, Notice::Outbox { user, count });
+            }
         }
     }
 

@@ -162,17 +162,23 @@ impl PrivateQueues {
         }
     }
 
-    /// Takes over messages of another computer, the oldest first. They come before all that are not in flight.
-    pub(super) fn adopt(&mut self, messages: Vec<UnconfirmedMessage>) {
-        for message in messages.into_iter().rev().map(PrivateMessage::sent_earlier) {
-            let queue = self.queue(message.to, QueueStage::Away { again: Instant::ZERO });
-            if queue.messages.iter().all(|known| known.id != message.id) {
-                // That computer has told the user how far it has come.
-                queue
-                    .messages
-                    .insert(queue.in_flight.len(), PrivateMessage { status: KnownStatus::Stored, ..message });
-            }
+    /// Adds a message of another computer at its place in the order of writing, unless it is there.
+    pub(super) fn adopt(&mut self, message: UnconfirmedMessage) {
+        // That computer has posted it if it could, and has told the user.
+        let message = PrivateMessage {
+            status: KnownStatus::Stored,
+            has_letter: true,
+            ..PrivateMessage::sent_earlier(message)
+        };
+        let queue = self.queue(message.to, QueueStage::Away { again: Instant::ZERO });
+        if queue.messages.iter().any(|known| known.id == message.id) {
+            return;
         }
+        let is_earlier = |known: &&PrivateMessage| {
+            known.status != KnownStatus::Nothing && known.id.count < message.id.count
+        };
+        let earlier = queue.messages.iter().skip(queue.in_flight.len()).take_while(is_earlier).count();
+        queue.messages.insert(queue.in_flight.len() + earlier, message);
     }
 
     fn queue(&mut self, to: UserName, stage: QueueStage) -> &mut Queue {

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserKey;
+use decury_model::messages::rows::Receipt;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, private_codec};
-use decury_model::records::private::{MailRecall, UnconfirmedMessage};
+use decury_model::records::private::MailRecall;
 use decury_model::{Amendment, Change, Chat, ErrorCode, JournalRecord, Sentence, SessionEvent, sentence};
 
 use super::PrivateMessages;
@@ -55,6 +56,15 @@ fn is_line(message: &PrivateMessage) -> bool {
     payload::hidden(chat, &message.text).is_none() && !payload::is_erased(chat, &message.text)
 }
 
+/// Tells the user what has become of a message, if it is a line.
+fn report_lost(core: &mut Core, message: &PrivateMessage, outcome: Sentence) {
+    if is_line(message) {
+        let said = private_codec::text(message.id, message.text.clone()).excerpt();
+        let text = sentence!("{said} {outcome}");
+        core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(message.id), text });
+    }
+}
+
 /// Returns what a recall does to a message, if anything. `keys` are those of the receiver's person.
 fn fate<'a>(why: &'a Recall, keys: &BTreeSet<UserKey>, message: &PrivateMessage) -> Option<Fate<'a>> {
     let &PrivateMessage { to, id, ref text, status, key, .. } = message;
@@ -81,7 +91,6 @@ impl PrivateMessages {
     pub(crate) fn recall<'a>(&mut self, core: &mut Core, to: UserName, why: &'a Recall) -> Vec<Recalled<'a>> {
         let keys = core.people.keys_of(to);
         let are_waiting = !self.queues.is_in_flight(to);
-        let own = BTreeSet::from_iter(self.queues.to(to).map(|message| message.id));
         // Each copy names the message before it, so one can't be replaced without the others of its sender.
         let elsewhere = core.elsewhere.to(to).cloned().map(PrivateMessage::sent_earlier);
         let meant = elsewhere.filter(|message| fate(why, &keys, message).is_some());
@@ -91,10 +100,10 @@ impl PrivateMessages {
         let mut recalled = Vec::new();
         for message in Vec::from_iter(self.queues.to(to).cloned()) {
             let Some(fate) = fate(why, &keys, &message) else { continue };
-            let writer = match (own.contains(&message.id), core.devices.is_empty()) {
-                (true, _) => Writer::Here,
-                (false, true) => Writer::Away,
-                (false, false) => Writer::InReach,
+            let writer = match (core.elsewhere.has(message.id), core.devices.is_empty()) {
+                (false, _) => Writer::Here,
+                (true, true) => Writer::Away,
+                (true, false) => Writer::InReach,
             };
             self.apply(core, &message, fate, writer);
             if message.status != KnownStatus::Nothing {
@@ -116,7 +125,15 @@ impl PrivateMessages {
         let &PrivateMessage { to, id, .. } = message;
         match (fate, writer) {
             (Fate::Redirected, _) => {}
-            (Fate::Replaced(content), _) => self.queues.replace_text(to, id, content),
+            (Fate::Replaced(content), _) => self.replace(core, message, content),
+            // The writer sends its text again at its next start. A receiver who has got this in its place drops that as a duplicate.
+            (Fate::Erased, Writer::Away) => self.replace(core, message, &Extra::Void.encode()),
+            (Fate::Withdrawn, Writer::Away) if payload::is_erased(Chat::User(to), &message.text) => {}
+            (Fate::Withdrawn, Writer::Away) => {
+                self.replace(core, message, &Extra::Withdrawn.encode());
+                core.record_fate(to, id, Receipt::Failed);
+                report_lost(core, message, sentence!("may not have reached {to}, and is given up"));
+            }
             (Fate::Erased, _) | (_, Writer::InReach) => {
                 self.queues.settle(to, id);
                 core.append(JournalRecord::Settled { id });
@@ -127,9 +144,6 @@ impl PrivateMessages {
                     self.withdraw(core, to, id);
                 }
             }
-            (Fate::Withdrawn, Writer::Away) => {
-                self.abandon(core, message, sentence!("may not have reached {to}, and is given up"))
-            }
             (Fate::Failed, _) => self.abandon(
                 core,
                 message,
@@ -138,19 +152,21 @@ impl PrivateMessages {
         }
     }
 
+    fn replace(&mut self, core: &mut Core, message: &PrivateMessage, content: &Bytes) {
+        self.queues.replace_text(message.to, message.id, content);
+        core.replace_elsewhere(message.id, content);
+    }
+
     /// Sends a message no more, and tells the user what has become of it.
     fn abandon(&mut self, core: &mut Core, message: &PrivateMessage, outcome: Sentence) {
         let &PrivateMessage { re, to, id, ref text, status, .. } = message;
         self.queues.settle(to, id);
-        let said = private_codec::text(id, text.clone()).excerpt();
         if status == KnownStatus::Nothing {
+            let said = private_codec::text(id, text.clone()).excerpt();
             return core.error(re, ErrorCode::Abandoned, sentence!("{said} was not sent to {to}"));
         }
         core.give_up_private(to, id);
-        if is_line(message) {
-            let text = sentence!("{said} {outcome}");
-            core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(id), text });
-        }
+        report_lost(core, message, outcome);
     }
 
     /// Stores the withdrawal of a message without sending it.
@@ -163,14 +179,31 @@ impl PrivateMessages {
         core.append(JournalRecord::Settled { id });
     }
 
-    /// Makes these messages of the user's other computers the task of this one too. Their receiver drops duplicates.
-    fn adopt(&mut self, core: &mut Core, to: UserName, which: &MailRecall) {
-        let messages = core.elsewhere.take(to, |id| which.has(id));
-        for message in &messages {
-            let adopted = UnconfirmedMessage { is_elsewhere: false, ..message.clone() };
-            core.append(JournalRecord::Unconfirmed(Box::new(adopted)));
+    /// Sends these messages of the user's other computers too, until this run ends. Their receiver drops duplicates.
+    fn adopt(&mut self, core: &Core, to: UserName, which: &MailRecall) {
+        for message in core.elsewhere.to(to).filter(|message| which.has(message.id)) {
+            self.queues.adopt(message.clone());
         }
-        self.queues.adopt(messages);
+    }
+
+    /// Adopts again what a former run has replaced, because a carrier may still have the text.
+    pub(crate) fn adopt_replaced(&mut self, core: &Core) {
+        for message in core.elsewhere.iter().filter(|it| payload::is_erased(Chat::User(it.to), &it.text)) {
+            self.adopt(core, message.to, &MailRecall::From([message.id.sender].into()));
+        }
+    }
+
+    /// Handles that the receiver has a message. Returns whether it is another computer's, whose writer reports the receipt.
+    pub(super) fn settle_adopted(core: &mut Core, message: &PrivateMessage) -> bool {
+        let &PrivateMessage { to, id, ref text, .. } = message;
+        if !core.elsewhere.has(id) {
+            return false;
+        }
+        if !payload::is_erased(Chat::User(to), text) {
+            core.record_fate(to, id, Receipt::Delivered);
+        }
+        core.append(JournalRecord::Settled { id });
+        true
     }
 
     /// Posts the messages again whose letters the tracker has removed together with the recalled ones.

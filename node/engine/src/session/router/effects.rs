@@ -113,6 +113,7 @@ impl Session {
             Effect::MailRecalled(to, letters) => {
                 self.private.handle_mail_recalled(core, outbox, to, &letters)
             }
+            Effect::SettledElsewhere(to, id) => _ = self.private.queues.settle(to, id),
             Effect::TellRemoved(group, name, key, left) => {
                 Facts::tell_removed(core, outbox, group, (name, key), left)
             }

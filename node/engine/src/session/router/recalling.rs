@@ -2,7 +2,7 @@
 //!
 //! For example, Ann deletes a message for Bob on her laptop, which her desktop has written and posted:
 //!
-//! 1. The laptop takes over the desktop's waiting messages, and replaces the text (`private/recalling.rs`).
+//! 1. The laptop copies the desktop's waiting messages into its queue, and replaces the text (`private/recalling.rs`).
 //! 2. Each carrier that it meets gets the replacement, until Bob has it (`carrier`).
 //! 3. The tracker removes the letters, as soon as the laptop is signed in. Those that still count are posted again (`mail/recalls.rs`).
 //! 4. Ann reads which members and which mailbox are out of reach so far.
@@ -55,6 +55,7 @@ impl Session {
                 self.recall(user, self.core.people.key(user), &why);
             }
         }
+        self.private.adopt_replaced(&self.core);
     }
 }
 

@@ -73,6 +73,40 @@ fn each_reason_reaches_each_holder_from_either_computer() {
 }
 
 #[test]
+fn a_desktop_that_returns_before_it_hears_of_the_recall_does_not_deliver_the_text() {
+    for holder in [Holder::Mailbox, Holder::Carrier] {
+        for reason in ["!unsend", "!erase @bob", "!block bob"] {
+            let mut world = with_only(holder);
+            let laptop = second(&mut world, ANN);
+            let id = write_three(&mut world, ANN);
+            stop(&mut world, laptop);
+            stop(&mut world, ANN);
+            let laptop = come_back(&mut world, laptop, None);
+            run(&mut world, laptop, &reason.replace("!unsend", &format!("!unsend {id}")));
+            stop(&mut world, laptop);
+            let bob = come_back(&mut world, BOB, None);
+            come_back(&mut world, ANN, None);
+            world.pass(30 * SECOND);
+            assert!(!has_trace(&mut world, bob, "regret"), "{reason} at {holder:?}");
+        }
+    }
+}
+
+#[test]
+fn a_laptop_that_has_helped_with_a_recall_never_sends_what_the_desktop_withdraws_later() {
+    let mut world = with_only(Holder::Mailbox);
+    let laptop = second(&mut world, ANN);
+    let regret = write_three(&mut world, ANN);
+    let SessionEvent::PrivateSent { id, .. } = run(&mut world, ANN, "!p bob fourth") else { panic!() };
+    run(&mut world, laptop, &format!("!unsend {id}"));
+    stop(&mut world, laptop);
+    run(&mut world, ANN, &format!("!unsend {regret}"));
+    stop(&mut world, ANN);
+    let laptop = come_back(&mut world, laptop, None);
+    assert_eq!(what_bob_gets(&mut world, laptop), ["first", "third"]);
+}
+
+#[test]
 fn a_replaced_edit_leaves_the_mailbox_and_no_letter_is_reported_twice() {
     let mut world = with_only(Holder::Mailbox);
     write(&mut world, ANN, ["!p bob first", "!p bob second"]);
