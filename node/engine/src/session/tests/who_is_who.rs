@@ -329,8 +329,12 @@ fn the_conversation_with_a_key_before_its_acceptance_gets_no_copy_of_the_persons
     accept_key(&mut world, ANN, "bob");
     stop(&mut world, laptop);
     let (laptop, before) = (come_back(&mut world, laptop, None), format!("@{}", marked(&world, BOB)));
-    assert!(!typed(&mut world, laptop, &before).contains(&"old times".to_owned()));
-    assert_eq!(typed(&mut world, laptop, "@bob"), ["old times", "it is me"]);
+    let has_messages =
+        world.nodes[laptop].session.core.sort_times.has_messages(before.clone().try_into().unwrap());
+    assert!(!has_messages, "no second conversation is stored");
+    for name in ["@bob", &before] {
+        assert_eq!(typed(&mut world, laptop, name), ["old times", "it is me"]);
+    }
 }
 
 #[test]
