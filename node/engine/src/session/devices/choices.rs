@@ -46,8 +46,10 @@ impl Choices {
         });
         let mut holding = Vec::new();
         for dated in &restored.choices {
+            // A group that `--join` names has no place, but the user has not left it.
             if let Choice::Group(group, _) = dated.choice
                 && restored.groups.iter().all(|place| place.group != group)
+                && !core.returns_to(group)
             {
                 holding.push(Choice::Group(group, None));
             }
@@ -105,7 +107,9 @@ impl Choices {
     /// Dates the decision behind a record, if there is one.
     pub(crate) fn handle_record(&mut self, core: &mut Core, record: &JournalRecord) {
         match *record {
-            JournalRecord::Joined { group, order, key } if self.holds(&Choice::Group(group, None)) => {
+            JournalRecord::Joined { group, order, key }
+                if key.is_none() || self.holds(&Choice::Group(group, None)) =>
+            {
                 self.choose(core, Choice::Group(group, Some((order, key))));
             }
             JournalRecord::Left { group } => self.choose(core, Choice::Group(group, None)),

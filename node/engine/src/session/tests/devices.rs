@@ -16,7 +16,7 @@ use decury_tracker::client::QuestionFailure;
 
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remove, start, stop};
-use super::stories::{away, download, has_notice, numbers, offer, stored, write};
+use super::stories::{away, download, has_notice, numbers, offer, run, stored, write};
 use super::world::{SessionWorld, address};
 use super::*;
 
@@ -39,6 +39,20 @@ pub(super) fn unread(world: &mut SessionWorld, node: usize) -> usize {
 
 fn members(world: &SessionWorld, node: usize) -> usize {
     world.nodes[node].session.endpoint().view(world::group("camp")).unwrap().members.len()
+}
+
+#[test]
+fn a_computer_that_names_an_open_group_at_its_start_makes_no_other_one_leave_it() {
+    let mut world = camp();
+    for node in [ANN, BOB] {
+        run(&mut world, node, "!j lobby");
+    }
+    let laptop = second(&mut world, ANN);
+    stop(&mut world, laptop);
+    world.join_argument = Some(world::group("lobby"));
+    let laptop = come_back(&mut world, laptop, None);
+    run(&mut world, laptop, "!j lobby");
+    assert!(!world.nodes[ANN].events.iter().any(|event| matches!(event, SessionEvent::Left { .. })));
 }
 
 #[test]

@@ -51,6 +51,8 @@ pub(super) struct SessionWorld {
     pub(super) barred: BTreeSet<usize>,
     /// Whether new nodes encrypt what they send. They then cannot use this tracker.
     pub(super) is_sealed: bool,
+    /// The open group that new nodes get as `--join`. They do not return to it by themselves.
+    pub(super) join_argument: Option<GroupName>,
     /// Whether new sessions let silent peers rest, as those of `decury` do.
     pub(super) rests: bool,
     /// Whether the users of new nodes keep their keys, and so have accounts.
@@ -138,6 +140,7 @@ impl SessionWorld {
             largest: usize::MAX,
             barred: BTreeSet::new(),
             is_sealed: false,
+            join_argument: None,
             rests: !decury_test_support::wants_heartbeats(),
             has_accounts: false,
         }
@@ -184,7 +187,8 @@ impl SessionWorld {
     fn add_with(&mut self, name: &str, input_can_wait: bool, faults: &[&str], mut store: NodeDisk) -> usize {
         let node = self.nodes.len();
         let mut config = self.config(node, name, input_can_wait, faults);
-        let restored = store.restart();
+        let mut restored = store.restart();
+        restored.groups.retain(|place| Some(place.group) != self.join_argument);
         if self.is_sealed {
             let keys = NodeKeys::new(&restored.user, config.name, [node as u8; 32]);
             config.protection = Protection::Sealed(Box::new(keys));
