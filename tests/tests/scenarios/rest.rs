@@ -127,10 +127,10 @@ fn the_tracker_soon_relays_to_a_member_who_only_reads() {
 /// One exchange serves both, whichever of them has asked last.
 #[test]
 fn two_silent_members_share_their_keepalives() {
-    for asker in 0..2 {
+    for asker in [N[0], N[1]] {
         let mut stage = silent(2, Order::Causal);
-        let lost = stage.mute(N[asker], Hosts::ALL);
-        stage.says(N[asker]);
+        let lost = stage.mute(asker, Hosts::ALL);
+        stage.says(asker);
         stage.pass(millis(500));
         stage.discard(lost);
         stage.pass(seconds(60));
