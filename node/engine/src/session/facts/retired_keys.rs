@@ -53,10 +53,13 @@ fn may_expel(core: &Core, charter: &Charter, key: UserKey) -> bool {
     has_right && charter.has_room()
 }
 
-/// Gives a member an entry again, with the right to all that was written since the wrong answer.
+/// Gives a member an entry again. His floor has passed to the other key at the wrong answer, and he may still lack older messages.
 fn expect_again(core: &mut Core, group: GroupName, key: UserKey, recantation: &Recantation) {
-    let entry = RosterEntry::new(recantation.name, recantation.since);
-    core.merge_roster(group, core.me, &[(key, RosterEntry { floor: Some(recantation.since), ..entry })]);
+    let Recantation { name, new, since, .. } = *recantation;
+    let heirs = core.people.descendants(new).into_iter().chain([new]);
+    let floor = heirs.filter_map(|heir| core.rosters.get(group, heir)?.floor).fold(since, u64::min);
+    let entry = RosterEntry { floor: Some(floor), ..RosterEntry::new(name, since) };
+    core.merge_roster(group, core.me, &[(key, entry)]);
     core.expect_back(group, key, true);
 }
 

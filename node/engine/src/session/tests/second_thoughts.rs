@@ -88,6 +88,17 @@ fn the_first_bob_does_what_his_screen_says_and_both_end_in_the_group() {
 }
 
 #[test]
+fn the_first_bob_may_again_fetch_what_was_written_before_the_wrong_answer() {
+    let mut world = camp();
+    let bob = world.nodes[BOB].session.core.me;
+    let floor = |world: &SessionWorld| world.nodes[ANN].restored().rosters[&world::group("camp")][&bob].floor;
+    let before = floor(&world).unwrap();
+    mistake(&mut world);
+    take_back(&mut world, ANN);
+    assert_eq!(floor(&world), Some(before));
+}
+
+#[test]
 fn the_answer_lasts_and_the_first_bob_finds_his_place_when_he_returns() {
     let mut world = camp();
     let (other, handle) = mistake(&mut world);
