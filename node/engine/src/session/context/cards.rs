@@ -139,11 +139,12 @@ impl Core {
 
     /// Notes the display name that a message's label has, unless a card or a later label has another.
     pub(crate) fn take_stamp(&mut self, user: UserName, key: UserKey, Stamp { micros, name }: Stamp) {
-        let is_present =
-            |node: &Incarnation| self.endpoint.certificate(*node).is_some_and(|its| its.user == key);
+        // A stranger's card is not read. That includes a removed member's at a newcomer.
+        let certificates = self.cards.nodes.iter().filter_map(|node| self.endpoint.certificate(*node));
+        let mut readable = certificates.filter(|its| self.people.is_known(its.name, its.user));
         if key != self.me
             && self.people.get(key).is_none_or(|person| person.named_at <= micros)
-            && !self.cards.nodes.iter().any(is_present)
+            && readable.all(|its| its.user != key)
         {
             self.update_people(|people| {
                 people.edit(user, key, |person| (person.display_name, person.named_at) = (name, micros));
@@ -151,8 +152,15 @@ impl Core {
         }
     }
 
+    /// Does the same for a stored statement, unless a card has come. That is dated by another clock, so only a new statement can replace it.
+    pub(crate) fn take_stored_name(&mut self, user: UserName, key: UserKey, stamp: Stamp) {
+        if self.people.get(key).is_none_or(|person| !person.has_card) {
+            self.take_signed_name(user, key, stamp);
+        }
+    }
+
     /// Does the same for a name that the user has signed at this time.
-    pub(crate) fn take_signed_name(&mut self, user: UserName, key: UserKey, stamp: Stamp) {
+    fn take_signed_name(&mut self, user: UserName, key: UserKey, stamp: Stamp) {
         let is_news = match self.people.get(key) {
             // At the same date, this could undo for ever what another computer of this node's user says.
             Some(person) => {
@@ -173,10 +181,10 @@ impl Core {
         Stamp { micros, name }: Stamp,
     ) {
         let Some(person) = self.people.get(key).filter(|_| key != self.me) else { return };
-        if person.display_name.as_ref() != former || person.display_name == name {
-            return;
-        }
         let login = person.name;
+        if person.display_name.as_ref() != former || person.display_name == name {
+            return self.take_signed_name(self.people.name_of(login, key), key, Stamp { micros, name });
+        }
         // After a sleep, this node still has the last card of a node that has gone since.
         self.cards.nodes.retain(|node| self.endpoint.certificate(*node).is_none_or(|its| its.user != key));
         self.update_people(|people| {

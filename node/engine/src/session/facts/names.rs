@@ -40,7 +40,7 @@ impl Facts {
             core.take_waiting_label(user, key);
             let statements = self.groups.values().filter_map(|known| known.stored.facts.names.get(&key));
             if let Some(latest) = statements.max_by_key(|it| it.version()) {
-                core.take_signed_name(user, key, Stamp { micros: latest.at, name: latest.name.clone() });
+                core.take_stored_name(user, key, Stamp { micros: latest.at, name: latest.name.clone() });
             }
         }
     }

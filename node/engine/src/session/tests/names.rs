@@ -52,6 +52,19 @@ fn a_member_who_was_away_gets_a_new_name_from_another_one_whatever_the_clocks_sa
 }
 
 #[test]
+fn a_stored_statement_does_not_replace_a_later_card_whatever_the_clocks_say() {
+    let mut world = camp();
+    let ann = world.nodes[ANN].session.core.letters.user().clone();
+    let from_the_future = SignedName::signed(&ann, 2 * EPOCH, "Ann Miller".parse().ok());
+    pass_on(&mut world, [(ann.key(), from_the_future)]);
+    run(&mut world, ANN, "!nick Annie");
+    stop(&mut world, ANN);
+    stop(&mut world, CID);
+    let cid = come_back(&mut world, CID, None);
+    assert_eq!(name_at(&world, cid, "ann"), "Annie");
+}
+
+#[test]
 fn a_member_who_has_slept_does_not_keep_the_name_on_the_last_card() {
     let mut world = camp();
     run(&mut world, ANN, "!nick Ann Miller");
