@@ -81,8 +81,6 @@ impl HouseholdRun<'_> {
         self.wait(|_, diary| checks::has_text(diary, computer, greeting, PROMISE))?;
         let mut diary = self.diary.borrow_mut();
         diary.users[user.0].is_misled = true;
-        // Promised: "The second Bob keeps what he got while the yes stood, and takes it for his own."
-        diary.users[stranger.0].is_misled = true;
         // Promised: "A private message reaches only the person of the key that you wrote it to, unless you have confirmed a wrong code."
         for audience in diary.audiences.values_mut().filter(|audience| **audience == [user, NAMESAKE].into())
         {
