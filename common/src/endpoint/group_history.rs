@@ -93,6 +93,12 @@ impl Endpoint {
         self.group(group)?.label(id)
     }
 
+    /// Returns the labels of the recent messages that follow a gap, such as from a mailbox. The other members may lack them.
+    #[doc(hidden)]
+    pub fn labels_after_gaps(&self, group: GroupName) -> Vec<&Bytes> {
+        self.group(group).map(|group| group.labels_after_gaps()).unwrap_or_default()
+    }
+
     /// Keeps a few bytes beside a delivered message. Members that get it as history get them too.
     #[doc(hidden)]
     pub fn set_label(&mut self, group: GroupName, id: MessageId, label: Bytes) {

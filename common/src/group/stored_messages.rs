@@ -11,6 +11,12 @@ impl Group {
         self.deliveries.history.labels.get(id)
     }
 
+    /// Returns the labels of the recent messages that follow a gap.
+    pub(crate) fn labels_after_gaps(&self) -> Vec<&Bytes> {
+        let past = self.deliveries.history.latest_unknown().into_iter().filter(|&id| self.is_past(id));
+        past.filter_map(|id| self.label(id)).collect()
+    }
+
     /// Gives the application time to label its messages before they are passed on.
     pub(crate) fn expect_labels(&mut self) {
         self.deliveries.history.labels.are_expected = true;

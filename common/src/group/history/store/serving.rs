@@ -1,7 +1,7 @@
 //! A source's answers to requests for history.
 
 use super::{History, HistoryPosition, KEPT_FOR, StoredMessage};
-use crate::base::id::MemberId;
+use crate::base::id::{MemberId, MessageId};
 use crate::base::limits::{HISTORY_MAX, PAST_BYTES, PAST_MESSAGES_MAX};
 use crate::base::list::List;
 use crate::base::time::Instant;
@@ -60,6 +60,15 @@ impl History {
         }
         self.fill(&mut chunk, entries.into_iter().filter(|entry| is_news(entry.id.sender, entry.id.count)));
         chunk
+    }
+
+    /// Returns those of the last messages that are not known with all before them. No digest names them.
+    pub(in crate::group) fn latest_unknown(&self) -> Vec<MessageId> {
+        let entries: Vec<StoredMessage> = self.entries.iter().cloned().flatten().collect();
+        let payloads = entries.iter().map(|entry| &entry.payload);
+        let start = self.settings.start_of_last(self.settings.latest, payloads);
+        let ids = entries[start..].iter().map(|entry| entry.id);
+        ids.filter(|id| !self.known().covers(id.sender, id.count)).collect()
     }
 
     /// Returns the stored messages before `place` that a request of this scope covers.

@@ -11,6 +11,7 @@ use decury::endpoint::{Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_model::groups::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
+use decury_model::payload::stamp::Stamp;
 use decury_model::people::retirement::Retirement;
 use decury_model::records::journal_record::StoredGroup;
 use decury_model::{AccountNotice, Chat, JournalRecord, Login, Notice, Restored, Ticket};
@@ -445,11 +446,10 @@ impl Core {
     }
 
     fn settle_roster(&mut self, group: GroupName) {
-        let (today, floor) = (self.time_of_day(), self.sort_times.above_past(group));
+        let (today, above_past) = (self.time_of_day(), self.sort_times.above_past(group));
         let Some(known) = self.rosters.0.get_mut(&group) else { return };
         let GroupRoster { view: Some(view), is_rejoined, is_behind, .. } = known else { return };
-        // A node that is behind waits for `agree_on_floor`.
-        let first_floor = if *is_behind { None } else { Some(floor) };
+        let is_behind = *is_behind;
         let is_stale = self.now.since(view.seen_at) >= SEEN_EVERY;
         if is_stale {
             view.seen_at = self.now;
@@ -458,9 +458,12 @@ impl Core {
         let users: Vec<UserKey> = view.users.keys().copied().collect();
         // The others still have the user's former floor.
         if std::mem::take(is_rejoined) {
-            self.append(JournalRecord::Horizon { chat: Chat::Group(group), sort_time: floor });
+            self.append(JournalRecord::Horizon { chat: Chat::Group(group), sort_time: above_past });
         }
         for key in users {
+            // A node that is behind waits for `agree_on_floor`.
+            let needs_floor = !is_behind && self.rosters.get(group, key).is_some_and(|it| it.floor.is_none());
+            let first_floor = needs_floor.then(|| self.newcomers_floor(group));
             self.change_entry(group, key, |entry| {
                 entry.floor = entry.floor.or(first_floor);
                 if is_stale {
@@ -468,6 +471,15 @@ impl Core {
                 }
             });
         }
+    }
+
+    /// Returns the floor for a user who has just come into the view. Catching up has brought that user the recent messages.
+    ///
+    /// That takes them from one member, who has not heard of those that follow a gap here. So sync must bring these.
+    fn newcomers_floor(&self, group: GroupName) -> u64 {
+        let labels = self.endpoint.labels_after_gaps(group);
+        let times = labels.into_iter().filter_map(|label| Stamp::sort_time(label));
+        times.fold(self.sort_times.above_past(group), u64::min)
     }
 
     /// Returns the roster for a member of the view. If that one has no floor yet, it learns the lowest that it can get.
@@ -478,7 +490,7 @@ impl Core {
     ) -> impl Iterator<Item = (UserKey, RosterEntry)> {
         self.rosters.entries(group).filter_map(move |(key, mut entry)| {
             if key == member {
-                entry.floor.get_or_insert(self.sort_times.above_past(group));
+                entry.floor.get_or_insert_with(|| self.newcomers_floor(group));
             }
             (entry.floor.is_some() || !entry.has_left).then_some((key, entry))
         })
@@ -488,8 +500,11 @@ impl Core {
     ///
     /// That lies above what the member had when the two met, and so above all that was written before the member joined.
     pub(crate) fn agree_on_floor(&mut self, group: GroupName, member: UserKey, own: u64) {
-        let floor = self.sort_times.above_past(group).max(own);
-        self.change_entry(group, member, |entry| entry.floor = entry.floor.or(Some(floor)));
+        if self.rosters.get(group, member).is_some_and(|entry| entry.floor.is_some()) {
+            return;
+        }
+        let floor = self.newcomers_floor(group).max(own);
+        self.change_entry(group, member, |entry| entry.floor = Some(floor));
     }
 
     /// Takes in the roster of a member. Returns the users whose floors are lower now, each with the new one.
