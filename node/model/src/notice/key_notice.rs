@@ -63,6 +63,15 @@ pub enum KeyNotice {
         /// This node's user.
         me: UserName,
     },
+    /// A user has accepted this node's key in the place of one that this node has met.
+    TakenForOther {
+        /// The user who has done so.
+        by: UserName,
+        /// The one with that key, who has the same login name.
+        other: UserName,
+        /// This node's user.
+        me: UserName,
+    },
     /// A user's key is retired, and this one claims its place.
     KeyRetired(UserName, Claim),
     /// Several keys claim to be this user's. The one that the user has accepted may be among them.
@@ -111,6 +120,7 @@ impl KeyNotice {
             | Self::OwnKeyRefused(user)
             | Self::OwnKeyRestored(user)
             | Self::OtherPerson(user)
+            | Self::TakenForOther { other: user, .. }
             | Self::TrustNeeded(user)
             | Self::Recalled { user, .. } => (None, Some(user)),
             Self::TakenForFounder { group, founder, .. } => (Some(group), Some(founder)),
@@ -162,6 +172,14 @@ impl KeyNotice {
             .typing(sentence!(
                 "If so, type !trust {founder:#} --as {me:#}. If not, type !verify {founder:#} --other, and \
                  tell {by}"
+            ))
+            .lasts(Standing),
+            Self::TakenForOther { by, other, me } => warning(sentence!(
+                "{by} takes you for {other}. If that was you on another computer, you get the earlier private \
+                 messages between the two of you. Was it you?"
+            ))
+            .typing(sentence!(
+                "If so, type !trust {other:#} --as {me:#}. If not, type !verify {other:#} --other, and tell {by}"
             ))
             .lasts(Standing),
             Self::KeyRetired(user, Claim { user: marked, code, .. }) => warning(sentence!(

@@ -76,8 +76,11 @@ impl Notice {
             Notice::Key(KeyNotice::KeyRetired(known, Claim { user, .. })) => {
                 vec![it_is(names, *known, format!("!verify {user}")), someone_else(*user)]
             }
-            Notice::Key(KeyNotice::TakenForFounder { founder, me, .. }) => {
-                vec![choice("That was me", format!("!trust {founder} --as {me}")), someone_else(*founder)]
+            Notice::Key(
+                KeyNotice::TakenForFounder { founder: other, me, .. }
+                | KeyNotice::TakenForOther { other, me, .. },
+            ) => {
+                vec![choice("That was me", format!("!trust {other} --as {me}")), someone_else(*other)]
             }
             Notice::VerifyCode { user, code, replaces, is_revocable } => {
                 let yes = choice("The codes match", confirmation(*user, code, *replaces));
@@ -114,7 +117,7 @@ mod tests {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
         let claim = Claim { user: marked, code: "123".to_owned(), is_revocable: true };
-        let questions: [Notice; 14] = [
+        let questions: [Notice; 15] = [
             PeopleNotice::Knock(group, bob, name.clone()).into(),
             PeopleNotice::KnockAgain(group, bob, name, cid).into(),
             PeopleNotice::LeftOut(group, bob).into(),
@@ -122,6 +125,7 @@ mod tests {
             MembershipNotice::SuccessorAsked { group, heir: bob, others: vec![cid] }.into(),
             Notice::KeyChanged { user: marked, candidates: vec![bob, cid] },
             KeyNotice::TakenForFounder { group, by: cid, founder: marked, me: bob }.into(),
+            KeyNotice::TakenForOther { by: cid, other: marked, me: bob }.into(),
             KeyNotice::TrustNeeded(bob).into(),
             KeyNotice::OldKeyStays { group, user: bob, old: marked, doubt: crate::Doubt::LetBackIn }.into(),
             KeyNotice::KeyRetired(bob, claim.clone()).into(),

@@ -67,6 +67,8 @@ impl Facts {
         self.hearsay.retain(|other| (other.by, other.old, other.new) != (by, old, new));
         if old == core.me {
             core.update_people(|people| people.end_refusal(from, by));
+        } else if new == core.me {
+            core.update_people(|people| people.end_mistake(by, old));
         } else if core.config.host == Some(by) || (core.is_unattended() && self.is_admin_over(by, old)) {
             let latest = core.latest_time();
             core.update_people(|people| people.recant_after(name, old, new, latest));
@@ -78,7 +80,7 @@ impl Facts {
     pub(super) fn is_taken_for(&self, core: &Core, founder: UserName) -> bool {
         let Some(old) = core.people.key(founder) else { return false };
         let is_said = self.hearsay.iter().any(|said| (said.old, said.new) == (old, core.me));
-        is_said && !core.people.is_own(old) && !core.people.is_distinct(founder, old)
+        is_said && core.people.is_undecided(old)
     }
 
     /// Whether a user may remove members from a group of this node in which this key is, or has been.
@@ -100,7 +102,7 @@ impl Facts {
         }
         for said in std::mem::take(&mut self.hearsay) {
             if said.new == core.me {
-                self.ask_about_founder(core, said);
+                self.ask_about_own_key(core, said);
             } else if self.is_shut_out(core, said.old) {
                 said.adopt(core);
                 continue;
@@ -118,20 +120,32 @@ impl Facts {
         core.people.is_retired(key) || !is_member
     }
 
-    /// A founder who has started afresh cannot be removed, and must continue the group. Only she knows that it was hers.
-    fn ask_about_founder(&mut self, core: &mut Core, Acceptance { from, by, old, .. }: Acceptance) {
+    /// Asks the user about a key that someone takes for their former one. Only they know.
+    ///
+    /// A founder who has started afresh cannot be removed, and must continue the group. And the conversation of a namesake
+    /// must not come here, where it would show as the user's own.
+    fn ask_about_own_key(&mut self, core: &mut Core, Acceptance { from, by, old, .. }: Acceptance) {
         let me = core.config.name;
+        let mut must_ask = core.update_people(|people| people.note_mistake(from, by, old));
         for (&group, known) in &mut self.groups {
             let facts = &known.stored.facts;
             let is_founder = facts.charter.as_ref().is_some_and(|charter| charter.founder() == old)
                 && facts.roster.get(&old) == Some(&me.into());
-            let is_open = !core.people.is_own(old) && !core.people.is_distinct(me, old);
-            if is_founder && is_open && known.entitled().contains(&by) && !known.is_taken_for_founder {
+            if !is_founder || !core.people.is_undecided(old) || !known.entitled().contains(&by) {
+                continue;
+            }
+            // The question about the founder has the same answers.
+            must_ask = false;
+            if !known.is_taken_for_founder {
                 known.is_taken_for_founder = true;
                 core.update_people(|people| people.know(me, old));
                 let founder = core.people.name_of(me, old);
                 core.notice(None, KeyNotice::TakenForFounder { group, by: from, founder, me });
             }
+        }
+        if must_ask {
+            let other = core.people.name_of(me, old);
+            core.notice(None, KeyNotice::TakenForOther { by: from, other, me });
         }
     }
 }

@@ -56,6 +56,9 @@ fn summary(core: &Core, notice: &Notice) -> Option<String> {
         Notice::Key(KeyNotice::TakenForFounder { group, by, .. }) => {
             format!("{} takes you for the founder of {}", name(by), place(group))
         }
+        Notice::Key(KeyNotice::TakenForOther { by, other, .. }) => {
+            format!("{} takes you for {}", name(by), name(other))
+        }
         Notice::Key(KeyNotice::KeyRetired(user, _) | KeyNotice::KeyConflict(user, _)) => {
             format!("{} has a new key", name(user))
         }

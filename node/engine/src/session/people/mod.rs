@@ -12,6 +12,7 @@
 
 mod answers;
 mod keys;
+mod own_key;
 mod profiles;
 mod questions;
 mod recanting;
@@ -28,7 +29,7 @@ use decury::identity::UserKey;
 use decury_model::people::person::{KnownUser, PersonFact};
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::KNOWN_USERS_MAX;
-use decury_model::{JournalRecord, KeyNotice, Login, PeopleNotice, SessionEvent};
+use decury_model::{JournalRecord, Login, PeopleNotice, SessionEvent};
 
 pub(crate) use answers::Reply;
 pub(crate) use keys::BadStatement;
@@ -67,6 +68,8 @@ pub(crate) struct People {
     refused: Recent<UserName, ()>,
     /// The known keys that have accepted another key as this user's. They say so at each meeting, so this is not stored.
     refusers: BTreeSet<UserKey>,
+    /// The known keys that have accepted this user's in the place of one that this node has met. Nor is this stored.
+    mistakers: BTreeMap<UserKey, UserKey>,
     outputs: VecDeque<Output>,
 }
 
@@ -102,6 +105,7 @@ impl People {
             questions: Questions::default(),
             refused: Recent::new(KNOWN_USERS_MAX),
             refusers: BTreeSet::new(),
+            mistakers: BTreeMap::new(),
             outputs: VecDeque::new(),
         };
         people.give(name, Some(me));
@@ -324,25 +328,6 @@ impl People {
     /// Whether a handle leads to a retired key, so that nothing may be sent to it.
     pub(crate) fn has_retired_key(&self, user: UserName) -> bool {
         self.key(user).is_some_and(|key| self.keys.is_retired(key))
-    }
-
-    /// Whether a user drops what this computer writes, as far as is known here.
-    pub(crate) fn refuses_me(&self, user: UserName) -> bool {
-        self.keys.is_retired(self.me) || self.key(user).is_some_and(|key| self.refusers.contains(&key))
-    }
-
-    /// Notes that a user has accepted another key in the place of this user's. That concerns only the two of them.
-    pub(crate) fn note_refusal(&mut self, user: UserName, key: UserKey) {
-        if self.is_known(user, key) && self.refusers.insert(key) {
-            self.report(KeyNotice::OwnKeyRefused(user));
-        }
-    }
-
-    /// Notes that such a user has taken that back.
-    pub(crate) fn end_refusal(&mut self, user: UserName, key: UserKey) {
-        if self.refusers.remove(&key) {
-            self.report(KeyNotice::OwnKeyRestored(user));
-        }
     }
 
     /// Makes a key known. A connection alone must not do that, or one node could claim any number of names.

@@ -145,6 +145,7 @@ impl People {
                 !still_claim(*user, std::slice::from_ref(claim))
             }
             Notice::Key(KeyNotice::KeyConflict(user, claims)) => !still_claim(*user, claims),
+            Notice::Key(KeyNotice::TakenForOther { by, other, .. }) => !self.is_taken_for(*by, *other),
             Notice::Key(KeyNotice::OwnKeyRetired) => !self.keys.is_retired(self.me),
             Notice::Key(KeyNotice::OwnKeyRefused(user)) => !self
                 .refusers

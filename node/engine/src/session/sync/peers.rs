@@ -106,10 +106,11 @@ pub(super) fn correspondent_key(core: &Core, user: UserName, node: Incarnation) 
     let key = core.endpoint.certificate(node)?.user;
     let has_visitor = core.config.host.is_some() || core.host_tag(node).is_some();
     let is_known = core.people.key(user) == Some(key) && key != core.me;
-    // Such a key may have a copy of the known person's conversation.
+    // One of the two may then have a copy of another person's conversation.
     let awaits_trust = core.people.is_unaccepted(user, key)
         || core.people.is_doubtful(user)
-        || core.people.awaits_trust(user);
+        || core.people.awaits_trust(user)
+        || core.people.mistakes_me(key);
     (is_known && !has_visitor && !awaits_trust && !core.people.is_blocked(user, Some(key))).then_some(key)
 }
 

@@ -353,3 +353,25 @@ fn a_mention_from_the_list_reaches_one_bob_whatever_each_computer_calls_him() {
         );
     }
 }
+
+#[test]
+fn a_bob_who_has_met_the_other_gets_that_ones_conversation_only_if_he_says_that_it_was_him() {
+    for (answer, expected) in
+        [("Someone else", &["hello"][..]), ("That was me", &["a secret", "agreed", "hello"])]
+    {
+        let (mut world, schmidt, handle) = two_bobs();
+        run(&mut world, ANN, "!p bob a secret");
+        run(&mut world, BOB, "!p ann agreed");
+        stop(&mut world, BOB);
+        run(&mut world, ANN, &format!("!trust {handle} --as bob"));
+        run(&mut world, ANN, "!p bob hello");
+        assert_eq!(standing(&mut world, schmidt), ["taken_for_other"]);
+        assert_eq!(typed(&mut world, schmidt, "@ann"), ["hello"]);
+
+        press(&mut world, schmidt, answer);
+        let mut texts = typed(&mut world, schmidt, "@ann");
+        texts.sort();
+        assert_eq!(texts, expected);
+        assert!(!standing(&mut world, schmidt).contains(&"taken_for_other"));
+    }
+}
