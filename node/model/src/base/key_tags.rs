@@ -24,8 +24,10 @@ pub(crate) fn find(text: &str) -> impl Iterator<Item = (Range<usize>, u32)> {
     text.match_indices('@').filter_map(|(at, _)| {
         let rest = &text[at + 1..];
         let name = rest.find(NO_NAME).filter(|length| (1..=NAME_MAX).contains(length))?;
-        let digits =
-            rest[name..].strip_prefix('#').filter(|_| !rest[..name].ends_with(char::is_whitespace))?;
+        if rest[..name].ends_with(char::is_whitespace) {
+            return None;
+        }
+        let digits = rest[name..].strip_prefix('#')?;
         if digits.bytes().take_while(u8::is_ascii_alphanumeric).count() != DIGITS {
             return None;
         }

@@ -327,7 +327,7 @@ impl<'a> Arguments<'a> {
         });
         words.truncate(words.len() - usize::from(order.is_some()));
         // A script means what it says, and a hint must not change that.
-        let hint = misunderstanding(&words).filter(|_| !self.is_script).map(|why| self.wrong(&why));
+        let hint = if self.is_script { None } else { misunderstanding(&words).map(|why| self.wrong(&why)) };
         let (group, title) = self.spoken_name(&words).map_err(|error| hint.clone().unwrap_or(error))?;
         let mut join = if secret.is_empty() {
             Command::Join { group, order }

@@ -69,7 +69,8 @@ impl HouseholdRun<'_> {
 
     /// Lets only these computers meet, with or without the tracker.
     fn visit(&mut self, hosts: &[HostId], other: Option<HostId>) {
-        let tracker = self.setup.tracker.filter(|_| self.rng.chance(1, 2));
+        let has_tracker = self.setup.tracker.is_some() && self.rng.chance(1, 2);
+        let tracker = if has_tracker { self.setup.tracker } else { None };
         self.leave_on(&Vec::from_iter(hosts.iter().copied().chain(other).chain(tracker)));
         self.world.run_for(VISIT);
     }

@@ -180,7 +180,10 @@ impl Core {
         former: Option<&DisplayName>,
         Stamp { micros, name }: Stamp,
     ) {
-        let Some(person) = self.people.get(key).filter(|_| key != self.me) else { return };
+        if key == self.me {
+            return;
+        }
+        let Some(person) = self.people.get(key) else { return };
         let login = person.name;
         if person.display_name.as_ref() != former || person.display_name == name {
             return self.take_signed_name(self.people.name_of(login, key), key, Stamp { micros, name });

@@ -115,7 +115,9 @@ impl Facts {
             if core.people.successors(key).contains(&core.me) {
                 let admins = known.other_admins(core, group, &charter);
                 core.notice(None, KeyNotice::AdminAwaited(group, admins));
-            } else if let Some(doubt) = known.doubt(core, key).filter(|_| may_expel(core, &charter, key)) {
+            } else if may_expel(core, &charter, key)
+                && let Some(doubt) = known.doubt(core, key)
+            {
                 let (user, old) = (core.people.person_of(name, key), core.people.name_of(name, key));
                 core.notice(None, KeyNotice::OldKeyStays { group, user, old, doubt });
             } else if key != charter.founder() {

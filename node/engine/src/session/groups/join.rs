@@ -257,7 +257,8 @@ impl Groups {
     pub(super) fn enter(&mut self, core: &mut Core, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
         let objection = self.take_objection(intent);
-        if let Some(hint) = objection.filter(|_| join.contacts.is_empty()) {
+        let is_new = join.contacts.is_empty();
+        if is_new && let Some(hint) = objection {
             core.ask_to_leave(group);
             return self.fail(core, group, intent, (ErrorCode::BadCommand, hint));
         }

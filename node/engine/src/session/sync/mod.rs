@@ -354,7 +354,9 @@ impl StoreSync {
                     core.append(JournalRecord::Synced { group });
                 }
                 // A person who syncs with this computer gets all that it has, so nothing is left to recall.
-                if let Some(user) = id.0.user().filter(|_| peer.key != core.me) {
+                if peer.key != core.me
+                    && let Some(user) = id.0.user()
+                {
                     core.settle_elsewhere(user, |_| true);
                 }
             }
