@@ -83,6 +83,7 @@ test('a group that was left keeps its messages, the list has times, and Join sta
   await button(page, 'Leave').click();
   await button(page.locator('#conversations'), '# camp').click();
   await page.getByText('You are no longer in this group').waitFor();
+  await says(page, 'last words');
   assert.deepEqual([await log(page), await page.getByRole('textbox').count()], [['last words'], 0]);
   await isAccessible(page);
   await page.locator('#join').click();
