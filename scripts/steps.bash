@@ -42,13 +42,18 @@ start_lane() {
   lane_logs+=("$log")
 }
 
-# Waits for all lanes, and prints their output. It fails if one of them has.
+# Waits for all lanes, and prints their output. It fails if one of them has, and prints that one last.
 finish_lanes() {
-  local status=0 lane
+  local status=0 lane failed=()
   for lane in "${!lanes[@]}"; do
-    wait "${lanes[lane]}" || status=$?
-    cat "${lane_logs[lane]}"
+    if wait "${lanes[lane]}"; then
+      cat "${lane_logs[lane]}"
+    else
+      status=$?
+      failed+=("${lane_logs[lane]}")
+    fi
   done
+  ((${#failed[@]} == 0)) || cat "${failed[@]}"
   lanes=()
   lane_logs=()
   return "$status"
