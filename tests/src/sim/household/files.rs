@@ -53,7 +53,7 @@ impl HouseholdRun<'_> {
     }
 
     /// Waits for an offer, and downloads its file. The program may crash on the way.
-    fn download(&mut self, host: HostId, serial: u64) -> Verdict {
+    pub(super) fn download(&mut self, host: HostId, serial: u64) -> Verdict {
         let line = |run: &Self| {
             let missing = || ("files arrive", format!("{host} is not offered {}", marker(serial)));
             run.download_line(host, |it| it == serial).ok_or_else(missing)
@@ -144,8 +144,13 @@ impl HouseholdRun<'_> {
 
     fn keeps_no_deleted_file(&self, diary: &Diary, host: HostId) -> Verdict {
         let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };
-        let cached = self.folders.begun(host, Folder::Cache);
-        for line in disk.messages(Chat::Group(self.setup.group)) {
+        let mut cached = self.folders.begun(host, Folder::Cache);
+        let lines = disk.messages(Chat::Group(self.setup.group));
+        // Another message may have the same bytes.
+        for line in lines.iter().filter(|line| !line.text.is_withdrawn()) {
+            cached.retain(|serial| diary.files.get(&line.id) != Some(serial));
+        }
+        for line in lines {
             let kept = diary.files.get(&line.id).filter(|serial| cached.contains(serial));
             require(kept.is_none() || !line.text.is_withdrawn(), "withdrawal", || {
                 format!("{host} still keeps the file of {}", line.id)

@@ -31,8 +31,9 @@ use crate::sim::screens::Screens;
 
 /// The time of day at which the year begins, in seconds since 1970.
 const EPOCH: i64 = 1_800_000_000;
-/// The size of a file cache. It holds all files of a year.
+/// The sizes of a file cache. The first holds all files of a year, and the second two of the largest.
 const CACHE_BYTES: u64 = 256 << 20;
+const SMALL_CACHE_BYTES: u64 = 330_000;
 
 #[derive(Clone)]
 struct Member {
@@ -91,7 +92,8 @@ pub(super) fn start(
     if setup.outdated == Some(host) {
         rig.session.limit_capabilities(WITHOUT_SYNC);
     } else if setup.has_files {
-        let cache = open_cache(folders.get(host, Folder::Cache).to_path_buf(), CACHE_BYTES);
+        let limit = if setup.has_small_caches { SMALL_CACHE_BYTES } else { CACHE_BYTES };
+        let cache = open_cache(folders.get(host, Folder::Cache).to_path_buf(), limit);
         rig.session.set_file_cache(boot.now, cache.unwrap_or_else(|error| panic!("no cache: {error}")));
     }
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);

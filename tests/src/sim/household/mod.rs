@@ -1,10 +1,11 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club` and other `endings`.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club` and other `endings`.
 //! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
+mod albums;
 mod answers;
 mod authors;
 mod checks;
@@ -70,9 +71,10 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 200;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 32] = [
+const STORIES: [&str; 34] = [
     "a Pi that joined first",
     "accomplices",
+    "albums",
     "computers of a user who has left",
     "continuations",
     "corrections with a computer off",
@@ -93,6 +95,7 @@ const STORIES: [&str; 32] = [
     "namesakes who start afresh",
     "namesakes' new keys",
     "old backups",
+    "photos sent twice",
     "photos through a third member",
     "recalled letters",
     "removals",
@@ -211,7 +214,7 @@ impl HouseholdRun<'_> {
         let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
         let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
         let laptop = self.setup.twin().filter(|twin| self.members().contains(twin));
-        match (rng.below(23), stranger, twin) {
+        match (rng.below(25), stranger, twin) {
             (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
             (2, ..) if self.people().len() > 3 => Story::Removal,
             (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
@@ -226,6 +229,7 @@ impl HouseholdRun<'_> {
             (18, ..) => laptop.map_or(Story::LateEdit, Story::WrongClock),
             (19, ..) => Story::LateEdit,
             (20, ..) => Story::SecondThoughts,
+            (21 | 22, ..) => Story::Album,
             _ => Story::Evening,
         }
     }
@@ -253,6 +257,7 @@ impl HouseholdRun<'_> {
             Story::FreshStart => self.fresh_start(),
             Story::OldBackup => self.old_backup(),
             Story::Photos => self.photos(),
+            Story::Album => self.album(),
             Story::Club => self.club(),
             Story::WrongClock(laptop) => self.wrong_clock(laptop),
             Story::LateEdit => self.late_edit(),

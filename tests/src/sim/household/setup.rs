@@ -45,6 +45,9 @@ pub(super) struct Setup {
     /// The same for conversations that people delete on ordinary evenings.
     #[serde(default)]
     pub(super) has_deletions: bool,
+    /// Whether the file caches hold only a few photos.
+    #[serde(default)]
+    pub(super) has_small_caches: bool,
 }
 
 impl Setup {
@@ -70,6 +73,7 @@ impl Setup {
             loss: rng.below(4) as u32,
             has_files: true,
             has_deletions: true,
+            has_small_caches: rng.chance(3, 4),
         }
     }
 

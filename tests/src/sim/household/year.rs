@@ -32,6 +32,7 @@ pub(super) enum Story {
     FreshStart,
     OldBackup,
     Photos,
+    Album,
     Club,
     WrongClock(HostId),
     LateEdit,

@@ -281,39 +281,23 @@ fn a_transfer_that_fails_halfway_leaves_nothing_behind() {
 }
 
 #[test]
-fn the_oldest_of_too_many_offers_ends_with_a_report() {
-    let ann = ScratchDir::new();
-    let path = ann.write("a", 1);
-    let mut world = SessionWorld::with(&["ann"]);
-    world.join(0, "!j lobby");
-    for number in 1..=1_001 {
-        world.nodes[0].events.clear();
-        offer(&mut world, 0, "lobby", &path);
-        assert_eq!(wait_for(&mut world, 0, FileState::Offered).number, number);
+fn the_first_of_more_than_a_thousand_files_still_arrives() {
+    let (ann, bob) = (ScratchDir::new(), ScratchDir::new());
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    for number in 1..=1_010 {
+        world.nodes.iter_mut().for_each(|node| node.events.clear());
+        offer(&mut world, 0, "lobby", &ann.write(&format!("{number}.jpg"), number as usize));
+        assert_eq!(wait_for(&mut world, 1, FileState::Offered).number, number);
     }
-    let oldest = wait_for(&mut world, 0, FileState::Cancelled);
-    assert!(oldest.number == 1 && oldest.is_forgotten && path.exists());
-}
+    world.pass(Duration::from_secs(1));
+    (0..2).for_each(|node| world.kill(node));
+    let [_, bob_again] = [0, 1].map(|node| world.restart_in_place(node));
+    world.pass(Duration::from_secs(10));
 
-#[test]
-fn screens_forget_a_cancelled_file_that_makes_room() {
-    let ann = ScratchDir::new();
-    let mut world = SessionWorld::with(&["ann"]);
-    world.join(0, "!j old");
-    offer(&mut world, 0, "old", &ann.write("a", 1));
-    wait_for(&mut world, 0, FileState::Offered);
-    world.submit(0, Command::CancelFile { number: 1 });
-    let shown_number = |world: &mut SessionWorld| {
-        let scene = super::timeline::open(world, 0, "#old");
-        scene.items.iter().find_map(|item| item.message()?.file.as_ref()).unwrap().number
-    };
-    assert_eq!(shown_number(&mut world), Some(1));
-    world.join(0, "!j lobby");
-    let path = ann.write("b", 1);
-    for _ in 0..1_000 {
-        world.nodes[0].events.clear();
-        offer(&mut world, 0, "lobby", &path);
-        wait_for(&mut world, 0, FileState::Offered);
-    }
-    assert_eq!(shown_number(&mut world), None);
+    let SessionEvent::Files { files, .. } = world.answer(bob_again, "!files") else { panic!("no list") };
+    assert!(files.iter().map(|file| file.number).eq(11..=1_010));
+    world.submit(bob_again, Command::AcceptFile { number: Some(1), path: Some(bob.to_owned()) });
+    let complete = wait_for(&mut world, bob_again, FileState::Complete);
+    assert!(is_same(&complete.path.unwrap(), &ann.join("1.jpg")));
 }
