@@ -39,6 +39,8 @@ pub(crate) struct Carrier {
     contacts: BTreeMap<Incarnation, Contact>,
     /// Notes to send once so many records are durable.
     answers: VecDeque<(u64, Correspondent, CarrierNote)>,
+    /// Receipts to post then, each for a sender's message.
+    receipts: VecDeque<(u64, UserName, UserKey, MessageId)>,
     posting: announcing::Posting,
 }
 
@@ -124,6 +126,7 @@ impl Carrier {
             bag: Bag::new(parcels),
             contacts: BTreeMap::new(),
             answers: VecDeque::new(),
+            receipts: VecDeque::new(),
             posting: announcing::Posting::default(),
         }
     }
@@ -278,7 +281,15 @@ impl Carrier {
                 return;
             }
             CarrierNote::Deliver(parcel) => match open(core, &parcel, is_member) {
-                Ok(Some(receipt)) => CarrierNote::Hold(receipt),
+                Ok(Some((from, id))) => {
+                    if self.receipts.len() < ANSWERS_MAX {
+                        self.receipts.push_back((core.journal.records(), from, parcel.from, id));
+                    }
+                    match seal(core, from, parcel.from, &ParcelContent::Receipt(id)) {
+                        Some(receipt) => CarrierNote::Hold(receipt),
+                        None => return self.handle_stored(core),
+                    }
+                }
                 Ok(None) => return,
                 Err(why) => return log::info!("dropped a parcel from {}: {why}", parcel.name),
             },
@@ -289,12 +300,17 @@ impl Carrier {
         self.handle_stored(core);
     }
 
-    /// Sends the answers whose records are durable.
+    /// Sends the answers and the receipts whose records are durable.
     pub(crate) fn handle_stored(&mut self, core: &mut Core) {
         while self.answers.front().is_some_and(|(records, ..)| core.journal.is_stored(*records))
             && let Some((_, node, note)) = self.answers.pop_front()
         {
             _ = core.send_private(&node, note.encode());
+        }
+        while self.receipts.front().is_some_and(|(records, ..)| core.journal.is_stored(*records))
+            && let Some((_, from, key, id)) = self.receipts.pop_front()
+        {
+            core.push(Effect::Post(from, key, Box::new(Note::Receipt(id))));
         }
     }
 
@@ -353,8 +369,12 @@ impl Carrier {
     }
 }
 
-/// Opens a parcel for this node's user. Returns the receipt if it has a message, which only a member may bring.
-fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option<Parcel>, Unopened> {
+/// Opens a parcel for this node's user. Returns the sender and the id if it has a message, which only a member may bring.
+fn open(
+    core: &mut Core,
+    parcel: &Parcel,
+    is_from_member: bool,
+) -> Result<Option<(UserName, MessageId)>, Unopened> {
     core.meet_absent(core.people.name_of(parcel.name, parcel.from));
     let (from, key) = (core.people.name_of(parcel.name, parcel.from), parcel.from);
     let opened = core.letters.open(from, key, core.config.name, parcel.letter()).ok_or(Unopened::Seal)?;
@@ -366,8 +386,7 @@ fn open(core: &mut Core, parcel: &Parcel, is_from_member: bool) -> Result<Option
         ParcelContent::Message { id, text, .. } => {
             core.meet(parcel.name, key);
             core.accept_private(Origin::Stored, (from, Some(key)), id, text);
-            core.push(Effect::Post(from, key, Box::new(Note::Receipt(id))));
-            return Ok(seal(core, from, key, &ParcelContent::Receipt(id)));
+            return Ok(Some((from, id)));
         }
         ParcelContent::Note(note) => {
             core.push(Effect::Note(from, key, Box::new(Note::decode(&note).ok_or(Unopened::Malformed)?)));
