@@ -1,8 +1,10 @@
 //! The parcels that this node carries, within their quotas.
 //!
 //! A sender offers all that it still needs carried at each meeting. So a parcel that it has not offered again makes room.
+//! The room comes from the receiver who has most, so that one who stays away does not keep out the parcels for all others.
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::Incarnation;
 use decury::identity::UserKey;
@@ -46,6 +48,30 @@ fn has_room<'a>(parcels: impl Iterator<Item = &'a Parcel>, new: &Parcel, count: 
     sizes.len() < count && sizes.iter().sum::<usize>() + new.sealed.len() <= bytes
 }
 
+/// Returns the part of a sender's quota that a parcel takes, in bytes. A short one counts as one of the number.
+fn weight(parcel: &Parcel) -> usize {
+    parcel.sealed.len().max(SENDER_BYTES / SENDER_PARCELS)
+}
+
+/// Chooses the parcel that makes room for a new one, among rivals in the order of their arrival.
+fn least_needed<'a>(
+    rivals: &[&'a (Option<Incarnation>, Parcel)],
+    offerer: Option<Incarnation>,
+    new: &Parcel,
+) -> Option<&'a Parcel> {
+    let mut shares = BTreeMap::from([(new.to, weight(new))]);
+    for (_, parcel) in rivals {
+        *shares.entry(parcel.to).or_default() += weight(parcel);
+    }
+    let stale = rivals.iter().filter(|(by, _)| by.is_none() || *by != offerer).map(|(_, parcel)| parcel);
+    if let Some(oldest) = stale.min_by_key(|parcel| Reverse(shares[&parcel.to])) {
+        return Some(oldest);
+    }
+    // The sender needs them all. A message opens only after the one before it, so the newest goes.
+    let newest = rivals.iter().map(|(_, parcel)| parcel).max_by_key(|parcel| shares[&parcel.to])?;
+    (shares[&newest.to] > shares[&new.to]).then_some(newest)
+}
+
 impl Bag {
     pub(super) fn new(parcels: Vec<Parcel>) -> Bag {
         Bag(parcels.into_iter().map(|parcel| (None, parcel)).collect())
@@ -85,14 +111,12 @@ impl Bag {
             if is_within_quota && has_room(self.all().filter(is_other), &parcel, ALL_PARCELS, ALL_BYTES) {
                 break;
             }
-            let stale =
-                self.0.iter().filter(|(by, _)| by.is_none() || *by != offerer).map(|(_, known)| known);
-            let oldest = stale
-                .filter(is_other)
-                .find(|known| is_within_quota || known.from == parcel.from)
-                .ok_or(NotCarried::Full)?;
-            log::info!("dropped the oldest parcel from {} to make room", oldest.name);
-            self.drop_parcel(core, oldest.id());
+            let is_rival =
+                |known: &Parcel| known.id() != id && (is_within_quota || known.from == parcel.from);
+            let rivals = Vec::from_iter(self.0.iter().filter(|(_, known)| is_rival(known)));
+            let dropped = least_needed(&rivals, offerer, &parcel).ok_or(NotCarried::Full)?;
+            log::info!("dropped a parcel from {} to make room", dropped.name);
+            self.drop_parcel(core, dropped.id());
         }
         if !self.all().any(|known| *known == parcel) {
             core.append(JournalRecord::ParcelTaken(Box::new(parcel.clone())));

@@ -272,6 +272,24 @@ fn a_carrier_keeps_only_its_quota_whatever_its_clock_says() {
 }
 
 #[test]
+fn a_carrier_takes_the_room_for_a_message_from_the_receiver_who_has_most() {
+    let mut world = camp();
+    let invitation = invite(&mut world, ANN);
+    let dee = start(&mut world, "dee", None);
+    accept(&mut world, dee, &invitation);
+    world.pass(5 * SECOND);
+    stop(&mut world, BOB);
+    stop(&mut world, dee);
+    write(&mut world, ANN, numbers(300).map(|number| format!("!p bob {number}")));
+    write(&mut world, ANN, ["!p dee hello"]);
+    stop(&mut world, ANN);
+    let dee = come_back(&mut world, dee, None);
+    assert_eq!(private_texts(&world, dee), ["hello"]);
+    let bob = come_back(&mut world, BOB, None);
+    assert_eq!(private_texts(&world, bob), Vec::from_iter(numbers(255)));
+}
+
+#[test]
 fn a_carrier_keeps_earlier_messages_as_long_as_later_ones() {
     let mut world = camp();
     let wait_days = |world: &mut SessionWorld, days: u64| {
