@@ -56,7 +56,7 @@ pub const MAILBOX_MESSAGES: usize = 1_000;
 pub const MAILBOX_BYTES: usize = 8 * 1024 * 1024;
 /// Parts of letters that each user with an account may have in a mailbox, although others have filled it.
 pub const MAILBOX_RESERVED_PARTS: usize = 32;
-/// The factor by which these parts may make a mailbox exceed its limits.
+/// The factor by which these parts, and private letters beside those of groups, may make a mailbox exceed its limits.
 pub const MAILBOX_RESERVE_FACTOR: usize = 2;
 /// Receipts that wait in one user's mailbox. Further ones are dropped.
 pub const MAILBOX_RECEIPTS: usize = 4 * MAILBOX_MESSAGES;

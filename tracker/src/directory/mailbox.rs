@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::{
     MAIL_ITEM_COST, MAILBOX_BYTES, MAILBOX_MESSAGES, MAILBOX_RESERVE_FACTOR, MAILBOX_RESERVED_PARTS,
 };
+use crate::protocol::mail::GROUP_LETTER;
 
 /// An item without its sealed bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +56,15 @@ pub(super) struct Mailbox {
     /// The receipts: the receiver of the message, the message, and the item's number.
     receipts: BTreeSet<(UserName, MessageId, u64)>,
     size: MailSize,
+    /// The part of that size which letters with groups' messages take.
+    of_groups: MailSize,
+}
+
+impl MailSize {
+    /// Whether it is within so many times a mailbox's limits.
+    fn fits(&self, factor: usize) -> bool {
+        self.messages <= factor * MAILBOX_MESSAGES && self.bytes <= factor * MAILBOX_BYTES
+    }
 }
 
 impl AddAssign for MailSize {
@@ -86,6 +96,10 @@ impl MailHead {
         self.bytes() + MAIL_ITEM_COST
     }
 
+    fn is_of_group(&self) -> bool {
+        self.letter.is_some() && self.id.sender.join == GROUP_LETTER
+    }
+
     /// Whether this is the last part of a letter.
     pub(super) fn ends_letter(&self) -> bool {
         self.letter.is_some_and(|letter| letter.part + 1 == letter.parts)
@@ -110,7 +124,11 @@ impl Mailbox {
 
     /// Adds an item whose number is free.
     pub(super) fn insert(&mut self, number: u64, head: MailHead) {
-        self.size += self.growth(&head);
+        let growth = self.growth(&head);
+        self.size += growth;
+        if head.is_of_group() {
+            self.of_groups += growth;
+        }
         if let Some(letter) = head.letter {
             self.parts.entry(head.from).or_default().insert((head.id, letter.part, number));
         } else {
@@ -128,7 +146,11 @@ impl Mailbox {
             }
         }
         self.receipts.remove(&(head.from, head.id, number));
-        self.size -= self.growth(&head);
+        let growth = self.growth(&head);
+        self.size -= growth;
+        if head.is_of_group() {
+            self.of_groups -= growth;
+        }
     }
 
     /// Whether there is a receipt for this message from this user.
@@ -137,14 +159,21 @@ impl Mailbox {
     }
 
     /// Whether there is room for a part of a letter.
-    ///
-    /// Senders with accounts have a small reserve each, so that one who fills the mailbox does not lock them out.
     pub(super) fn has_room(&self, head: &MailHead, has_account: bool) -> bool {
-        let waiting = self.parts.get(&head.from).map_or(0, BTreeSet::len);
-        let factor = if has_account && waiting < MAILBOX_RESERVED_PARTS { MAILBOX_RESERVE_FACTOR } else { 1 };
         let mut size = self.size;
         size += self.growth(head);
-        size.messages <= factor * MAILBOX_MESSAGES && size.bytes <= factor * MAILBOX_BYTES
+        if !size.fits(MAILBOX_RESERVE_FACTOR) {
+            return false;
+        }
+        // Senders with accounts have a small reserve each, so that one who fills the mailbox does not lock them out.
+        let waiting = self.parts.get(&head.from).map_or(0, BTreeSet::len);
+        if has_account && waiting < MAILBOX_RESERVED_PARTS {
+            return true;
+        }
+        if !head.is_of_group() {
+            size -= self.of_groups;
+        }
+        size.fits(1)
     }
 
     /// Returns the numbers of all items that have this part of a letter.

@@ -7,6 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{LETTER_PART_MAX, MAIL_PAGE_MAX};
 
+/// The `join` in the id of a letter with a group's messages. No member has it.
+///
+/// Such letters never keep a private one out of a mailbox, since the group's members can still bring their messages.
+pub const GROUP_LETTER: u32 = u32::MAX - 1;
+
 /// A part of a letter. A letter has as many as it takes, since a frame has no room for a long one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LetterPart {

@@ -9,7 +9,7 @@ use crate::limits::{
     LETTER_COMPLETE_WITHIN, LETTER_PART_MAX, MAIL_ITEM_COST, MAIL_PAGE_MAX, MAILBOX_BYTES, MAILBOX_MESSAGES,
     MAILBOX_RECEIPTS, MAILBOX_RESERVED_PARTS,
 };
-use crate::protocol::mail::{LetterPart, MailContent, MailItem};
+use crate::protocol::mail::{GROUP_LETTER, LetterPart, MailContent, MailItem};
 use crate::store::memory::SimulatedDisk;
 
 fn id(count: u64) -> MessageId {
@@ -144,6 +144,22 @@ fn a_mailbox_takes_a_thousand_messages_or_eight_mebibytes() {
         }
         assert_eq!(world.ask(1, part(limit)), Err(TrackerRefusal::MailboxFull));
         assert_eq!(world.returns(3, "bob", 2), Some(limit.div_ceil(parts) as u32));
+    }
+}
+
+#[test]
+fn a_mailbox_that_a_group_has_filled_has_room_for_private_messages() {
+    let mut world = with_absent_bob();
+    let mut post_next = |join: u32| {
+        world.now += Duration::from_millis(10);
+        let mut request = post(world.now.as_micros(), 0, 1, 0);
+        if let TrackerRequest::Post { part, .. } = &mut request {
+            part.id.sender.join = join;
+        }
+        world.ask(1, request).is_ok()
+    };
+    for join in [GROUP_LETTER, 0] {
+        assert_eq!((0..=MAILBOX_MESSAGES).take_while(|_| post_next(join)).count(), MAILBOX_MESSAGES);
     }
 }
 

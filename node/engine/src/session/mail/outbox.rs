@@ -9,7 +9,7 @@ use decury_model::payload::note_letter;
 use decury_model::payload::parcel::{CarrierNote, Parcel, ParcelId};
 use decury_tracker::client::{QuestionFailure, TrackerQuestion};
 use decury_tracker::limits::LETTER_PART_MAX;
-use decury_tracker::protocol::mail::LetterPart;
+use decury_tracker::protocol::mail::{GROUP_LETTER, LetterPart};
 
 use crate::session::context::{Answer, Asker, Core, Effect, Label};
 
@@ -109,6 +109,9 @@ pub(crate) fn seal(
         // After a restart, the same messages may be sealed into other bytes, and the tracker would mix two letters that
         // share an id. The end of the seal depends on all bytes.
         id.count = u64::from_le_bytes(*letter.last_chunk()?);
+    }
+    if group.is_some() && !is_note {
+        id.sender.join = GROUP_LETTER;
     }
     let chunks = letter.chunks(LETTER_PART_MAX);
     let parts = u8::try_from(chunks.len()).ok()?;
