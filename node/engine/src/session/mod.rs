@@ -472,6 +472,7 @@ impl Session {
     /// Shrinks the tables of groups' histories and of private senders, so that a simulation overflows them.
     pub fn set_bounds(&mut self, history: HistoryBounds, private_senders: usize) {
         self.core.endpoint.set_history_bounds(history);
+        self.core.sort_times.recent_max = self.core.sort_times.recent_max.min(history.store);
         self.core.intake.private.set_limit(private_senders);
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, MemberId, MessageId, UserName};
+use decury::base::limits::HISTORY_MAX;
 use decury::base::limits::KNOWN_SENDERS_MAX;
 use decury::endpoint::Former;
 use decury::identity::{GroupKey, UserKey, UserSecret};
@@ -122,6 +123,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         facts: facts(db)?,
         times,
         highest: highest(db)?,
+        recent: recent(db)?,
         erasures,
         unreported_erasures: erasing::unreported(db)?,
         with_gaps: gaps::groups(db)?,
@@ -172,6 +174,22 @@ fn highest(db: &Connection) -> Result<BTreeMap<Chat, u64>, Error> {
     let sql = "SELECT kind, name,
         max(erased, (SELECT coalesce(max(sort_time), 0) FROM messages WHERE messages.number >> 40 = +talks.number)) FROM talks";
     list(db, sql, |row| Ok((chat(row, 0)?, number(row, 2)?)))
+}
+
+fn recent(db: &Connection) -> Result<BTreeMap<Chat, Vec<(u64, MessageId)>>, Error> {
+    let sql = "SELECT kind, name, number FROM talks WHERE joined > 0";
+    let groups: Vec<(Chat, i64)> = list(db, sql, |row| Ok((chat(row, 0)?, row.get(2)?)))?;
+    let mut recent = BTreeMap::new();
+    for (group, talk) in groups {
+        let sql = format!(
+            "SELECT incarnation, joined, count, sort_time FROM messages WHERE number >> 40 = {talk}
+             ORDER BY sort_time DESC LIMIT {HISTORY_MAX}"
+        );
+        let mut messages: Vec<_> = list(db, &sql, |row| Ok((number(row, 3)?, message_id(row)?)))?;
+        messages.sort_unstable();
+        recent.insert(group, messages);
+    }
+    Ok(recent)
 }
 
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {

@@ -40,6 +40,7 @@ pub(super) const PLENTY: u64 = 64 << 20;
 fn nothing_restored(user: UserSecret) -> Restored {
     Restored {
         mail_recalls: BTreeMap::new(),
+        recent: BTreeMap::new(),
         unreported_erasures: Vec::new(),
         user,
         with_gaps: Default::default(),

@@ -569,6 +569,8 @@ pub struct Restored {
     pub times: BTreeMap<MessageId, Times>,
     /// The highest sort time in each conversation.
     pub highest: BTreeMap<Chat, u64>,
+    /// The sort times and ids of the recent messages in each of the user's groups, sorted.
+    pub recent: BTreeMap<Chat, Vec<(u64, MessageId)>>,
     /// What the user has deleted of each conversation.
     pub erasures: BTreeMap<Chat, Erasure>,
     /// The deletions that a crash has kept from the front ends.

@@ -111,9 +111,10 @@ impl Core {
         if messages.is_empty() {
             return false;
         }
-        for (message, _) in &messages {
+        for (message, times) in &messages {
             if let Chat::Group(group) = chat {
                 self.note_delivered(group, message.id);
+                self.sort_times.note_stored(group, times.sort_time.unwrap_or(0), message.id);
                 if let Origin::Live(delivery) = &mut origin {
                     delivery.opens_view = self.intake.opens_view(group, &message.payload);
                 }

@@ -479,7 +479,9 @@ impl Core {
     fn newcomers_floor(&self, group: GroupName) -> u64 {
         let labels = self.endpoint.labels_after_gaps(group);
         let times = labels.into_iter().filter_map(|label| Stamp::sort_time(label));
-        times.fold(self.sort_times.above_past(group), u64::min)
+        // An old letter makes its messages the last to arrive, but no recent ones.
+        let recent_from = self.sort_times.recent_from(group);
+        times.filter(|time| *time >= recent_from).fold(self.sort_times.above_past(group), u64::min)
     }
 
     /// Returns the roster for a member of the view. If that one has no floor yet, it learns the lowest that it can get.

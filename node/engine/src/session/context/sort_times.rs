@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use decury::base::id::{GroupName, UserName};
-use decury::base::limits::UNDELIVERED_MAX;
+use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::limits::{HISTORY_MAX, UNDELIVERED_MAX};
 use decury::endpoint::StoredMessage;
 use decury_model::messages::times;
 use decury_model::{Chat, Restored};
@@ -19,6 +19,8 @@ pub(crate) struct SortTimes {
     unsure: BTreeMap<Chat, u64>,
     /// The groups in which messages have come by catching up, and the lowest time among those.
     caught_up: BTreeMap<GroupName, u64>,
+    /// The number of messages that a newcomer gets.
+    pub(crate) recent_max: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -28,6 +30,8 @@ struct ChatTimes {
     past: u64,
     /// By their places in a vector clock. A member's handle can change within a view, when the user accepts a key.
     members: BTreeMap<usize, MemberTimes>,
+    /// A group's [`HISTORY_MAX`] messages with the highest times, sorted.
+    recent: VecDeque<(u64, MessageId)>,
 }
 
 /// A member's messages in the current view.
@@ -68,9 +72,10 @@ impl SortTimes {
     pub(super) fn new(restored: &Restored) -> SortTimes {
         let mut chats = BTreeMap::new();
         for (&chat, &highest) in &restored.highest {
-            chats.insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new() });
+            let recent = restored.recent.get(&chat).cloned().unwrap_or_default().into();
+            chats.insert(chat, ChatTimes { highest, past: highest, members: BTreeMap::new(), recent });
         }
-        SortTimes { chats, unsure: BTreeMap::new(), caught_up: BTreeMap::new() }
+        SortTimes { chats, unsure: BTreeMap::new(), caught_up: BTreeMap::new(), recent_max: HISTORY_MAX }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -114,6 +119,26 @@ impl SortTimes {
     /// Returns the lowest time above all messages from before a group's current view.
     pub(crate) fn above_past(&self, group: GroupName) -> u64 {
         self.chats.get(&Chat::Group(group)).map_or(0, |times| times.past).saturating_add(1)
+    }
+
+    /// Notes a message that goes to the store. A mailbox may bring it once more.
+    pub(super) fn note_stored(&mut self, group: GroupName, time: u64, id: MessageId) {
+        let recent = &mut self.chats.entry(Chat::Group(group)).or_default().recent;
+        if recent.back() < Some(&(time, id)) {
+            recent.push_back((time, id));
+        } else if let Err(place) = recent.binary_search(&(time, id)) {
+            recent.insert(place, (time, id));
+        }
+        if recent.len() > HISTORY_MAX {
+            recent.pop_front();
+        }
+    }
+
+    /// Returns the time at which a group's recent messages begin, in whichever order they have come.
+    pub(super) fn recent_from(&self, group: GroupName) -> u64 {
+        let recent = self.chats.get(&Chat::Group(group)).map(|times| &times.recent);
+        let first = recent.and_then(|recent| recent.iter().nth_back(self.recent_max.saturating_sub(1)));
+        first.map_or(0, |(time, _)| *time)
     }
 
     /// Returns the time of a message in the current view. `today` stands in for an unknown time of writing.
