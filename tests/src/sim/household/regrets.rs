@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use decury_model::Chat;
+use decury_model::{Chat, payload};
 
 use super::deletions::DELETED_ARE_GONE;
 use super::diary::Diary;
@@ -34,6 +34,10 @@ impl HouseholdRun<'_> {
         }
         let texts = lines.iter().filter_map(|line| serial(&line.text)).collect();
         let lines = lines.iter().map(|line| line.id).collect();
+        // Promised: "Those that still wait are never sent from here."
+        let unsent = Vec::from_iter(diary.users[host.0].disk.iter().flat_map(|disk| disk.restored().unsent));
+        let unsent = unsent.iter().filter(|line| line.chat == chat);
+        diary.deleted.extend(unsent.filter_map(|line| serial(&payload::text(chat, &line.payload))));
         diary.deletions.note_typed(host, chat, lines, texts);
         diary.count("deleted conversations");
         drop(diary);

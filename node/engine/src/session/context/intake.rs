@@ -56,7 +56,7 @@ impl Intake {
     }
 
     /// Whether a deletion names a message, or the one that it amends.
-    pub(super) fn names_as_erased(&self, chat: Chat, id: MessageId, payload: &Bytes) -> bool {
+    pub(crate) fn names_as_erased(&self, chat: Chat, id: MessageId, payload: &Bytes) -> bool {
         self.erasures_of(chat).any(|erasure| erasure.takes(chat, id, payload))
     }
 

@@ -2,6 +2,7 @@
 //!
 //! The store knows the message's conversation and author, so it is asked first. No line follows before it has answered.
 
+use bytes::Bytes;
 use decury_model::payload::extra::Extra;
 use decury_model::records::journal_record::{LookedUp, Lookup, StoreTrouble};
 use decury_model::{Amendment, Change, ErrorCode, MessageRef, Original, RESPONSE_MAX, Response, StoreTask};
@@ -49,6 +50,12 @@ impl Responses {
         let Some(Pending { re, message, chat, response, missing }) = self.pending.take() else { return };
         let is_private_reply = matches!(response, Response::Reply(_));
         let (original, version) = match found {
+            // The user's other computer has deleted the conversation since the question.
+            Ok(LookedUp::Found(original, _))
+                if core.intake.names_as_erased(original.chat, original.id, &Bytes::new()) =>
+            {
+                return core.error(re, missing, not_found(message, chat));
+            }
             // A reply must reach no others than its message did, and the line has named no other group.
             Ok(LookedUp::Found(original, version))
                 if !is_private_reply || original.chat.group().is_none() =>
