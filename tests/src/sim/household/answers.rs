@@ -47,6 +47,20 @@ impl HouseholdRun<'_> {
         self.choose(host, label, |_, choice| choice.label == label)
     }
 
+    /// A user who has started afresh is asked about his former key once a finder has turned that computer on. He says yes.
+    pub(super) fn own_up_to_lost_key(&mut self) {
+        let mut diary = self.diary.borrow_mut();
+        let Some(host) = diary.afresh else { return };
+        let is_about_it = |question: &Notice| question.kind() == "taken_for_other";
+        let answer =
+            offered(&diary, host, |question, choice| is_about_it(question) && choice.label != SOMEONE_ELSE);
+        diary.users[host.0].questions.retain(|question| !is_about_it(question));
+        drop(diary);
+        if let Some(command) = answer {
+            self.type_line(host, command);
+        }
+    }
+
     /// Calls the person at another computer, and confirms the code that this one reads out.
     pub(super) fn confirm_code(&mut self, host: HostId, called: HostId) -> Verdict {
         let key = self.key_on(called);

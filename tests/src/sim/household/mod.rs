@@ -333,6 +333,7 @@ impl HouseholdRun<'_> {
         loop {
             self.world.run_for(step);
             step = (step * 2).min(Duration::from_secs(8));
+            self.own_up_to_lost_key();
             let verdict = check(self, &self.diary.borrow());
             if verdict.is_ok() || self.world.now() >= until || self.world.violation().is_some() {
                 return verdict;
