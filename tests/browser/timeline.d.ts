@@ -44,6 +44,10 @@ listed: Array<Chat>,
  */
 alerts: Alerts,
 /**
+ * The room that files take in the data directory.
+ */
+file_room: FileRoom,
+/**
  * The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
  */
 people: Array<Person>,
@@ -63,7 +67,7 @@ window: Window | null,
  * Its items, the oldest first.
  */
 items: Array<Item>, };
-export type Update = { conversations: Array<Diff<Conversation>>, former: Array<Diff<Conversation>>, listed: Array<Diff<Chat>>, alerts: Alerts, people: Array<Diff<Person>>, nearby: Array<Diff<NearbyGroup>>, notices: Array<Diff<Standing>>, window: Window | null, items: Array<Diff<Item>>, };
+export type Update = { conversations: Array<Diff<Conversation>>, former: Array<Diff<Conversation>>, listed: Array<Diff<Chat>>, alerts: Alerts, file_room?: FileRoom, people: Array<Diff<Person>>, nearby: Array<Diff<NearbyGroup>>, notices: Array<Diff<Standing>>, window: Window | null, items: Array<Diff<Item>>, };
 export type Diff<T> = { "op": "reset", values: Array<T>, } | { "op": "insert", index: number, value: T, } | { "op": "update", index: number, value: T, } | { "op": "remove", index: number, };
 export type Chat = string;
 export type Key = string;
@@ -278,6 +282,19 @@ label: string,
  * The line that does it. If that ends with a space, the user must complete it.
  */
 command: string, };
+export type FileRoom = {
+/**
+ * The user's own files.
+ */
+own: number,
+/**
+ * Other people's that the user has opened.
+ */
+opened: number,
+/**
+ * The rest.
+ */
+unopened: number, };
 export type Severity = "quiet" | "plain" | "warning";
 export type Item = {
 /**
@@ -393,7 +410,7 @@ caption: string,
  */
 caption_parts: [string, string[]][],
 /**
- * Its number at this node, unless the offer is forgotten.
+ * Its number at this node, unless the store could not save it.
  */
 number: number | null,
 /**
@@ -401,7 +418,7 @@ number: number | null,
  */
 path: string | null,
 /**
- * Whether that is the node's own copy for the page, and no place that the user has chosen.
+ * Whether that is the copy in the data directory, and no place that the user has chosen.
  */
 is_in_store: boolean,
 /**

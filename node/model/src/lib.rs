@@ -38,7 +38,9 @@ pub use groups::invitation_line::check_invitation_line;
 pub use groups::subscription::{Subscription, Ticket};
 pub use messages::alerts::{AlertRules, Alerts, BadAlerts};
 pub use messages::amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
-pub use messages::file_offer::{CAPTION_MAX, FileHash, FileNote, FileOffer, Shape, UPLOADS, file_name, size};
+pub use messages::file_offer::{
+    CAPTION_MAX, FileHash, FileNote, FileOffer, KEPT, Shape, UPLOADS, file_name, size,
+};
 pub use messages::file_report::{FileReport, FileState};
 pub use messages::message_ref::MessageRef;
 pub use messages::notification::Notification;
@@ -49,7 +51,7 @@ pub use notice::device_notice::DeviceNotice;
 pub use notice::key_notice::{Claim, Doubt, KeyNotice, Replaced};
 pub use notice::membership_notice::MembershipNotice;
 pub use notice::people_notice::PeopleNotice;
-pub use notice::upkeep::{BACKUP_MAX, PassPhrase, Upkeep, UpkeepNotice};
+pub use notice::upkeep::{BACKUP_MAX, PassPhrase, RESTORE_BY_COMMAND, Upkeep, UpkeepNotice};
 pub use notice::{Lifetime, Notice, NoticeChoice, Severity};
 pub use people::login::Login;
 pub use people::name_pattern::{BadPattern, Pattern};

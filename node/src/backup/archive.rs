@@ -36,6 +36,23 @@ pub(super) fn profile(directory: &Path) -> io::Result<Vec<OsString>> {
     Ok(names)
 }
 
+/// Returns about the bytes that the user's data in a directory takes when it is unpacked.
+pub(super) fn unpacked_size(directory: &Path) -> u64 {
+    let mut waiting =
+        Vec::from_iter(profile(directory).into_iter().flatten().map(|name| directory.join(name)));
+    let mut size = 0;
+    while let Some(path) = waiting.pop() {
+        match path.symlink_metadata() {
+            Ok(found) if found.is_file() => size += found.len(),
+            Ok(found) if found.is_dir() && !path.ends_with(FILE_CACHE) => {
+                waiting.extend(names(&path).into_iter().flatten().map(|name| path.join(name)));
+            }
+            _ => {}
+        }
+    }
+    size
+}
+
 fn names(directory: &Path) -> io::Result<Vec<OsString>> {
     fs::read_dir(directory)?.map(|entry| Ok(entry?.file_name())).collect()
 }

@@ -25,6 +25,7 @@ use decury_files::data_dir::{self, DataDir, DataError};
 use decury_files::owner;
 use decury_files::pipe;
 use decury_files::platform::{rename_to_new, sync_content, sync_name};
+use decury_model::{BACKUP_MAX, RESTORE_BY_COMMAND};
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use tempfile::NamedTempFile;
 use thiserror::Error;
@@ -165,7 +166,16 @@ pub(crate) fn write(
         Some(_) => "only the pass phrase opens it",
         None => "it has your secret key and no pass phrase, so keep it to yourself",
     };
-    Ok(format!("wrote the data of {name} to {}; {advice}", shown.display()))
+    let mut words = format!("wrote the data of {name} to {}; {advice}", shown.display());
+    if is_too_large_for_screens(&directory) {
+        words += &format!(". {RESTORE_BY_COMMAND}");
+    }
+    Ok(words)
+}
+
+/// Whether only the command can restore a backup of this directory.
+pub(crate) fn is_too_large_for_screens(directory: &Path) -> bool {
+    archive::unpacked_size(directory) > BACKUP_MAX
 }
 
 /// Fills a temporary file in the directory `beside`, and gives it its name once it is whole.

@@ -85,8 +85,8 @@ const HELP: [(&str, &str); 13] = [
     ),
     (
         "file_cache",
-        "Room for members' files of up to 8 MB, which are fetched unasked so that they are there after their authors have \
-         quit; 0 turns that off [default: that of the last start, or 256M]",
+        "Room for members' files, which are fetched unasked so that they are there after their authors have quit. Those \
+         above 8 MB come only if that is quick, so a fast metered link pays for them. 0 turns it off [default: that of the last start, or 256M]",
     ),
     (
         "bind",

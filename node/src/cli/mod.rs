@@ -206,8 +206,8 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", value_parser = history)]
     pub history: Option<u64>,
 
-    /// Room for members' files of up to 8 MB, which are fetched unasked so that they are there after their authors have
-    /// quit; 0 turns that off [default: 0]
+    /// Room for members' files, which are fetched unasked so that they are there after their authors have quit. Those
+    /// above 8 MB come only if that is quick, so a fast metered link pays for them. 0 turns it off [default: 0]
     #[arg(long, env = "DECURY_FILE_CACHE", value_name = "SIZE", value_parser = values::file_cache)]
     pub file_cache: Option<u64>,
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use decury_cli::platform::daemon;
+use decury_engine::session::FileFolders;
 use decury_engine::store::STORE_FILE;
 use decury_engine::store::data_dir::{FILE_CACHE, default_path};
 use decury_files::data_dir::{DataDir, DataError};
@@ -114,9 +115,14 @@ impl DataLocation {
         self.folder(UPLOADS)
     }
 
-    /// Returns the directory of the file cache, unless nothing is stored.
-    pub(super) fn file_cache(&self) -> Option<PathBuf> {
-        self.path().map(|_| self.folder(FILE_CACHE))
+    /// Returns the folders with copies of files. The cache has no size yet.
+    pub(super) fn file_folders(&self) -> FileFolders {
+        FileFolders {
+            uploads: self.uploads(),
+            cache: self.folder(FILE_CACHE),
+            cache_limit: None,
+            quota: None,
+        }
     }
 
     /// Returns the directory of the visitors.

@@ -12,17 +12,17 @@ use decury::base::list::List;
 use decury::base::time::Instant;
 use decury::identity::{UserKey, UserSecret};
 use decury::io::{Driver, is_own, random_bytes};
-use decury_engine::session::Session;
+use decury_engine::session::{FileFolders, Session};
 use decury_engine::store::data_dir::FILE_CACHE;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
-use decury_engine::user_files::{UserFiles, open_cache, open_uploads};
+use decury_engine::user_files::{UserFiles, clear_uploads};
 use decury_files::private_file;
 use decury_model::groups::conversation::GroupIdentity;
 use decury_model::{Alerts, UPLOADS};
 use decury_model::{
     Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
 };
-use decury_web::{Connector, Guest, VISITOR_HISTORY};
+use decury_web::{Connector, Guest, VISITOR_FILES, VISITOR_HISTORY};
 
 use super::config::session_config;
 use super::error::RunError;
@@ -94,9 +94,14 @@ pub(super) fn run(
     let mut config = session_config(&driver, &args, name, is_kept, &restored, &network, &[])?;
     config.input_can_wait = false;
     config.host = Some(host_key);
-    let uploads = guest.home.join(UPLOADS);
-    let (cache, cache_limit) = (guest.home.join(FILE_CACHE), host.file_cache().min(CACHE_MAX));
-    open_uploads(&uploads, &mut restored.files);
+    let folders = FileFolders {
+        uploads: guest.home.join(UPLOADS),
+        cache: guest.home.join(FILE_CACHE),
+        cache_limit: Some(host.file_cache().min(CACHE_MAX)),
+        quota: Some(VISITOR_FILES),
+    };
+    clear_uploads(&folders.uploads);
+    restored.locate_files(&folders.uploads);
     pages.start(&restored);
     let mut remembered = Remembered::read(&guest.home)?;
     let is_new_visitor = restored.user.key() == fresh.key();
@@ -107,15 +112,11 @@ pub(super) fn run(
     config.alerts = remembered.notify.clone();
     let settings = (remembered, guest.home.clone());
     let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
-    let cache = open_cache(cache, cache_limit);
     // The driver's own time is still that of before the store was opened.
     let now = driver.clock().now();
     let mut session = Session::new(config, restored, now);
-    match cache {
-        Ok(contents) => session.set_file_cache(now, contents),
-        Err(error) => log::warn!("a visitor's private files are not fetched unasked: {error}"),
-    }
-    let files = UserFiles::start(wake(&driver), uploads)?;
+    session.set_file_folders(now, folders);
+    let files = UserFiles::start(wake(&driver))?;
     let mut node = MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files };
     node.run(&mut visitor)?;
     node.close(visitor.shown);

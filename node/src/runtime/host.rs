@@ -16,8 +16,8 @@ use decury::machine::Wakeup;
 use decury_cli::platform::signals::{INTERRUPT, Signals};
 use decury_cli::platform::terminal;
 use decury_cli::status::{self, print_status};
-use decury_engine::session::{CacheContents, Ending, Session};
-use decury_engine::user_files::open_cache;
+use decury_engine::session::{Ending, FileFolders, Session};
+use decury_files::private_file;
 use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{Command, InputLine, KeyNotice, Notice, Program, SessionEvent, UpkeepNotice};
 use decury_terminal::threads::{InputThread, OutputEnd, OutputThread, Read};
@@ -106,8 +106,8 @@ pub(super) struct Host {
     pub(super) dropped_before_end: Option<u64>,
     /// Why the rest of a script cannot be read, if that has ended the run.
     pub(super) input_failure: Option<String>,
-    /// The directory and the size of the file cache, until the session has it.
-    pub(super) unopened_cache: Option<(PathBuf, u64)>,
+    /// The folders of files and the size of the cache, until the session has that.
+    pub(super) unopened_cache: Option<(FileFolders, u64)>,
     pub(super) data_checked_at: Instant,
     /// It is the last field, so that the directory stays locked until all else has ended.
     pub(super) data: DataLocation,
@@ -301,8 +301,8 @@ impl Host {
 
     /// Gives the session its file cache, unless it has that already.
     fn open_cache(&mut self, session: &mut Session, now: Instant) {
-        if let Some(contents) = self.unopened_cache.take().and_then(read_cache) {
-            session.set_file_cache(now, contents);
+        if let Some(cache) = self.unopened_cache.take() {
+            session.set_file_folders(now, with_cache(cache));
         }
     }
 
@@ -495,9 +495,13 @@ impl Host {
     }
 }
 
-/// Opens the file cache in this directory and of this size, or says why it cannot.
-pub(super) fn read_cache((directory, limit): (PathBuf, u64)) -> Option<CacheContents> {
-    let complain =
-        |error| print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"));
-    open_cache(directory, limit).map_err(complain).ok()
+/// Gives the cache among these folders its size, or says why it cannot be used.
+pub(super) fn with_cache((folders, limit): (FileFolders, u64)) -> FileFolders {
+    if limit > 0
+        && let Err(error) = private_file::create_dir_all(&folders.cache)
+    {
+        print_status(&format!("cannot use the file cache, so no files are kept for others: {error}"));
+        return folders;
+    }
+    FileFolders { cache_limit: Some(limit), ..folders }
 }

@@ -14,7 +14,7 @@ use decury_cli::status::print_status;
 use decury_engine::session::Session;
 use decury_engine::store::data_dir::check_parts;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
-use decury_engine::user_files::{UserFiles, open_uploads};
+use decury_engine::user_files::{UserFiles, clear_uploads};
 use decury_model::{AlertRules, Alerts, Command, Invitation, PeopleCommand, Program, Restored};
 use decury_tracker::tcp::Streams;
 use decury_web::{Certificate, Guest, Guests, PagePlace, Pages};
@@ -23,7 +23,7 @@ use super::config::session_config;
 use super::data_location::DataLocation;
 use super::error::RunError;
 use super::front_end::{self, Beginning, FrontEndHandles};
-use super::host::{Host, read_cache};
+use super::host::{Host, with_cache};
 use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::notifier::Notifier;
@@ -104,10 +104,14 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         // No one reads the events of such a node, and there is only this one warning.
         print_status(&excess.to_string());
     }
-    open_uploads(&data.uploads(), &mut restored.files);
-    let mut unopened_cache = data.file_cache().map(|directory| (directory, args.file_cache()));
+    let mut folders = data.file_folders();
+    clear_uploads(&folders.uploads);
+    restored.locate_files(&folders.uploads);
+    let mut unopened_cache = data.path().map(|_| (folders.clone(), args.file_cache()));
     // A cache deletes files to make room, and a command that only sends or reads must not.
-    let cache = unopened_cache.take_if(|_| !args.is_transient()).and_then(read_cache);
+    if let Some(cache) = unopened_cache.take_if(|_| !args.is_transient()) {
+        folders = with_cache(cache);
+    }
     drop(watch);
     let key = Arc::new(Mutex::new(restored.user.key()));
     let pages =
@@ -137,15 +141,13 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let FrontEndHandles { mut output, input, terminal } = front_end::start(&driver, args, &beginning)?;
     let local = LocalServer::start(socket, front_end::surroundings(args, &beginning), driver.waker())?;
     let notifies = args.program == Program::Decury && (args.stay || ui == Ui::Tui);
-    let files = UserFiles::start(wake(&driver), data.uploads())?;
+    let files = UserFiles::start(wake(&driver))?;
     config.alerts = alerts;
     config.resolves_quotes = ui == Ui::Line;
     // The driver's own time is still that of before the store was opened, and the session's deadlines must not count from then.
     let now = driver.clock().now();
     let mut session = Session::new(config, restored, now);
-    if let Some(contents) = cache {
-        session.set_file_cache(now, contents);
-    }
+    session.set_file_folders(now, folders);
     if let Some(chat) = resumed_chat {
         front_end::show_last_lines(&mut output, &mut store, &session, chat);
     }

@@ -24,7 +24,7 @@ use thiserror::Error;
 
 use super::error::RunError;
 use super::new_device;
-use crate::backup::{BackupError, Unpacked, on_screen};
+use crate::backup::{BackupError, Unpacked, is_too_large_for_screens, on_screen};
 use crate::cli::repeated::{LaterStart, NotRepeatable, names_other_data};
 use crate::cli::{NodeArgs, remembered};
 
@@ -52,7 +52,8 @@ struct Job {
 }
 
 enum Progress {
-    Digits(String),
+    /// The answer follows.
+    Interim(UpkeepNotice),
     BackedUp(PathBuf),
     Ready(Replacement),
     Failed(Refusal),
@@ -109,8 +110,12 @@ impl Caretaker {
         let name = self.name;
         let outcome = match task {
             Upkeep::StartAtLogin(choice) => self.start_at_login(choice).map(Some),
-            Upkeep::Backup(file, phrase) => self.work_on_disk(re, move |directory| {
-                on_screen::write(&file, name, directory, &phrase).map(|()| Progress::BackedUp(file))
+            Upkeep::Backup(file, phrase) => self.work_on_disk(re, move |directory, report| {
+                on_screen::write(&file, name, directory, &phrase)?;
+                if is_too_large_for_screens(directory) {
+                    report(Progress::Interim(UpkeepNotice::BackupTooLarge));
+                }
+                Ok(Progress::BackedUp(file))
             }),
             Upkeep::Restore(file, phrase) => self.restore(re, file, phrase),
             Upkeep::Pair(code) => self.pair(re, code),
@@ -133,7 +138,7 @@ impl Caretaker {
     ) -> Result<Option<UpkeepNotice>, Refusal> {
         self.check_restart()?;
         let name = self.name;
-        self.work_on_disk(re, move |directory| {
+        self.work_on_disk(re, move |directory, _| {
             let (_, unpacked) = on_screen::unpack(&file, &phrase, Some(name), Some(directory))?;
             // A page's copy would stay among the data that is moved aside.
             if file.starts_with(directory.join(UPLOADS)) {
@@ -152,7 +157,7 @@ impl Caretaker {
         }
         let bind = self.bind;
         let (progress, _) = self.spawn(move |report| {
-            match new_device::ask(bind, &code, |it| report(Progress::Digits(it))) {
+            match new_device::ask(bind, &code, |it| report(Progress::Interim(UpkeepNotice::Digits(it)))) {
                 Ok(welcome) => Progress::Ready(Replacement::Key(code, Box::new(welcome))),
                 Err(error) => Progress::Failed((ErrorCode::Unreachable, error.to_string())),
             }
@@ -164,12 +169,12 @@ impl Caretaker {
     fn work_on_disk(
         &mut self,
         re: Option<u64>,
-        work: impl FnOnce(&Path) -> Result<Progress, BackupError> + Send + 'static,
+        work: impl FnOnce(&Path, &dyn Fn(Progress)) -> Result<Progress, BackupError> + Send + 'static,
     ) -> Result<Option<UpkeepNotice>, Refusal> {
         let directory =
             self.directory.clone().ok_or((ErrorCode::NotAllowed, BackupError::Memory.to_string()))?;
         let failed = |error: BackupError| Progress::Failed((ErrorCode::StoreUnavailable, error.to_string()));
-        let (progress, thread) = self.spawn(move |_| work(&directory).unwrap_or_else(failed))?;
+        let (progress, thread) = self.spawn(move |report| work(&directory, report).unwrap_or_else(failed))?;
         self.job = Some(Job { re, progress, writer: Some(thread) });
         Ok(None)
     }
@@ -196,7 +201,7 @@ impl Caretaker {
     /// Returns the next news of a task.
     pub(super) fn poll(&mut self) -> Option<SessionEvent> {
         let outcome = match self.job.as_ref()?.progress.try_recv().ok()? {
-            Progress::Digits(digits) => return Some(answer(None, Ok(UpkeepNotice::Digits(digits)))),
+            Progress::Interim(notice) => return Some(answer(None, Ok(notice))),
             Progress::BackedUp(file) => Ok(UpkeepNotice::BackedUp(file)),
             Progress::Ready(replacement) => Ok(match self.replacement.insert(replacement) {
                 Replacement::Backup(_) => UpkeepNotice::Restoring,

@@ -272,6 +272,7 @@ impl StatusLines {
             | SessionEvent::Amended { .. }
             | SessionEvent::Named { .. }
             | SessionEvent::Over(_)
+            | SessionEvent::Copies(_)
             | SessionEvent::Upkeep { .. }
             | SessionEvent::Door { .. } => return None,
             SessionEvent::File { file, .. } => self.files.line(at, model.me(), file)?,

@@ -61,7 +61,7 @@ use listener::Listener;
 pub use public_url::PublicUrl;
 use reception::Reception;
 use server::PageServer;
-pub use server::VISITOR_HISTORY;
+pub use server::{VISITOR_FILES, VISITOR_HISTORY};
 use snapshot::Snapshot;
 use thread::PageThread;
 use tls::Secured;

@@ -73,6 +73,8 @@ pub(super) enum PageFileTask {
     Size { path: PathBuf },
     /// Delete an upload that was never offered.
     Delete { path: PathBuf },
+    /// Do this task, which has no path yet, with the file that has this number.
+    Locate { number: u32, task: Box<PageFileTask> },
     /// Refuse the request.
     Refuse { why: &'static str },
 }
@@ -82,15 +84,18 @@ impl PageUploads {
         PageUploads { directory, files: BTreeMap::new(), idle: BTreeSet::new(), count: 0 }
     }
 
-    /// Returns what a page's message asks of the disk. `find` returns the path of the file with a number.
-    pub(super) fn handle(&mut self, message: &[u8], find: impl Fn(u32) -> Option<PathBuf>) -> PageFileTask {
+    /// Returns what a page's message asks of the disk.
+    pub(super) fn handle(&mut self, message: &[u8]) -> PageFileTask {
         let end = message.iter().position(|&byte| byte == b'\n').unwrap_or(message.len());
         let (head, bytes) = (&message[..end], message.get(end + 1..).unwrap_or_default());
         let read = |path, at| PageFileTask::Read { path, at, len: u64::MAX };
+        let locate = |number, task| PageFileTask::Locate { number, task: Box::new(task) };
         let (task, why) = match serde_json::from_slice(head) {
-            Ok(PageRequest::Read { file, at }) => (find(file).map(|path| read(path, at)), ABSENT),
+            Ok(PageRequest::Read { file, at }) => return locate(file, read(PathBuf::new(), at)),
             Ok(PageRequest::Export { name, at }) => (self.find(&name).map(|path| read(path, at)), ABSENT),
-            Ok(PageRequest::Size { file }) => (find(file).map(|path| PageFileTask::Size { path }), ABSENT),
+            Ok(PageRequest::Size { file }) => {
+                return locate(file, PageFileTask::Size { path: PathBuf::new() });
+            }
             Ok(PageRequest::Discard { name }) => {
                 (self.take(Path::new(&name)).map(|path| PageFileTask::Delete { path }), ABSENT)
             }
@@ -131,13 +136,6 @@ impl PageUploads {
         abandoned
     }
 
-    /// Creates a directory for one file that the page will read.
-    pub(super) fn folder(&mut self) -> io::Result<PathBuf> {
-        self.count += 1;
-        let folder = self.directory.join(self.count.to_string());
-        private_file::create_dir_all(&folder).map(|()| folder)
-    }
-
     /// Returns the path for an export, which the page reads by its name.
     pub(super) fn export(&mut self, name: &Path) -> io::Result<PathBuf> {
         let name = name.to_string_lossy();
@@ -160,6 +158,16 @@ impl PageUploads {
 }
 
 impl PageFileTask {
+    /// Returns a task that reads, for the file at this path.
+    pub(super) fn at(self, path: Option<PathBuf>) -> PageFileTask {
+        match (self, path) {
+            (PageFileTask::Read { at, len, .. }, Some(path)) => PageFileTask::Read { path, at, len },
+            (PageFileTask::ReadEnd { len, .. }, Some(path)) => PageFileTask::ReadEnd { path, len },
+            (PageFileTask::Size { .. }, Some(path)) => PageFileTask::Size { path },
+            _ => PageFileTask::Refuse { why: ABSENT },
+        }
+    }
+
     /// Does the work.
     pub(super) fn run(self) -> io::Result<FilePart> {
         let size = match self {
@@ -168,7 +176,7 @@ impl PageFileTask {
             }
             PageFileTask::Append { path, at, bytes } | PageFileTask::Resume { path, at, bytes } => {
                 // Without the whole file, its beginning only takes room.
-                append(&path, at, &bytes).inspect_err(|_| delete(&path))?
+                append(&path, at, &bytes).inspect_err(|_| delete(&path)).map_err(with_advice)?
             }
             PageFileTask::Delete { path } => {
                 delete(&path);
@@ -177,6 +185,7 @@ impl PageFileTask {
             PageFileTask::Size { path } => size(&path)?,
             PageFileTask::Read { path, at, len } => return read(&path, at, len),
             PageFileTask::ReadEnd { path, len } => return read(&path, size(&path)?.saturating_sub(len), len),
+            PageFileTask::Locate { .. } => return Err(io::Error::other(ABSENT)),
             PageFileTask::Refuse { why } => return Err(io::Error::other(why)),
         };
         Ok(FilePart { end: size, size, content: Vec::new() })
@@ -189,6 +198,16 @@ pub(super) fn message(outcome: io::Result<FilePart>) -> Vec<u8> {
         Ok(part) => [format!("{}\n", json!({ "at": part.end })).into_bytes(), part.content].concat(),
         Err(error) => format!("{}\n", json!({ "error": explain(&error) })).into_bytes(),
     }
+}
+
+/// Says how to make room, if an upload has failed for the lack of it.
+fn with_advice(error: io::Error) -> io::Error {
+    if !matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) {
+        return error;
+    }
+    io::Error::other(
+        "the disk is full; delete messages with large files, or free some room on Decury's computer",
+    )
 }
 
 /// Appends to a file. Returns its new length.
@@ -241,6 +260,14 @@ mod tests {
         String::from_utf8(message(task.run())).unwrap()
     }
 
+    /// Finds the file of a task, if only the one with this number is there.
+    fn located(task: PageFileTask, known: u32, path: &Path) -> PageFileTask {
+        match task {
+            PageFileTask::Locate { number, task } => task.at((number == known).then(|| path.to_owned())),
+            task => task,
+        }
+    }
+
     fn mode(path: &Path) -> u32 {
         path.metadata().unwrap().permissions().mode() & 0o777
     }
@@ -250,7 +277,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut uploads = PageUploads::new(scratch.join("uploads/1"));
         let path = scratch.join("uploads/1/1/a");
-        let mut ask = |message: &[u8]| answer(uploads.handle(message, |_| Some(path.clone())));
+        let mut ask = |message: &[u8]| answer(located(uploads.handle(message), 1, &path));
         ask(b"{\"upload\":{\"name\":\"a\",\"at\":0}}\nhello");
         assert_eq!(path.ancestors().take(4).map(mode).collect::<Vec<_>>(), [0o600, 0o700, 0o700, 0o700]);
         assert_eq!(ask(b"{\"size\":{\"file\":1}}"), "{\"at\":5}\n");
@@ -262,22 +289,20 @@ mod tests {
     fn an_upload_arrives_in_parts_and_can_be_read() {
         let scratch = ScratchDir::new();
         let mut uploads = PageUploads::new(scratch.join("1"));
-        let nothing = |_| None;
-        let first = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":0}}\nhello ", nothing);
+        let first = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":0}}\nhello ");
         assert_eq!(answer(first), "{\"at\":6}\n");
-        let twice = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":5}}\nx", nothing);
+        let twice = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":5}}\nx");
         assert!(answer(twice).contains("a part of the file is missing"));
         assert!(!scratch.join("1/1").exists());
-        let first = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":0}}\nhello ", nothing);
+        let first = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":0}}\nhello ");
         assert_eq!(answer(first), "{\"at\":6}\n");
-        let second = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":6}}\nworld", nothing);
+        let second = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":6}}\nworld");
         assert_eq!(answer(second), "{\"at\":11}\n");
         let path = uploads.take(Path::new("../a.txt")).unwrap();
         assert_eq!(path, scratch.join("1/1/a.txt"));
         assert_eq!(uploads.take(Path::new("../a.txt")), None);
 
-        let find = |file| (file == 7).then(|| path.clone());
-        let known = uploads.handle(b"{\"read\":{\"file\":7,\"at\":6}}", find);
+        let known = located(uploads.handle(b"{\"read\":{\"file\":7,\"at\":6}}"), 7, &path);
         assert_eq!(answer(known), "{\"at\":11}\nworld");
         for bad in [
             &b"{\"read\":{\"file\":8,\"at\":0}}"[..],
@@ -285,7 +310,7 @@ mod tests {
             b"\xff\n",
             b"{\"upload\":{\"name\":\"b\",\"at\":1}}\n",
         ] {
-            assert!(matches!(uploads.handle(bad, find), PageFileTask::Refuse { .. }));
+            assert!(matches!(located(uploads.handle(bad), 7, &path), PageFileTask::Refuse { .. }));
         }
     }
 
@@ -294,7 +319,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut uploads = PageUploads::new(scratch.join(""));
         for _ in 0..=UPLOADS_MAX {
-            let task = uploads.handle(b"{\"upload\":{\"name\":\"a\",\"at\":0}}\nhello", |_| None);
+            let task = uploads.handle(b"{\"upload\":{\"name\":\"a\",\"at\":0}}\nhello");
             assert_eq!(answer(task), "{\"at\":5}\n");
         }
         assert_eq!(scratch.count(), 1);

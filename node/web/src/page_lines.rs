@@ -158,7 +158,7 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
     }
     let (typed, chat) = match (input.typed, input.offer, chat) {
         (None, None, _) if input.fetch.is_some() => {
-            return Ok((Command::AcceptFile { number: input.fetch, path: None }, None));
+            return Ok((Command::OpenFile { number: input.fetch }, None));
         }
         (None, Some(path), Some(chat)) => {
             let lines: Vec<_> = input.caption.lines().map(sanitise).collect();
@@ -214,12 +214,10 @@ fn for_page(mut command: Command, places: PagePlaces<'_>) -> Command {
             Some(path) => return Command::Upkeep(Upkeep::Restore(path, phrase)),
             None => "the page reads no paths; upload the backup first",
         },
-        Command::AcceptFile { number, path: None } => match places
-            .downloads
-            .map_or_else(|| places.uploads.folder(), |folder| folder())
-        {
-            Ok(folder) => return Command::AcceptFile { number, path: Some(folder) },
-            Err(error) => {
+        Command::AcceptFile { number, path: None } => match places.downloads.map(|folder| folder()) {
+            None => return Command::OpenFile { number },
+            Some(Ok(folder)) => return Command::AcceptFile { number, path: Some(folder) },
+            Some(Err(error)) => {
                 return refuse(ErrorCode::NoSuchFile, &format!("cannot use the download folder: {error}"));
             }
         },

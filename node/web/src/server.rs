@@ -16,12 +16,14 @@ mod seat;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_model::base::line_number::LineNumber;
+use decury_model::records::files::CopyNews;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{InputLine, ScreenNames, SessionEvent};
 use decury_tracker::protocol::allowance::Allowance;
@@ -38,6 +40,7 @@ use super::routing::{self, PageEvent};
 use super::site::gzip;
 use super::snapshot::Snapshot;
 use http::Browser;
+pub use quota::VISITOR_FILES;
 use seat::Seat;
 pub use seat::VISITOR_HISTORY;
 pub(crate) use seat::{HOST, PageDirectories, SeatId};
@@ -197,6 +200,12 @@ impl PageServer {
         let Some(seat) = self.seats.get_mut(&id) else { return };
         seat.quota.handle_event(&event, answers);
         let over = seat.snapshot.apply(at, &event, is_answer);
+        if let SessionEvent::Copies(news) = &event {
+            if let CopyNews::Place(number, path) = news {
+                self.handle_place(id, *number, path.as_ref());
+            }
+            return;
+        }
         if matches!(event, SessionEvent::Ready { .. }) {
             for stream in self.streams(|it| it.seat() == Some(id)) {
                 self.greet(stream);
@@ -277,7 +286,40 @@ impl PageServer {
 
     /// Returns the next task for the disk, and the connection that its answer goes to.
     pub(super) fn poll_file_task(&mut self) -> Option<(StreamId, PageFileTask)> {
-        self.file_tasks.pop_front()
+        // A connection gets its answers in order, so all its tasks wait behind one whose file is not located yet.
+        let mut waiting = Vec::new();
+        for (place, (stream, task)) in self.file_tasks.iter().enumerate() {
+            let is_unlocated =
+                matches!(task, PageFileTask::Locate { .. }) && self.connections.contains_key(stream);
+            if is_unlocated || waiting.contains(stream) {
+                waiting.push(*stream);
+            } else {
+                return self.file_tasks.remove(place);
+            }
+        }
+        None
+    }
+
+    /// Gives the tasks of a user's connections the path of the file with this number.
+    fn handle_place(&mut self, id: SeatId, number: u32, path: Option<&PathBuf>) {
+        for (stream, waiting) in std::mem::take(&mut self.file_tasks) {
+            let task = match waiting {
+                PageFileTask::Locate { number: its, task }
+                    if its == number && self.seat_of_stream(stream) == Some(id) =>
+                {
+                    task.at(path.cloned())
+                }
+                other => other,
+            };
+            self.file_tasks.push_back((stream, task));
+        }
+    }
+
+    fn seat_of_stream(&self, stream: StreamId) -> Option<SeatId> {
+        match self.connections.get(&stream)? {
+            Connection::Browser(Browser { transfer: Some(transfer), .. }) => self.seat_of(&transfer.secret),
+            connection => connection.seat(),
+        }
     }
 
     /// Sends a page the answer to a request about a file.
@@ -447,8 +489,11 @@ impl PageServer {
         if own >= PAGES_MAX || self.file_tasks.len() >= FILE_TASKS_MAX {
             return self.close(stream, CloseCode::Policy, "too many requests about files at once");
         }
-        let task = page.uploads.handle(message, |file| seat.snapshot.path_of(file));
-        self.file_tasks.push_back((stream, seat.allow_task(task)));
+        let task = match page.uploads.handle(message) {
+            PageFileTask::Locate { number, task } => seat.locate(number, *task),
+            task => seat.allow_task(task),
+        };
+        self.file_tasks.push_back((stream, task));
     }
 
     /// Makes a socket a page of this user.

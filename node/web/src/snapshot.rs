@@ -7,14 +7,15 @@ use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::recent::Recent;
 use decury::endpoint::ViewInfo;
 use decury_model::input::naming;
+use decury_model::records::files::{CopyNews, LISTED_MAX};
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
     Arrival, Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, ScreenNames, SessionEvent,
     Title,
 };
 
-/// The number of files. It exceeds the session's, so that a page has all that the session knows.
-const FILES_MAX: usize = 2_000;
+/// The number of older files whose paths are remembered.
+const PLACES_MAX: usize = 256;
 /// The number of receipts, and of messages that began a view.
 const MESSAGES_MAX: usize = 1_000;
 /// The number of users and of conversations. It exceeds the session's.
@@ -26,7 +27,10 @@ pub(crate) struct Snapshot {
     ready: Option<(u64, SessionEvent)>,
     groups: BTreeMap<GroupName, JoinedGroup>,
     nearby: Option<(u64, SessionEvent)>,
+    /// The latest offers, and those whose downloads run. The store has the others.
     files: BTreeMap<u32, FileStates>,
+    /// The paths of other files that pages have read lately.
+    places: Recent<u32, PathBuf>,
     /// The users with whom there may be a private conversation.
     pub(super) users: Recent<UserName, ()>,
     /// The latest news about each of the last private messages from this node.
@@ -63,6 +67,7 @@ impl Default for Snapshot {
             groups: BTreeMap::new(),
             nearby: None,
             files: BTreeMap::new(),
+            places: Recent::new(PLACES_MAX),
             users: Recent::new(USERS_MAX),
             receipts: Recent::new(MESSAGES_MAX),
             unconfirmed: Recent::new(MESSAGES_MAX),
@@ -97,7 +102,9 @@ impl Snapshot {
 
     /// Whether the state would be wrong without this event.
     pub(super) fn depends_on(event: &SessionEvent) -> bool {
-        use SessionEvent::{Error, File, Joined, Left, Named, Nearby, Notice, Over, Ready, Titled, View};
+        use SessionEvent::{
+            Copies, Error, File, Joined, Left, Named, Nearby, Notice, Over, Ready, Titled, View,
+        };
         matches!(
             event,
             Ready { .. }
@@ -105,6 +112,7 @@ impl Snapshot {
                 | View { .. }
                 | Left { .. }
                 | File { .. }
+                | Copies(_)
                 | Error { .. }
                 | Notice { .. }
                 | Over(_)
@@ -139,6 +147,7 @@ impl Snapshot {
                 self.first_of_view.insert(arrival.message.id, ())
             }
             SessionEvent::File { file, .. } => self.note_file(at, file),
+            SessionEvent::Copies(news) => self.note_copies(news),
             SessionEvent::Titled { group, title, .. } => {
                 self.groups.entry(*group).and_modify(|group| group.title.clone_from(title));
             }
@@ -186,33 +195,30 @@ impl Snapshot {
         self.groups.get(&group).map(|group| group.view.names().collect()).unwrap_or_default()
     }
 
-    /// Returns the size of a file.
-    pub(super) fn size_of(&self, file: u32) -> Option<u64> {
-        Some(self.files.get(&file)?.get(&None)?.1.offer.bytes)
-    }
-
-    /// Returns the files that are on this node's disk or on their way to it, the oldest first.
-    pub(super) fn stored_files(&self) -> impl Iterator<Item = &FileReport> {
-        let here = self.files.values().filter_map(|states| states.get(&None)).map(|(_, file)| file);
-        here.filter(|file| file.is_there() || file.state == FileState::Running)
-    }
-
-    /// Notes a file's state. Like the session, this forgets the oldest file of the user who offers most.
     fn note_file(&mut self, at: u64, file: &FileReport) {
+        self.places.remove(&file.number);
         if file.is_forgotten {
             self.files.remove(&file.number);
             return;
         }
         self.files.entry(file.number).or_default().insert(file.by, (at, file.clone()));
-        if self.files.len() > FILES_MAX {
-            let mut numbers = BTreeMap::<UserName, Vec<u32>>::new();
-            for (_, file) in self.files.values().filter_map(|states| states.values().next()) {
-                numbers.entry(file.from).or_default().push(file.number);
+        let is_idle =
+            |states: &FileStates| states.get(&None).is_none_or(|(_, it)| it.state != FileState::Running);
+        if self.files.len() > LISTED_MAX
+            && let Some((&oldest, _)) = self.files.iter().find(|(_, states)| is_idle(states))
+        {
+            self.files.remove(&oldest);
+        }
+    }
+
+    fn note_copies(&mut self, news: &CopyNews) {
+        match news {
+            CopyNews::Place(number, Some(path)) => self.places.insert(*number, path.clone()),
+            CopyNews::Gone(hash) => {
+                let here = self.files.values_mut().filter_map(|states| states.get_mut(&None));
+                here.filter(|(_, file)| file.offer.hash == *hash).for_each(|(_, file)| file.lose_copy());
             }
-            numbers
-                .values()
-                .max_by_key(|numbers| numbers.len())
-                .map(|numbers| self.files.remove(&numbers[0]));
+            CopyNews::Place(_, None) | CopyNews::Room(_) => {}
         }
     }
 
@@ -221,9 +227,14 @@ impl Snapshot {
         if let Some((_, SessionEvent::Ready { user, .. })) = self.ready { Some(user) } else { None }
     }
 
-    /// Returns the place of a file on this node's disk.
-    pub(super) fn path_of(&self, file: u32) -> Option<PathBuf> {
-        self.files.get(&file)?.get(&None)?.1.path.clone()
+    /// Returns the latest state of a file here, unless only the store has that.
+    pub(super) fn file(&self, number: u32) -> Option<&FileReport> {
+        Some(&self.files.get(&number)?.get(&None)?.1)
+    }
+
+    /// Returns the place of a file on this node's disk, as far as it is known here.
+    pub(super) fn path_of(&self, number: u32) -> Option<PathBuf> {
+        self.file(number).map_or_else(|| self.places.get(&number).cloned(), |file| file.path.clone())
     }
 
     /// Returns `ready`, if the node is, `joined` for each group, and then all the rest.

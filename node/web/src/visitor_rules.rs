@@ -24,7 +24,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
         }
         Command::Switch { group } => own.contains(group),
         // `page_lines` has replaced the paths in these.
-        Command::SendFile { .. } | Command::AcceptFile { .. } | Command::Export { .. } => true,
+        Command::SendFile { .. } | Command::OpenFile { .. } | Command::Export { .. } => true,
         Command::Private { .. }
         | Command::TalkTo { .. }
         | Command::Read { .. }
@@ -128,6 +128,11 @@ mod tests {
         let own = ["lobby".parse().unwrap()];
         for row in command_table::listed() {
             let typed = parse_in(row.example, Chat::Group(own[0]), None, &Names::default()).unwrap();
+            // `page_lines` does this for a page on another computer.
+            let typed = match typed {
+                Command::AcceptFile { number, .. } => Command::OpenFile { number },
+                other => other,
+            };
             assert_eq!(command(&own, typed).refusal().is_none(), row.visitors, "{}", row.example);
         }
     }

@@ -26,14 +26,20 @@ impl ScratchDir {
     /// Writes a file with this content.
     pub fn put(&self, name: &str, content: &[u8]) -> PathBuf {
         let path = self.join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(&path, content).unwrap();
         path
     }
 
+    /// Returns the files in a folder within this one, which need not exist, with their contents.
+    pub fn contents_of(&self, folder: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+        let paths = fs::read_dir(self.join(folder)).into_iter().flatten().map(|entry| entry.unwrap().path());
+        paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
+    }
+
     /// Returns all files with their contents.
     pub fn contents(&self) -> BTreeMap<PathBuf, Vec<u8>> {
-        let paths = fs::read_dir(&self.0).unwrap().map(|entry| entry.unwrap().path());
-        paths.map(|path| (path.clone(), fs::read(path).unwrap())).collect()
+        self.contents_of("")
     }
 
     /// Changes a file's content, as an editor does. If `is_hidden`, the time of the change does not tell.

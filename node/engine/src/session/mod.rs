@@ -79,7 +79,7 @@ use devices::{Devices, Introductions, Pairing};
 pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 use facts::Facts;
 use files::Files;
-pub use files::{CacheContents, FileReply, FileTask, FoundFile};
+pub use files::{Asker, FileFolders, FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
 use groups::Groups;
 use groups::departures::Departures;
 use keeper::Keeper;
@@ -252,7 +252,7 @@ impl Session {
             core,
             devices,
             faults,
-            files: Files::new(std::mem::take(&mut restored.files)),
+            files: Files::new(&mut restored),
             keep_checks: KeepChecks::default(),
             group_mail: GroupMail::new(&restored),
             private: PrivateMessages::new(std::mem::take(&mut restored.outbox)),
@@ -359,10 +359,10 @@ impl Session {
         self.core.set_epoch(epoch);
     }
 
-    /// Fetches the small files of groups into a cache, for members who come later. Call this first.
-    pub fn set_file_cache(&mut self, now: Instant, contents: CacheContents) {
+    /// Says where the copies of files lie. Call this first, and again if a limit changes.
+    pub fn set_file_folders(&mut self, now: Instant, folders: FileFolders) {
         self.core.now = now;
-        self.files.set_cache(&mut self.core, contents);
+        self.files.set_folders(&mut self.core, folders);
     }
 
     /// Returns what tells a group from another one with the same handle, such as its continuation.
@@ -449,7 +449,7 @@ impl Session {
         self.core.now = now;
         let mut event = self.next_event()?;
         self.core.add_names(&mut event);
-        self.files.note_offer(&mut self.core, &event);
+        self.files.note_event(&mut self.core, &event);
         self.groups.note_shown(&event);
         self.shown.report(now, &event);
         self.progress.report(now, &event);

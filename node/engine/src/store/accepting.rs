@@ -14,6 +14,7 @@ use decury_model::{Accepted, Chat, Origin, StoreReply};
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::batch::Batch;
+use super::offers::OfferMessage;
 use super::row::{BACKFILLED, BY_ID, SIGNED_BY, bytes, id_columns, message_id, proof_column, time_column};
 use super::trimming::MESSAGE_COST;
 
@@ -26,7 +27,7 @@ impl Batch<'_> {
             self.note_private(accepted, message)?;
             match (origin, self.add_message(accepted, message, *times)?) {
                 (Origin::Synced { .. }, true) => synced.push(message.id),
-                (Origin::Synced { .. }, false) if message.proven => self.prove(chat, message)?,
+                (Origin::Synced { .. }, false) if message.proven => self.prove(accepted, message)?,
                 (Origin::Direct(_) | Origin::Stored, false) => {
                     self.answers.push(StoreReply::Repeated(chat, message.id))
                 }
@@ -157,6 +158,7 @@ impl Batch<'_> {
         if self.insert.execute(row)? == 0 {
             return Ok(false);
         }
+        self.add_offer(accepted, message, (place, sort_time))?;
         let stored = self.stored(chat)?;
         stored.last += 1;
         stored.bytes += MESSAGE_COST + (text.len() + clock.len()) as u64;
@@ -181,6 +183,22 @@ impl Batch<'_> {
         Ok(true)
     }
 
+    /// Adds the offer of a message that has this row and this sort time, if it makes one.
+    fn add_offer(
+        &self,
+        accepted: &Accepted,
+        message: &StoredMessage,
+        (row, sort_time): (i64, i64),
+    ) -> Result<(), Error> {
+        let Some(&(_, number)) = accepted.offers.iter().find(|(id, _)| *id == message.id) else {
+            return Ok(());
+        };
+        let chat = accepted.chat;
+        let Some(offer) = payload::offer(chat, &message.payload) else { return Ok(()) };
+        let message = OfferMessage { row, chat, from: message.from, sort_time, is_proven: message.proven };
+        self.offers().add(number, &offer, message)
+    }
+
     /// Moves the mark from the message that has arrived first in a view to one that is read before it.
     fn mark_first_of_view(&mut self, chat: Chat, new: (i64, i64), is_marked: bool) -> Result<(), Error> {
         let first = &mut self.stored(chat)?.first_of_view;
@@ -195,6 +213,11 @@ impl Batch<'_> {
 
     pub(super) fn review(&mut self, chat: Chat, original: MessageId, new: MessageId) -> Result<(), Error> {
         if let Some((review, growth)) = self.created(chat)?.review(original, new)? {
+            if review.withdraws_file
+                && let Some((row, _)) = self.created(chat)?.find(original)?
+            {
+                self.offers().withdraw(row)?;
+            }
             let stored = self.stored(chat)?;
             stored.bytes = stored.bytes.saturating_add_signed(growth);
             stored.is_changed = true;
@@ -250,13 +273,18 @@ impl Batch<'_> {
     }
 
     /// Replaces an unproven copy of a message. What is erased stays so.
-    fn prove(&mut self, chat: Chat, message: &StoredMessage) -> Result<(), Error> {
+    fn prove(&mut self, accepted: &Accepted, message: &StoredMessage) -> Result<(), Error> {
+        let chat = accepted.chat;
         let talk = self.created(chat)?;
         let (incarnation, joined, count) = id_columns(message.id);
-        let sql = format!("SELECT number, text FROM messages WHERE {BY_ID} AND sender = ? AND NOT proven");
+        let sql = format!(
+            "SELECT number, text, sort_time FROM messages WHERE {BY_ID} AND sender = ? AND NOT proven"
+        );
         let row = params![talk.number, incarnation, joined, count, message.from.as_str()];
-        let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, bytes(row, 1)?));
-        let Some((number, text)) = talk.db.prepare_cached(&sql)?.query_row(row, read).optional()? else {
+        let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, bytes(row, 1)?, row.get(2)?));
+        let Some((number, text, sort_time)) =
+            talk.db.prepare_cached(&sql)?.query_row(row, read).optional()?
+        else {
             return Ok(());
         };
         if payload::is_erased(chat, &text) {
@@ -271,6 +299,18 @@ impl Batch<'_> {
             number
         ];
         talk.execute(sql, row)?;
+        match self.offers().of_message(number)? {
+            // The offer keeps its number, and may now count as the user's own.
+            Some(file) if text == message.payload => {
+                let message =
+                    OfferMessage { row: number, chat, from: message.from, sort_time, is_proven: true };
+                self.offers().add(file.number, &file.offer, message)?;
+            }
+            _ => {
+                self.offers().withdraw(number)?;
+                self.add_offer(accepted, message, (number, sort_time))?;
+            }
+        }
         let stored = self.stored(chat)?;
         stored.bytes = (stored.bytes + message.payload.len() as u64).saturating_sub(text.len() as u64);
         stored.has_amendments |= target.is_some();

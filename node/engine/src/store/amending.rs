@@ -35,16 +35,6 @@ impl Talk<'_> {
                 self.db.execute(sql, params![&content[..], incarnation, joined, count])?;
             }
         }
-        if let Some(hash) = review.file {
-            // The session forgets the file too, but the program may end before that is stored.
-            let (kind, recipient) = match &self.chat {
-                Chat::Group(group) => (0, Some(group.as_str())),
-                Chat::User(user) => (1, (*user != line.from).then_some(user.as_str())),
-            };
-            let sql = "DELETE FROM files WHERE number = (SELECT max(number) FROM files \
-                WHERE sender = ? AND hash = ? AND kind = ? AND recipient = coalesce(?, recipient))";
-            self.db.execute(sql, params![line.from.as_str(), hash.0, kind, recipient])?;
-        }
         Ok(Some((review, growth)))
     }
 }

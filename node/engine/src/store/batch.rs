@@ -16,11 +16,12 @@ use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
 use super::limit::PRIVATE_CHATS_MAX;
+use super::offers::Offers;
 use super::reading::{self, Talk};
 use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
 use super::search::Search;
 use super::sweeping::{Sweep, TRACES};
-use super::{comparing, offered_files, receipts, restoring, rows, serving};
+use super::{comparing, receipts, restoring, rows, serving};
 
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
@@ -108,6 +109,7 @@ impl<'a> Batch<'a> {
     ) -> Result<Outcome, Error> {
         let db = self.transaction;
         let mut swept = BTreeSet::from_iter(self.sweep(slice)?);
+        let mut file_queries = Vec::new();
         for (at, task) in tasks {
             self.at = i64::try_from(*at).unwrap_or(i64::MAX);
             // An answer must not depend on whether the records before it are in the same batch.
@@ -125,12 +127,17 @@ impl<'a> Batch<'a> {
                 }
                 // An export follows the commit, since its file cannot be rolled back.
                 StoreTask::Export(_) => continue,
+                // The news of deleted offers overtakes all answers, so no answer may still have them.
+                StoreTask::Files(query) => {
+                    file_queries.push((self.answers.len(), query));
+                    continue;
+                }
                 StoreTask::Query(query) => StoreReply::History(Ok(reading::query(db, query)?)),
                 StoreTask::Search(query) => {
                     StoreReply::Found(Ok(Search::start(db, query.clone())?.finish(db)?))
                 }
                 StoreTask::Lookup(lookup) => StoreReply::LookedUp(Ok(reading::look_up(db, self.me, lookup)?)),
-                StoreTask::Rows(query) => StoreReply::Rows(Ok(rows::read(db, query)?)),
+                StoreTask::Rows(query) => StoreReply::Rows(Ok(rows::read(self.offers(), query)?)),
                 StoreTask::Quote(chat, id, hidden) => {
                     let quote = self.talk(*chat)?.map(|talk| talk.quote(*id, hidden)).transpose()?;
                     StoreReply::Quote(*chat, quote.unwrap_or(Quote::missing(*id)))
@@ -170,6 +177,10 @@ impl<'a> Batch<'a> {
             self.answers.push(answer);
         }
         self.settle()?;
+        for (place, query) in file_queries.into_iter().rev() {
+            let answer = self.offers().answer(query)?;
+            self.answers.insert(place, StoreReply::Files(query.clone(), Ok(answer)));
+        }
         Ok(Outcome { answers: self.answers, swept })
     }
 
@@ -194,6 +205,10 @@ impl<'a> Batch<'a> {
 
     pub(super) fn talk(&self, chat: Chat) -> Result<Option<Talk<'a>>, Error> {
         Talk::of(self.transaction, chat)
+    }
+
+    pub(super) fn offers(&self) -> Offers<'a> {
+        Offers { db: self.transaction, me: self.me }
     }
 
     pub(super) fn talks(&self) -> Result<Vec<Talk<'a>>, Error> {
@@ -314,8 +329,7 @@ impl<'a> Batch<'a> {
                 self.execute(sql, id_columns(*id))
             }
             JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
-            JournalRecord::File(file) => offered_files::put(self.transaction, file),
-            JournalRecord::FileForgotten { number } => offered_files::forget(self.transaction, *number),
+            JournalRecord::File(record) => self.offers().append(record, self.at),
             JournalRecord::Read { chat, id } => {
                 let (kind, name) = chat_key(chat);
                 let sql = "UPDATE talks SET read = ? WHERE kind = ? AND name = ?";
@@ -399,10 +413,10 @@ impl<'a> Batch<'a> {
 
     fn erased(&mut self, chat: Chat, erasure: &Erasure, place: ErasedOn) -> Result<(), Error> {
         self.settle()?;
-        let files = self.created(chat)?.erase(erasure, place)?;
+        self.created(chat)?.erase(erasure, place)?;
         self.uncache(chat);
-        if !files.is_empty() {
-            self.answers.push(StoreReply::FilesErased(files));
+        if place == ErasedOn::ThisComputer {
+            self.offers().withdraw_unsent(chat)?;
         }
         Ok(())
     }
@@ -558,6 +572,8 @@ impl<'a> Batch<'a> {
     }
 
     /// Writes the changed rows of the conversations, and deletes the oldest messages of those that are too large.
+    ///
+    /// It also removes the offers of all deleted messages, and reports them.
     pub(super) fn settle(&mut self) -> Result<(), Error> {
         let mut at = self.next_recency()?;
         let mut update =
@@ -583,7 +599,14 @@ impl<'a> Batch<'a> {
         }
         drop((update, know));
         self.cache.recency = Some(at);
-        if has_private { self.trim_private() } else { Ok(()) }
+        if has_private {
+            self.trim_private()?;
+        }
+        let gone = self.offers().take_gone()?;
+        if !gone.is_empty() {
+            self.answers.push(StoreReply::OffersGone(gone));
+        }
+        Ok(())
     }
 
     /// Deletes the older half of the largest private conversation until there is room for all.

@@ -20,6 +20,7 @@ use rusqlite::{Connection, Error, MAIN_DB, params};
 use super::batch::{Batch, Outcome, StoredChats};
 use super::export::{Exportable, export};
 use super::format::FORMAT;
+use super::former_files::{Conversion, ConversionError};
 use super::limit;
 use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
@@ -33,7 +34,7 @@ const MEMORY_HISTORY: u64 = 8 << 20;
 /// The most pages of 4 KiB in memory. Beyond that, the database behaves like a full disk.
 const MEMORY_PAGES: u32 = 1 << 18;
 /// Room for all statements that are prepared once.
-const STATEMENTS: usize = 128;
+const STATEMENTS: usize = 160;
 /// With this, only a commit needs room on the disk, so a preview works without any.
 pub(super) const NO_SPILLING: &str = "PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY";
 
@@ -67,12 +68,26 @@ impl Database {
         let mut database = database.map_err(|error| explain(path, &error))?;
         database.place = Some(FilePlace::of(&database.connection, path)?);
         database.remove_copy();
-        if database.resume_deleting().map_err(|error| explain(path, &error))? {
+        let is_converted = database.convert_files(path).map_err(|error| match error {
+            ConversionError::Store(error) => explain(path, &error),
+            ConversionError::Upload(..) => DatabaseError::Unusable(path.to_owned(), error.to_string()),
+        })?;
+        if database.resume_deleting().map_err(|error| explain(path, &error))? || is_converted {
             let excess = restored.excess;
             restored = Restored { excess, ..database.restored().map_err(|error| explain(path, &error))? };
         }
         database.make_shrinkable();
         Ok((database, restored))
+    }
+
+    /// Gives the messages of an earlier release their offers. Returns whether that was due.
+    fn convert_files(&mut self, path: &Path) -> Result<bool, ConversionError> {
+        let directory = path.parent().unwrap_or(path);
+        let Some(mut conversion) = Conversion::due(&self.connection, self.me, directory)? else {
+            return Ok(false);
+        };
+        while conversion.advance(&mut self.connection)? {}
+        Ok(true)
     }
 
     /// Finishes the deletions of an earlier run, as far as the disk allows. Returns whether messages were left.
@@ -176,9 +191,12 @@ impl Database {
     }
 
     /// Keeps the present key for one more session, which lets it leave its groups if the user has another one by then.
+    ///
+    /// This computer is then a new one of that user, and waits for her files.
     pub(crate) fn discard_user(&self) -> Result<(), Error> {
         let sql = "INSERT OR REPLACE INTO facts SELECT 'discarded', value FROM facts WHERE name = 'user'";
-        self.connection.execute(sql, []).map(drop)
+        self.connection.execute(sql, [])?;
+        self.connection.execute("INSERT OR REPLACE INTO facts VALUES ('awaits_files', 1)", []).map(drop)
     }
 
     /// Reads the state that a session would start with now.
@@ -240,17 +258,15 @@ impl Database {
         &mut self,
         tasks: impl Iterator<Item = &'a (u64, StoreTask)> + Clone,
     ) -> Result<Vec<StoreReply>, Error> {
-        let (mut forgets_file, mut deletes) = (false, self.is_sweeping());
-        for (_, task) in tasks.clone() {
-            forgets_file |= matches!(task, StoreTask::Append(JournalRecord::FileForgotten { .. }));
-            deletes |= matches!(task, StoreTask::Append(JournalRecord::Erased(..)));
-        }
+        let erases =
+            |(_, task): &(u64, StoreTask)| matches!(task, StoreTask::Append(JournalRecord::Erased(..)));
+        let deletes = self.is_sweeping() || tasks.clone().any(erases);
         if let Some(place) = &self.place {
             place.check(&self.connection)?;
         }
         let answers =
             if deletes { self.write_with_slice(tasks)? } else { self.transact(tasks, SLICES[0])?.answers };
-        self.wipe_amended(&answers, forgets_file);
+        self.wipe_amended(&answers);
         Ok(answers)
     }
 

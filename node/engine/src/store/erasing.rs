@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use decury::base::id::MessageId;
+use decury_model::Chat;
 use decury_model::messages::erasure::{self, ErasedRun, Erasure, ErasureDates, Inventory, RUNS_MAX};
 use decury_model::payload::sync::PartDigest;
 use decury_model::records::journal_record::ErasedOn;
-use decury_model::{Chat, payload};
 use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
 
-use super::offered_files;
 use super::reading::Talk;
-use super::row::{bytes, chat, chat_key, id_columns, list, message_id, number, parsed, time_column};
+use super::row::{chat, id_columns, list, message_id, number, parsed, time_column};
 
 /// The number of passed parts in all conversations. Each stands for up to 4,096 messages.
 const PASSED_MAX: i64 = 4_096;
@@ -63,8 +62,8 @@ impl Talk<'_> {
         Ok(Inventory { last: by_arrival.into_iter().map(|(_, id)| id).collect(), heard })
     }
 
-    /// Saves a deletion, and begins its sweep. Returns the numbers of the files that are forgotten with it.
-    pub(super) fn erase(self, erasure: &Erasure, place: ErasedOn) -> Result<Vec<u32>, Error> {
+    /// Saves a deletion, and begins its sweep.
+    pub(super) fn erase(self, erasure: &Erasure, place: ErasedOn) -> Result<(), Error> {
         for ErasedRun { last, rank } in erasure.runs() {
             if !self.is_erased(last)? {
                 let (incarnation, joined, count) = id_columns(last);
@@ -84,7 +83,7 @@ impl Talk<'_> {
             self.execute("UPDATE talks SET unreported_erasure = 0 WHERE number = ?", [self.number])?;
             self.execute("DELETE FROM lines WHERE message >> 40 = ?", [self.number])?;
         }
-        self.forget_files(place)
+        Ok(())
     }
 
     /// Whether a deletion names the message with this id.
@@ -129,43 +128,5 @@ impl Talk<'_> {
             format!("UPDATE talks SET {columns} = ?, {columns}_at = ?, {columns}_heard = ? WHERE number = ?");
         let heard = heard.map(|id| id.to_bytes());
         self.execute(&sql, params![time_column(sort_time), time_column(at), heard, self.number])
-    }
-
-    /// Forgets the files of the deleted messages, except for those that another message offers too.
-    fn forget_files(self, place: ErasedOn) -> Result<Vec<u32>, Error> {
-        let (kind, name) = chat_key(&self.chat);
-        let sql =
-            "SELECT number, hash FROM files WHERE kind = ?1 AND (recipient = ?2 OR kind = 1 AND sender = ?2)";
-        let mut select = self.db.prepare(sql)?;
-        let files: Vec<(u32, [u8; 32])> =
-            select.query_map(params![kind, name], |row| row.try_into())?.collect::<Result<_, _>>()?;
-        if files.is_empty() {
-            return Ok(Vec::new());
-        }
-        let offers = self.offers()?;
-        let mut forgotten = Vec::new();
-        for (number, hash) in files {
-            // A file without a stored offer is an old one, or one whose offer is still on its way.
-            let stays = offers.get(&hash).copied().unwrap_or(place == ErasedOn::AnotherComputer);
-            if !stays {
-                offered_files::forget(self.db, number)?;
-                forgotten.push(number);
-            }
-        }
-        Ok(forgotten)
-    }
-
-    /// Returns the hashes of the files that messages offer, each with whether one of its offers outlasts the deletions.
-    fn offers(self) -> Result<BTreeMap<[u8; 32], bool>, Error> {
-        let sql = "SELECT incarnation, joined, count, text FROM messages WHERE number >= ? AND number < ?";
-        let mut select = self.db.prepare(sql)?;
-        let mut rows = select.query([self.whole().start, self.whole().end])?;
-        let mut offers = BTreeMap::new();
-        while let Some(row) = rows.next()? {
-            if let Some(hash) = payload::text(self.chat, &bytes(row, 3)?).file() {
-                *offers.entry(hash.0).or_default() |= !self.is_erased(message_id(row)?)?;
-            }
-        }
-        Ok(offers)
     }
 }

@@ -11,7 +11,7 @@ use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::extra::Extra;
 use decury_model::people::person::KnownUser;
 use decury_model::records::private::Filed;
-use decury_model::{Chat, FileHash, Login, StoreReply, payload};
+use decury_model::{Chat, Login, StoreReply, payload};
 use rusqlite::{Error, params};
 
 use super::batch::Batch;
@@ -26,7 +26,6 @@ struct Misfiled {
     is_own: bool,
     sort_time: u64,
     bytes: u64,
-    file: Option<FileHash>,
     /// The message that it changes, if any.
     amends: Option<MessageId>,
 }
@@ -52,8 +51,7 @@ impl Batch<'_> {
             source.hand_over(&messages, (target, user), self.me)?;
             self.uncache(source.chat);
             self.uncache(target.chat);
-            let files = messages.iter().filter_map(|message| message.file).collect();
-            let filed = Filed { from: other, is_emptied: source.is_empty()?, to: user, highest, files };
+            let filed = Filed { from: other, is_emptied: source.is_empty()?, to: user, highest };
             self.answers.push(StoreReply::Filed(Box::new(filed)));
             self.review_joined(target, &messages)?;
             self.settle()?;
@@ -97,7 +95,6 @@ impl Talk<'_> {
                 is_own: row.get(4)?,
                 sort_time: number(row, 5)?,
                 bytes: MESSAGE_COST + text.len() as u64,
-                file: payload::text(self.chat, &text).file(),
                 amends: match payload::hidden(self.chat, &text) {
                     Some(Extra::Amendment(amendment)) => Some(amendment.target),
                     _ => None,

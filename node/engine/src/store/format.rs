@@ -28,6 +28,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-21.sql"),
         include_str!("formats/to-22.sql"),
         include_str!("formats/to-23.sql"),
+        include_str!("formats/to-24.sql"),
     ],
 };
 
@@ -122,7 +123,9 @@ mod tests {
             ALTER TABLE talks DROP COLUMN erased_heard; ALTER TABLE people DROP COLUMN page_seen_at;
             DROP TABLE mail_recalls; ALTER TABLE talks DROP COLUMN moved; ALTER TABLE talks DROP COLUMN unreported_erasure;
             ALTER TABLE messages DROP COLUMN correspondent; ALTER TABLE outbox DROP COLUMN correspondent;
-            ALTER TABLE outbox DROP COLUMN is_elsewhere;
+            ALTER TABLE outbox DROP COLUMN is_elsewhere; DROP TRIGGER offer_goes; DROP TRIGGER offer_moves;
+            DROP TABLE files; DROP TABLE copies; DROP TABLE room; DROP TABLE paths;
+            CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified);
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

@@ -18,19 +18,25 @@ mod amending;
 mod amending_tests;
 mod batch;
 mod comparing;
+mod copies;
 pub mod data_dir;
 mod database;
 mod erasing;
 #[cfg(test)]
 mod erasing_tests;
 mod export;
+mod file_room;
+mod file_tasks;
+#[cfg(test)]
+mod file_tests;
 mod filing;
 mod format;
+mod former_files;
 mod gaps;
 #[cfg(test)]
 mod history_tests;
 mod limit;
-mod offered_files;
+mod offers;
 #[cfg(test)]
 mod opening_tests;
 mod passing_on;

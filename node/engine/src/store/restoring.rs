@@ -25,12 +25,13 @@ use decury_tracker::protocol::tracker_key::TrackerKey;
 use rusqlite::types::Type;
 use rusqlite::{Connection, Error, OptionalExtension as _, Row, params};
 
+use super::offers::Offers;
 use super::reading::Talk;
 use super::row::{
     BACKFILLED, ENTRY, bytes, chat, decoded, entry, list, message_id, number, optional_number, parsed,
     pending_invitation,
 };
-use super::{erasing, gaps, limit, offered_files};
+use super::{erasing, gaps, limit};
 
 /// The number of decisions whose times are kept. An older one still holds, but gives way to any on another computer.
 const CHOICES_MAX: i64 = 16_384;
@@ -117,7 +118,10 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         read: list(db, "SELECT kind, name, read FROM talks WHERE read IS NOT NULL", |row| {
             Ok((chat(row, 0)?, parsed(row, 2)?))
         })?,
-        files: offered_files::all(db)?,
+        files: Offers { db, me }.restored()?,
+        unsent_files: Offers { db, me }.unsent()?,
+        last_file: db.query_row(FACT, ["last_file"], |row| row.get(0)).optional()?.unwrap_or(0),
+        awaits_own_files: db.prepare(FACT)?.exists(["awaits_files"])?,
         excess: None,
         people: people(db)?,
         facts: facts(db)?,

@@ -8,8 +8,9 @@ use decury_model::messages::rows::{Key, Position, SystemLine, UNREAD_MAX};
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::session::row_query::{MessageRow, Row, RowAnswer, RowQuery, Rows, UnreadMessage};
 use decury_model::timeline::presence::{self, LineFilter};
-use rusqlite::{Connection, Error, OptionalExtension as _, params};
+use rusqlite::{Error, OptionalExtension as _, params};
 
+use super::offers::Offers;
 use super::place::{Place, Stretch};
 use super::reading::Talk;
 use super::row::number;
@@ -22,11 +23,11 @@ const LINES_MAX: i64 = 10_000;
 /// The number of latest rows among which unread messages count.
 const COUNTED_MAX: i64 = 10_000;
 
-pub(super) fn read(db: &Connection, query: &RowQuery) -> Result<RowAnswer, Error> {
-    let mut answer = RowAnswer::default();
+pub(super) fn read(offers: Offers<'_>, query: &RowQuery) -> Result<RowAnswer, Error> {
+    let (db, mut answer) = (offers.db, RowAnswer::default());
     for &position in &query.positions {
-        let rows =
-            Talk::of(db, position.chat)?.map_or(Ok(Rows::EMPTY), |talk| talk.window(position, query))?;
+        let rows = Talk::of(db, position.chat)?
+            .map_or(Ok(Rows::EMPTY), |talk| talk.window(position, query, offers))?;
         answer.windows.insert(position, rows);
     }
     for talk in Talk::all(db)? {
@@ -86,7 +87,7 @@ impl Talk<'_> {
         self.db.prepare_cached(sql)?.exists([self.number])
     }
 
-    fn window(self, position: Position, query: &RowQuery) -> Result<Rows, Error> {
+    fn window(self, position: Position, query: &RowQuery, offers: Offers<'_>) -> Result<Rows, Error> {
         let middle = match position.around {
             Some(Key::Message(id)) => self.place(id)?,
             Some(Key::Line(line)) => {
@@ -119,6 +120,9 @@ impl Talk<'_> {
             self.add_quote(&mut row.entry, &query.hidden)?;
             if query.me.is(row.entry.from) {
                 row.receipts = self.receipts(row.entry.id)?;
+            }
+            if row.entry.text.offer().is_some() {
+                row.file = offers.of_line(self, row.entry.id)?;
             }
         }
         let mut latest = None;
@@ -165,7 +169,7 @@ impl Talk<'_> {
                 beyond = Some(place);
                 return false;
             }
-            let row = MessageRow { entry, placement, receipts: BTreeMap::new() };
+            let row = MessageRow { entry, placement, receipts: BTreeMap::new(), file: None };
             rows.insert(place, Row::Message(Box::new(row)));
             true
         })?;
@@ -230,6 +234,7 @@ mod tests {
     use decury_model::session::mentions::Me;
     use decury_model::session::sample;
     use decury_model::{Chat, JournalRecord, Names};
+    use rusqlite::Connection;
 
     use super::super::tests::{PLENTY, StoreDir, delivered, id, name, write};
     use super::*;
@@ -276,7 +281,8 @@ mod tests {
         let position = Position { chat: Chat::Group(group), around: None, reach: 11 };
         let me = Me::new(Some(name("ann")), &Names::default());
         let query = RowQuery { positions: vec![position], counted: None, me, hidden: Vec::new() };
-        let window = &read(&database.connection, &query).unwrap().windows[&position];
+        let window =
+            &read(Offers { db: &database.connection, me: database.me }, &query).unwrap().windows[&position];
         assert_eq!((window.ids().count(), window.rows.len(), window.has_start), (10, 11, true));
         assert!(window.rows.iter().any(|row| matches!(row, Row::Line { line: SystemLine::Joined(_), .. })));
     }
@@ -298,7 +304,7 @@ mod tests {
         let position = Position { chat: Chat::Group(group), around: None, reach: usize::MAX };
         let me = Me::new(Some(name("ann")), &Names::default());
         let answer = read(
-            &database.connection,
+            Offers { db: &database.connection, me: database.me },
             &RowQuery { positions: vec![position], counted: None, me, hidden: Vec::new() },
         )
         .unwrap();

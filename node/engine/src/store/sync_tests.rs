@@ -37,6 +37,7 @@ fn backfill(counts: impl IntoIterator<Item = u64>) -> JournalRecord {
         origin: Origin::Synced { is_fresh: false },
         messages,
         hidden: Vec::new(),
+        offers: Vec::new(),
     })
 }
 
@@ -177,6 +178,9 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         DROP TABLE mail_recalls; ALTER TABLE talks DROP COLUMN moved; ALTER TABLE talks DROP COLUMN unreported_erasure;
         ALTER TABLE messages DROP COLUMN correspondent; ALTER TABLE outbox DROP COLUMN correspondent;
         ALTER TABLE outbox DROP COLUMN is_elsewhere;
+        DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
+        DROP TABLE paths; DELETE FROM facts WHERE name = 'last_file';
+        CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified);
         DROP TABLE choices; DROP TABLE parcels; PRAGMA user_version = 14;";
     Connection::open(scratch.file()).unwrap().execute_batch(older).unwrap();
     let database = scratch.open(PLENTY);

@@ -24,10 +24,7 @@ use decury_model::records::journal_record::{
 };
 use decury_model::records::private::UnconfirmedMessage;
 use decury_model::session::sample;
-use decury_model::{
-    Chat, FileHash, FileOffer, FileReport, FileState, HistoryPart, JournalRecord, Restored, StoreReply,
-    StoreTask, Ticket,
-};
+use decury_model::{Chat, HistoryPart, JournalRecord, Restored, StoreReply, StoreTask, Ticket};
 use decury_test_support::ScratchDir;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
@@ -66,6 +63,9 @@ fn nothing_restored(user: UserSecret) -> Restored {
         unshown: Vec::new(),
         read: BTreeMap::new(),
         files: Vec::new(),
+        unsent_files: Vec::new(),
+        last_file: 0,
+        awaits_own_files: false,
         backlogs: BTreeMap::new(),
         people: Vec::new(),
         facts: BTreeMap::new(),
@@ -216,25 +216,6 @@ fn the_key_of_a_secret_group_comes_back_and_its_messages_are_not_for_an_open_one
     write(&mut scratch.open(PLENTY), [joined("a", Order::Total)]);
     let former = &scratch.open(PLENTY).restored().unwrap().former[&name::<GroupName>("a")];
     assert_eq!((former.group, former.messages.len()), (GroupId::of(name("a"), Order::Total), 0));
-}
-
-#[test]
-fn the_last_state_of_an_offered_file_comes_back() {
-    let scratch = StoreDir::new();
-    let offer = FileOffer { name: "a.zip".to_owned(), bytes: 1 << 40, hash: FileHash([200; 32]) };
-    let running = FileReport::new(3, name("bob"), Chat::Group(name("a")), offer);
-    let running = FileReport {
-        state: FileState::Running,
-        path: Some("/tmp/a.zip".into()),
-        modified_us: Some(7),
-        ..running
-    };
-    let complete = FileReport { state: FileState::Complete, ..running.clone() };
-    let records = [running, complete.clone()].map(|file| JournalRecord::File(Box::new(file)));
-    write(&mut scratch.open(PLENTY), records);
-    assert_eq!(scratch.open(PLENTY).restored().unwrap().files, [complete]);
-    write(&mut scratch.open(PLENTY), [JournalRecord::FileForgotten { number: 3 }]);
-    assert_eq!(scratch.open(PLENTY).restored().unwrap().files, []);
 }
 
 #[test]

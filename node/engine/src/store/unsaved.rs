@@ -2,6 +2,7 @@
 
 use decury::identity::UserSecret;
 use decury_model::messages::rows::SystemLine;
+use decury_model::records::files::FileAnswer;
 use decury_model::records::journal_record::{LookedUp, StoreTrouble};
 use decury_model::session::row_query::Row;
 use decury_model::{StoreReply, StoreTask};
@@ -74,6 +75,11 @@ fn combine(saved: StoreReply, unsaved: Option<StoreReply>, why: StoreTrouble) ->
         }
         (_, Some(found @ StoreReply::LookedUp(Ok(LookedUp::Found(..))))) => found,
         (_, Some(StoreReply::Quote(chat, quote))) if quote.said.is_some() => StoreReply::Quote(chat, quote),
+        (_, Some(StoreReply::Files(query, Ok(FileAnswer::Content(content)))))
+            if !content.offers.is_empty() =>
+        {
+            StoreReply::Files(query, Ok(FileAnswer::Content(content)))
+        }
         (saved, _) => saved,
     }
 }

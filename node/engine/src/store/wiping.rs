@@ -26,8 +26,8 @@ const SPARE_BYTES: u64 = 1 << 20;
 
 impl Database {
     /// Wipes what the withdrawals and edits in a batch with these answers have deleted.
-    pub(super) fn wipe_amended(&mut self, answers: &[StoreReply], forgets_file: bool) {
-        let mut erases = forgets_file;
+    pub(super) fn wipe_amended(&mut self, answers: &[StoreReply]) {
+        let mut erases = false;
         let mut withdraws = false;
         for answer in answers {
             if let StoreReply::Reviewed(review) = answer {

@@ -8,7 +8,7 @@ use decury_model::FileHash;
 use ring::digest::{Context, SHA256};
 
 /// Bytes to read at a time.
-const CHUNK: usize = 1024 * 1024;
+pub(super) const CHUNK: usize = 1024 * 1024;
 
 /// Returns when a file was last changed, in microseconds since 1970.
 pub(super) fn modified_us(file: &Metadata) -> u64 {

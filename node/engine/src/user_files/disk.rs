@@ -6,21 +6,20 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
 
 use decury_files::{explain, typed_path};
 use decury_model::{FileOffer, file_name};
 
 use super::content::{digest, finished, modified_us};
 use super::part_file::{self, OpenedFile, PartFile};
-use crate::session::{FileReply, FileTask, FoundFile};
+use super::{shelves, uploads};
+use crate::session::{FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
 
 /// The files that are being written.
 #[derive(Default)]
 pub(crate) struct UserFileDisk {
     parts: BTreeMap<u32, Box<PartFile>>,
-    /// The directory with the copies for pages, each in `PAGE/NUMBER/`.
-    page_copies: Option<PathBuf>,
 }
 
 /// What is left of a task once no whole file is to be read for it.
@@ -31,9 +30,9 @@ pub(super) enum Work {
     Part(u32, Box<PartFile>),
 }
 
-/// Whether a task reads a whole file, which can take long.
+/// Whether a task reads or flushes a whole file, which can take long.
 pub(super) fn reads_whole_file(task: &FileTask) -> bool {
-    matches!(task, FileTask::Describe { .. } | FileTask::Begin { .. })
+    matches!(task, FileTask::Describe { .. } | FileTask::Begin { .. } | FileTask::Keep { .. })
 }
 
 /// Executes a task that reads a whole file. Returns others.
@@ -46,53 +45,59 @@ pub(super) fn read_whole_file(task: FileTask) -> Work {
             };
             Work::Reply(FileReply::Described { number, path, found: found.map_err(|error| explain(&error)) })
         }
-        FileTask::Begin { number, path, former, offer } => match open(path, former, &offer) {
-            Ok(OpenedFile::Part(part)) => Work::Part(number, part),
-            Ok(OpenedFile::Whole { path, modified_us }) => {
-                Work::Reply(FileReply::Finished { number, path, modified_us })
-            }
-            Err(error) => Work::Reply(failed(number, &error)),
-        },
+        FileTask::Begin { number, target, offer, sources } => open(number, &target, &offer, &sources)
+            .unwrap_or_else(|error| Work::Reply(failed(number, &error))),
+        // The move itself must follow all earlier deletions.
+        FileTask::Keep { ref from, .. } => {
+            shelves::flush(from);
+            Work::Task(task)
+        }
         other => Work::Task(other),
     }
 }
 
-/// Opens a file to write, if the disk has room for it. `former` is the place of an earlier attempt.
-fn open(path: Option<PathBuf>, former: Option<PathBuf>, offer: &FileOffer) -> io::Result<OpenedFile> {
-    let opened = PartFile::open(path, offer.clone());
+/// Opens a file to write, if the disk has room for it. Fills it from the first source that has its content.
+fn open(number: u32, target: &Target, offer: &FileOffer, sources: &[FilePlace]) -> io::Result<Work> {
+    let opened = PartFile::open(target, offer.clone());
     // If both are one place, the lock protects the file that was just opened.
-    if former.is_some() {
-        part_file::delete(former, offer);
+    if let Target::User { former: path @ Some(_), .. } = target {
+        part_file::delete(&Target::User { path: path.clone(), former: None }, offer);
     }
-    match opened? {
-        OpenedFile::Part(part) => match part.check_room() {
-            Ok(()) => Ok(OpenedFile::Part(part)),
-            Err(error) => {
-                part.delete();
-                Err(error)
-            }
-        },
-        whole => Ok(whole),
+    let mut part = match opened? {
+        OpenedFile::Part(part) => part,
+        OpenedFile::Whole { path, modified_us } => {
+            return Ok(Work::Reply(FileReply::Finished { number, path, modified_us, copy: None }));
+        }
+    };
+    let spare = if let Target::Store { spare, .. } = target { *spare } else { 0 };
+    if let Some((lacking, why)) = part.lacking_room(spare) {
+        part.delete();
+        return Ok(Work::Reply(FileReply::Failed { number, why, lacking }));
+    }
+    match copy_locally(&mut part, offer, sources) {
+        Ok(()) => Ok(Work::Part(number, part)),
+        Err(error) => {
+            part.delete();
+            Err(error)
+        }
     }
 }
 
-impl UserFileDisk {
-    pub(super) fn new(page_copies: PathBuf) -> UserFileDisk {
-        UserFileDisk { parts: BTreeMap::new(), page_copies: Some(page_copies) }
-    }
-
-    /// Returns the directory that holds nothing but this file, if the file is a copy for a page.
-    fn folder_of_copy(&self, path: &Path) -> Option<PathBuf> {
-        let root = self.page_copies.as_ref()?;
-        match Vec::from_iter(path.strip_prefix(root).ok()?.components())[..] {
-            [Component::Normal(page), Component::Normal(number)]
-            | [Component::Normal(page), Component::Normal(number), Component::Normal(_)] => {
-                Some(root.join(page).join(number))
-            }
-            _ => None,
+fn copy_locally(part: &mut PartFile, offer: &FileOffer, sources: &[FilePlace]) -> io::Result<()> {
+    for source in sources.iter().filter(|source| source.bytes == offer.bytes) {
+        let Ok(mut file) = open_unchanged(source) else { continue };
+        if part.copy_from(&mut file)? {
+            break;
+        }
+        // A damaged copy in the data directory must not be served any more.
+        if source.modified_us.is_none() {
+            shelves::delete(&source.path);
         }
     }
+    Ok(())
+}
 
+impl UserFileDisk {
     /// Executes any task at once, for a caller without threads.
     pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
         self.finish(read_whole_file(task))
@@ -118,10 +123,14 @@ impl UserFileDisk {
     /// Executes a task that does not read a whole file.
     fn handle_short(&mut self, task: FileTask) -> Option<FileReply> {
         match task {
-            FileTask::Read { number, path, bytes, modified_us, to, request } => {
-                let (at, len) = request.range(bytes);
-                let bytes = read(&path, (bytes, modified_us), at, len).ok().map(Into::into);
-                Some(FileReply::Read { number, to, request, bytes })
+            FileTask::Read { place, asker } => {
+                let (at, len) = asker.request.range(place.bytes);
+                let bytes = read(&place, at, len).map(Into::into);
+                Some(FileReply::Read { place, asker, bytes })
+            }
+            FileTask::Find { number, places } => {
+                let is_there = places.iter().any(|place| open_unchanged(place).is_ok());
+                Some(FileReply::Found { number, is_there })
             }
             FileTask::Write { number, at, bytes } => {
                 Some(match self.parts.get_mut(&number)?.write(at, &bytes) {
@@ -132,35 +141,41 @@ impl UserFileDisk {
                     }
                 })
             }
-            FileTask::Copy { number, from } => {
-                let bytes = fs::read(from).unwrap_or_default().into();
-                self.handle_short(FileTask::Write { number, at: 0, bytes })
-            }
-            FileTask::Delete { path } => {
-                if let Err(error) = fs::remove_file(path) {
-                    log::warn!("a file stays in the cache until the next start: {error}");
+            FileTask::Keep { number, hash, from, to } => {
+                let copy = shelves::keep(hash, &from, &to).map_err(|error| explain(&error));
+                if !from.ends_with(hash.to_string()) {
+                    shelves::delete(&from);
+                    uploads::remove_folders(&from);
                 }
+                Some(FileReply::Kept { number, copy })
+            }
+            FileTask::Remove(path) => {
+                shelves::delete(&path);
                 None
             }
-            FileTask::Finish { number } => Some(match self.parts.remove(&number)?.finish() {
-                Ok((path, modified_us)) => FileReply::Finished { number, path, modified_us },
-                Err(error) => failed(number, &error),
-            }),
-            FileTask::Discard { number, path, offer } => {
-                match self.parts.remove(&number) {
-                    Some(part) => part.delete(),
-                    None => part_file::delete(path, &offer),
-                }
-                None
+            FileTask::Delete { copy, path } => {
+                shelves::delete(&path);
+                Some(FileReply::Deleted(copy))
             }
-            FileTask::Release { number, path } => {
-                if let Some(part) = self.parts.remove(&number) {
-                    part.delete();
-                }
-                if let Err(error) = fs::remove_dir_all(self.folder_of_copy(&path)?)
-                    && error.kind() != io::ErrorKind::NotFound
-                {
-                    log::warn!("the page's copy of file {number} stays until the next start: {error}");
+            FileTask::List { folders, running } => {
+                let copies = shelves::list(&folders, &running);
+                Some(FileReply::Listed(
+                    copies.inspect_err(|error| log::warn!("cannot list the copies of files: {error}")).ok(),
+                ))
+            }
+            FileTask::Finish { number } => {
+                let part = self.parts.remove(&number)?;
+                let copy = part.copy();
+                Some(match part.finish() {
+                    Ok((path, modified_us)) => FileReply::Finished { number, path, modified_us, copy },
+                    Err(error) => failed(number, &error),
+                })
+            }
+            FileTask::Discard { number, part } => {
+                match (self.parts.remove(&number), part) {
+                    (Some(open), _) => open.delete(),
+                    (None, Some((target, offer))) => part_file::delete(&target, &offer),
+                    (None, None) => {}
                 }
                 None
             }
@@ -170,7 +185,7 @@ impl UserFileDisk {
 }
 
 fn failed(number: u32, error: &io::Error) -> FileReply {
-    FileReply::Failed { number, why: explain(error) }
+    FileReply::Failed { number, why: explain(error), lacking: 0 }
 }
 
 /// Returns a file as it is offered.
@@ -189,16 +204,22 @@ fn describe(path: &Path) -> io::Result<FoundFile> {
     Ok(FoundFile { offer, modified_us: modified_us(&metadata), shape: super::picture::shape(&file) })
 }
 
-/// Reads a part of a file, if it still has this size and time.
-fn read(path: &Path, expected: (u64, u64), at: u64, len: usize) -> io::Result<Vec<u8>> {
-    let mut file = File::open(path)?;
-    let metadata = file.metadata()?;
-    if (metadata.len(), modified_us(&metadata)) != expected {
-        return Err(io::Error::new(io::ErrorKind::InvalidData, "the file has changed"));
-    }
-    file.seek(SeekFrom::Start(at))?;
+/// Opens a file, if it still has its size and its time.
+fn open_unchanged(place: &FilePlace) -> Result<File, Unread> {
+    let unread = |error: io::Error| match error.kind() {
+        io::ErrorKind::NotFound => Unread::Missing,
+        _ => Unread::Refused,
+    };
+    let file = File::open(&place.path).map_err(unread)?;
+    let metadata = file.metadata().map_err(unread)?;
+    let has_its_time = place.modified_us.is_none_or(|time| time == modified_us(&metadata));
+    if metadata.len() == place.bytes && has_its_time { Ok(file) } else { Err(Unread::Changed) }
+}
+
+fn read(place: &FilePlace, at: u64, len: usize) -> Result<Vec<u8>, Unread> {
+    let mut file = open_unchanged(place)?;
     let mut bytes = vec![0; len];
-    file.read_exact(&mut bytes)?;
+    file.seek(SeekFrom::Start(at)).and_then(|_| file.read_exact(&mut bytes)).map_err(|_| Unread::Refused)?;
     Ok(bytes)
 }
 
@@ -211,7 +232,8 @@ mod tests {
 
     fn begin(path: &Path, former: Option<&Path>, bytes: u64) -> FileTask {
         let offer = FileOffer { name: "film.mkv".to_owned(), bytes, hash: FileHash([1; 32]) };
-        FileTask::Begin { number: 1, path: Some(path.to_owned()), former: former.map(Path::to_owned), offer }
+        let target = Target::User { path: Some(path.to_owned()), former: former.map(Path::to_owned) };
+        FileTask::Begin { number: 1, target, offer, sources: Vec::new() }
     }
 
     #[test]
@@ -236,18 +258,6 @@ mod tests {
         assert!(matches!(again, Some(FileReply::Begun { done: 3, .. })), "{again:?}");
         UserFileDisk::default().handle(begin(&second, Some(&first), 10));
         assert_eq!((first.count(), second.count()), (0, 1));
-    }
-
-    #[test]
-    fn only_a_copy_for_the_page_is_released() {
-        let scratch = ScratchDir::new();
-        fs::create_dir_all(scratch.join("uploads/a/1")).unwrap();
-        let mut disk = UserFileDisk::new(scratch.join("uploads"));
-        for (name, stays) in [("saved", true), ("uploads/../saved", true), ("uploads/a/1/copy", false)] {
-            let path = scratch.write(name, 1);
-            disk.handle(FileTask::Release { number: 1, path: path.clone() });
-            assert_eq!(path.exists(), stays, "{name}");
-        }
     }
 
     #[test]

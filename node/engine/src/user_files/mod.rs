@@ -3,14 +3,13 @@
 //! One thread reads and writes pieces. Others read whole files, which takes long for large ones: those that are offered,
 //! and incomplete ones that continue.
 
-mod cache_dir;
 mod content;
 mod disk;
 mod part_file;
 mod picture;
+mod shelves;
 mod uploads;
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::{io, thread};
 
@@ -18,10 +17,9 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 use decury_model::base::wake::LoopWaker;
 
 use crate::session::{FileReply, FileTask};
-pub use cache_dir::open_cache;
 pub(crate) use disk::UserFileDisk;
 use disk::{Work, read_whole_file, reads_whole_file};
-pub use uploads::{PipedFile, open_uploads};
+pub use uploads::{PipedFile, clear_uploads};
 
 /// Whole files that are read at the same time.
 const READERS: usize = 4;
@@ -38,8 +36,8 @@ pub struct UserFiles {
 }
 
 impl UserFiles {
-    /// Starts the threads. `wake` wakes the main loop when there are answers. Released files in `page_copies` are deleted.
-    pub fn start(wake: impl Fn() + Send + Sync + 'static, page_copies: PathBuf) -> io::Result<UserFiles> {
+    /// Starts the threads. `wake` wakes the main loop when there are answers.
+    pub fn start(wake: impl Fn() + Send + Sync + 'static) -> io::Result<UserFiles> {
         let ((whole_files, unread), (pieces, work)) = (unbounded::<FileTask>(), unbounded());
         let (sender, replies) = unbounded();
         let loop_waker = LoopWaker::new(wake);
@@ -61,7 +59,7 @@ impl UserFiles {
             thread::Builder::new().name(format!("read-file-{number}")).spawn(read)?;
         }
         let read_and_write = move || {
-            let mut disk = UserFileDisk::new(page_copies);
+            let mut disk = UserFileDisk::default();
             for work in work {
                 if let Some(done) = disk.finish(work) {
                     reply(done);

@@ -8,15 +8,17 @@
 
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, ErrorKind, Seek as _, Write as _};
+use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury_files::platform::{free_bytes, is_same_file, ordinary_name, rename_to_new, sync_content};
-use decury_files::typed_path;
+use decury_files::{private_file, typed_path};
+use decury_model::records::files::{FileCopy, Shelf};
 use decury_model::{FileOffer, size};
 use ring::digest::{Context, SHA256};
 
-use super::content::{digest, finished, modified_us};
+use super::content::{CHUNK, digest, finished, modified_us};
+use crate::session::Target;
 
 /// Programs that can write one file into one directory at the same time.
 const WRITERS_MAX: u32 = 64;
@@ -49,12 +51,17 @@ enum Place {
     Exactly(PathBuf),
     /// A file of this name in a directory, or one with a number behind it.
     In(PathBuf, String),
+    /// A copy in the data directory. It replaces one that is there.
+    Copy(Shelf, PathBuf),
 }
 
 impl PartFile {
     /// Opens what an earlier attempt has left, or begins a new file.
-    pub(super) fn open(path: Option<PathBuf>, offer: FileOffer) -> io::Result<OpenedFile> {
-        let place = Place::new(path, &offer)?;
+    pub(super) fn open(target: &Target, offer: FileOffer) -> io::Result<OpenedFile> {
+        let place = Place::new(target, &offer)?;
+        if let Place::Copy(_, path) = &place {
+            path.parent().map_or(Ok(()), private_file::create_dir_all)?;
+        }
         if let Some(modified_us) = place.has(&offer)? {
             place.delete_parts(&offer);
             return Ok(OpenedFile::Whole { path: place.first(), modified_us });
@@ -71,18 +78,42 @@ impl PartFile {
         Ok(OpenedFile::Part(Box::new(PartFile { offer, file, path, place, hash, done })))
     }
 
-    /// Checks that the disk has room for the rest of the file.
-    pub(super) fn check_room(&self) -> io::Result<()> {
-        let needed = self.offer.bytes - self.done;
-        match free_bytes(&self.file).filter(|&free| free < needed) {
-            Some(free) => {
-                let (needed, free, place) = (size(needed), size(free), self.place().display());
-                Err(io::Error::other(format!(
-                    "the disk is too full: {needed} do not fit into the {free} free at {place}"
-                )))
-            }
-            None => Ok(()),
+    /// Returns the bytes that the disk lacks for the rest of the file and so many more, and words for that.
+    pub(super) fn lacking_room(&self, spare: u64) -> Option<(u64, String)> {
+        let (needed, free) = (self.offer.bytes - self.done, free_bytes(&self.file)?);
+        let lacking = needed.saturating_add(spare).saturating_sub(free);
+        let place = match &self.place {
+            Place::Copy(..) => "the data directory".to_owned(),
+            _ => self.place().display().to_string(),
+        };
+        let why = format!(
+            "the disk is too full: {} do not fit into the {} free at {place}",
+            size(needed),
+            size(free)
+        );
+        (lacking > 0).then_some((lacking, why))
+    }
+
+    /// Fills the file from another one. Returns false if that has another content.
+    pub(super) fn copy_from(&mut self, source: &mut File) -> io::Result<bool> {
+        // What has arrived must outlast a source that turns out to be wrong.
+        if finished(digest(source)?.1) != self.offer.hash {
+            return Ok(false);
         }
+        source.seek(SeekFrom::Start(self.done))?;
+        let mut chunk = vec![0; CHUNK];
+        loop {
+            match source.read(&mut chunk)? {
+                0 => return Ok(true),
+                len => self.write(self.done, &chunk[..len])?,
+            };
+        }
+    }
+
+    /// Returns the copy that this file becomes, if it goes into the data directory.
+    pub(super) fn copy(&self) -> Option<FileCopy> {
+        let Place::Copy(shelf, _) = self.place else { return None };
+        Some(FileCopy { hash: self.offer.hash, bytes: self.offer.bytes, shelf })
     }
 
     /// Whether the file's path still leads to it.
@@ -105,7 +136,7 @@ impl PartFile {
 
     /// Returns the path that leads to the same place again.
     pub(super) fn place(&self) -> &Path {
-        let (Place::Exactly(path) | Place::In(path, _)) = &self.place;
+        let (Place::Exactly(path) | Place::In(path, _) | Place::Copy(_, path)) = &self.place;
         path
     }
 
@@ -136,6 +167,10 @@ impl PartFile {
         sync_content(&self.file)?;
         let modified_us = modified_us(&self.file.metadata()?);
         let mut complete = self.place.first();
+        if let Place::Copy(..) = self.place {
+            fs::rename(&self.path, &complete)?;
+            return Ok((complete, modified_us));
+        }
         for number in 2.. {
             match (rename_to_new(&self.path, &complete), &self.place) {
                 (Ok(()), _) => break,
@@ -143,7 +178,7 @@ impl PartFile {
                 (Err(_), Place::In(directory, _)) => {
                     complete = directory.join(ordinary_name(&self.offer.numbered_name(number)))
                 }
-                (Err(_), Place::Exactly(_)) => return Err(name_taken()),
+                (Err(_), _) => return Err(name_taken()),
             }
         }
         Ok((complete, modified_us))
@@ -159,8 +194,8 @@ impl PartFile {
 }
 
 /// Deletes what earlier attempts have left of a file at this place.
-pub(super) fn delete(path: Option<PathBuf>, offer: &FileOffer) {
-    if let Ok(place) = Place::new(path, offer) {
+pub(super) fn delete(target: &Target, offer: &FileOffer) {
+    if let Ok(place) = Place::new(target, offer) {
         place.delete_parts(offer);
     }
 }
@@ -180,8 +215,11 @@ fn lock(path: PathBuf) -> io::Result<Option<(File, PathBuf)>> {
 }
 
 impl Place {
-    fn new(path: Option<PathBuf>, offer: &FileOffer) -> io::Result<Place> {
-        let path = typed_path::absolute(path.unwrap_or_else(|| PathBuf::from(".")))?;
+    fn new(target: &Target, offer: &FileOffer) -> io::Result<Place> {
+        let path = match target {
+            Target::User { path, .. } => typed_path::absolute(path.as_deref().unwrap_or(Path::new(".")))?,
+            Target::Store { shelf, path, .. } => return Ok(Place::Copy(*shelf, path.clone())),
+        };
         if path.is_dir() {
             return Ok(Place::In(path, ordinary_name(&offer.name)));
         }
@@ -203,7 +241,7 @@ impl Place {
     /// Returns the file's first choice.
     fn first(&self) -> PathBuf {
         match self {
-            Place::Exactly(path) => path.clone(),
+            Place::Exactly(path) | Place::Copy(_, path) => path.clone(),
             Place::In(directory, name) => directory.join(name),
         }
     }
@@ -219,6 +257,9 @@ impl Place {
     /// Returns when the file was last changed, if it is there with the right content. An error means that the user has named
     /// another file that exists.
     fn has(&self, offer: &FileOffer) -> io::Result<Option<u64>> {
+        if let Place::Copy(..) = self {
+            return Ok(None);
+        }
         let path = self.first();
         let Ok(metadata) = fs::metadata(&path) else { return Ok(None) };
         if metadata.is_file()
@@ -229,7 +270,7 @@ impl Place {
         }
         match self {
             Place::Exactly(_) => Err(name_taken()),
-            Place::In(..) => Ok(None),
+            Place::In(..) | Place::Copy(..) => Ok(None),
         }
     }
 
@@ -252,8 +293,12 @@ mod tests {
 
     use super::*;
 
+    fn at(path: &Path) -> Target {
+        Target::User { path: Some(path.to_owned()), former: None }
+    }
+
     fn opened(directory: &Path, offer: &FileOffer) -> Box<PartFile> {
-        match PartFile::open(Some(directory.to_owned()), offer.clone()).unwrap() {
+        match PartFile::open(&at(directory), offer.clone()).unwrap() {
             OpenedFile::Part(part) => part,
             OpenedFile::Whole { path, .. } => panic!("{path:?}"),
         }
@@ -290,12 +335,12 @@ mod tests {
         assert_eq!(opened(&scratch, &offer("a", b"other")).done(), 0);
         let mut part = opened(&scratch, &whole);
         assert_eq!((part.done(), part.write(2, b"ole").unwrap()), (3, 5));
-        let (path, at) = part.finish().unwrap();
-        let again = PartFile::open(Some(scratch.to_owned()), whole.clone()).unwrap();
+        let (path, time) = part.finish().unwrap();
+        let again = PartFile::open(&at(&scratch), whole.clone()).unwrap();
         assert!(
-            matches!(again, OpenedFile::Whole { path: its, modified_us } if its == path && modified_us == at)
+            matches!(again, OpenedFile::Whole { path: its, modified_us } if its == path && modified_us == time)
         );
-        delete(Some(scratch.to_owned()), &offer("a", b"other"));
+        delete(&at(&scratch), &offer("a", b"other"));
         assert_eq!(scratch.count(), 1);
     }
 
@@ -337,7 +382,7 @@ mod tests {
     fn a_missing_directory_does_not_become_a_file() {
         let scratch = ScratchDir::new();
         let film = FileOffer { name: "film.mkv".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
-        let open = |name: &str| PartFile::open(Some(scratch.join(name)), film.clone());
+        let open = |name: &str| PartFile::open(&at(&scratch.join(name)), film.clone());
         assert!(open("Downloads").is_err_and(|error| error.to_string().contains("there is no directory")));
         let missing = format!("there is no directory {}", scratch.join("Films").display());
         assert!(open("Films/other.mkv").is_err_and(|error| error.to_string() == missing));

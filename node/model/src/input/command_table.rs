@@ -263,7 +263,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["files"],
         brief: "list the offered files",
         usage: "!files",
-        about: "list the files that you and others have offered, with their numbers",
+        about: "list the latest 1,000 files that you and others have offered, with their numbers",
         example: "!files",
         is_for_visitors: true,
         parse: Some(|_| Ok(Command::Files)),

@@ -66,7 +66,7 @@ impl<W: Write> FrontEnd for JsonMode<W> {
             {
                 return Ok(());
             }
-            SessionEvent::Over(_) => return Ok(()),
+            SessionEvent::Over(_) | SessionEvent::Copies(_) => return Ok(()),
             // A program has this from `ready`, or from an error.
             SessionEvent::Notice { notice: Notice::NoTracker { .. }, .. } => return Ok(()),
             _ => {}
@@ -158,7 +158,10 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.field("from", from).field("group", group).field("text", title);
         }
         // No program gets these as they are.
-        SessionEvent::Door { .. } | SessionEvent::Upkeep { .. } | SessionEvent::Over(_) => {}
+        SessionEvent::Door { .. }
+        | SessionEvent::Upkeep { .. }
+        | SessionEvent::Over(_)
+        | SessionEvent::Copies(_) => {}
         SessionEvent::Entrance { group, url, .. } => {
             object.optional("group", *group);
             object.field("qr", url.as_deref().and_then(qr_code::rows)).field("url", url);

@@ -13,10 +13,12 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use crate::base::sanitise::sanitise;
 
-/// The folder in a data directory with the copies of files that came from a browser or a pipe.
+/// The folder in a data directory in which files arrive from a browser or a pipe.
 pub const UPLOADS: &str = "uploads";
+/// The folder within that one with the user's own files, and with those that the user has opened.
+pub const KEPT: &str = "kept";
 /// The first byte of an offer. No typed text can begin with it.
-const FILE: u8 = 0x1c;
+pub(crate) const FILE: u8 = 0x1c;
 /// The first character of a [`FileNote`]. No file's name has it.
 const NOTE: char = '\x1e';
 /// Bytes of a caption.
@@ -24,7 +26,7 @@ pub const CAPTION_MAX: usize = 8 * 1024;
 /// Bytes of a file's name.
 const NAME_MAX: usize = 200;
 
-/// The SHA-256 hash of a file. Only people who have seen the offer know it, so it also proves that they may have the file.
+/// The SHA-256 hash of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FileHash(pub [u8; 32]);
 

@@ -46,14 +46,15 @@ pub struct FileReport {
     pub by: Option<UserName>,
     /// The file's place on this node's disk.
     pub path: Option<PathBuf>,
-    /// When the file there was last changed, in microseconds since 1970. Others get it only if this is still so, and not at
-    /// all without it.
+    /// Whether that is the copy in the data directory, and no place that the user has chosen.
+    pub is_in_store: bool,
+    /// When the file there was last changed, in microseconds since 1970, if it is there. A copy in the data directory has 0.
     pub modified_us: Option<u64>,
     /// The reason for a failure.
     pub why: Option<String>,
     /// Whether the file is on its way, but no node in reach has it. Its author does.
     pub lacks_source: bool,
-    /// Whether this is the last report: the offer is withdrawn, or has made room for newer ones.
+    /// Whether this is the last report: the message is deleted.
     pub is_forgotten: bool,
 }
 
@@ -66,7 +67,7 @@ impl FileReport {
     /// Whether this computer has offered the file. The user's files from other computers are fetched like any other.
     pub fn is_sent_by(&self, me: UserName) -> bool {
         let is_fetched = self.by.is_none() && matches!(self.state, FileState::Running | FileState::Complete);
-        self.from == me && self.path.is_some() && !is_fetched && !self.is_elsewhere()
+        self.from == me && (self.path.is_some() || self.is_in_store) && !is_fetched && !self.is_elsewhere()
     }
 
     /// Whether the file is on offer, and this computer does not have it.
@@ -79,9 +80,26 @@ impl FileReport {
         self.lacks_source.then_some(self.from)
     }
 
-    /// Whether others can get the file from this place on this node's disk.
-    pub fn is_offered_at(&self, path: &Path) -> bool {
-        self.is_there() && self.path.as_deref() == Some(path)
+    /// Returns the conversation of the offer at this user's node.
+    pub fn chat(&self, me: UserName) -> Chat {
+        match self.to {
+            Chat::User(_) if self.from != me => Chat::User(self.from),
+            to => to,
+        }
+    }
+
+    /// Sets the path of a copy in the data directory. The store has none, because that directory may move.
+    pub fn locate(&mut self, kept: &Path) {
+        if self.is_in_store {
+            self.path = Some(kept.join(self.offer.hash.to_string()));
+        }
+    }
+
+    /// Notes that the copy in the data directory is gone. The file can be fetched again.
+    pub fn lose_copy(&mut self) {
+        if self.is_in_store && self.is_there() {
+            *self = FileReport::new(self.number, self.from, self.to, self.offer.clone());
+        }
     }
 
     /// Returns a file that has just been offered.
@@ -96,6 +114,7 @@ impl FileReport {
             bytes_per_s: None,
             by: None,
             path: None,
+            is_in_store: false,
             modified_us: None,
             why: None,
             lacks_source: false,

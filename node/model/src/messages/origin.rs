@@ -1,6 +1,6 @@
 //! The routes by which messages come in.
 
-use decury::base::id::{MemberId, UserName};
+use decury::base::id::{MemberId, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
@@ -76,4 +76,6 @@ pub struct Accepted {
     pub messages: Vec<(StoredMessage, Times)>,
     /// The users whose messages and reactions the store must not report.
     pub hidden: Vec<UserName>,
+    /// The number of each offer among the messages.
+    pub offers: Vec<(MessageId, u32)>,
 }

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use decury::base::id::{GroupName, UserName};
 
 use super::people_notice::listed;
-use super::presentation::Lifetime::Standing;
-use super::presentation::{Presentation, quiet, warning};
+use super::presentation::Lifetime::{Standing, UntilDismissed};
+use super::presentation::{Presentation, plain, quiet, warning};
 use crate::groups::invitation::DeviceCode;
 use crate::sentence;
 
@@ -29,6 +29,8 @@ pub enum DeviceNotice {
     Gone,
     /// The other computer has the user's place in a group, together with these users.
     Following(GroupName, Vec<UserName>),
+    /// This new computer has copied its user's files, except for so many.
+    FilesCopied(usize),
 }
 
 impl DeviceNotice {
@@ -42,6 +44,7 @@ impl DeviceNotice {
             DeviceNotice::SignedIn => "signed_in_elsewhere",
             DeviceNotice::Gone => "device_gone",
             DeviceNotice::Following(..) => "following",
+            DeviceNotice::FilesCopied(_) => "files_copied",
         }
     }
 
@@ -61,7 +64,7 @@ impl DeviceNotice {
                     .lasts(Standing)
             }
             DeviceNotice::Paired => {
-                quiet("the new computer gets your key; keep this one running until it has your messages")
+                quiet("the new computer gets your key; keep this one running until it has your messages and files")
             }
             DeviceNotice::Withdrawn => quiet("no code of !device works any more"),
             DeviceNotice::Met => quiet("your other computer is in reach, and both stay in step"),
@@ -69,6 +72,14 @@ impl DeviceNotice {
                 "your other computer now uses the tracker; private messages that you write here reach no \
                  mailbox until it quits",
             ),
+            DeviceNotice::FilesCopied(0) => {
+                plain("this computer now has all the files that you have sent").lasts(UntilDismissed)
+            }
+            DeviceNotice::FilesCopied(lacking) => warning(format!(
+                "this computer lacks some of the files that you have sent ({lacking}), because no computer in reach \
+                 has them, or this disk is full"
+            ))
+            .lasts(UntilDismissed),
             DeviceNotice::Gone => quiet("your other computer is out of reach"),
             DeviceNotice::Following(group, users) => quiet(sentence!(
                 "you are in {group} through your other computer, with {users}",

@@ -44,8 +44,6 @@ pub enum PeopleNotice {
     KnockAgain(GroupName, UserName, DisplayName, UserName),
     /// Phones reach this computer at another address than before, or at none.
     PageAddress(Option<IpAddr>),
-    /// This number of a visitor's files were deleted to make room.
-    FilesDeleted(usize),
     /// A visitor is admitted. The last field is the name at the door, if the session does not know the person yet.
     Admitted(GroupName, UserName, Option<DisplayName>),
     /// A person who has knocked, or a visitor, is gone. The last field is the same.
@@ -85,12 +83,12 @@ impl PeopleNotice {
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
-            Admin, Admitted, Blocked, CharterFull, Denied, Erased, Expelled, FilesDeleted, KeysFull, Knock,
-            KnockAgain, LeftOut, LetIn, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull,
-            Secured, TracesRemain, Visitor,
+            Admin, Admitted, Blocked, CharterFull, Denied, Erased, Expelled, KeysFull, Knock, KnockAgain,
+            LeftOut, LetIn, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull, Secured,
+            TracesRemain, Visitor,
         };
         match *self {
-            Nick(..) | PageAddress(_) | FilesDeleted(_) | TracesRemain(_) => (None, None),
+            Nick(..) | PageAddress(_) | TracesRemain(_) => (None, None),
             Erased(chat, _) => (chat.group(), chat.user()),
             Blocked(user, _) | KeysFull(user) => (None, Some(user)),
             NewKey(group, _) | Secured(group, _) | CharterFull(group) | NotCarriedOver(group) => {
@@ -202,10 +200,6 @@ impl PeopleNotice {
                 plain("this computer has no network address for phones; probably it is in no network")
                     .lasts(UntilDismissed)
             }
-            PeopleNotice::FilesDeleted(count) => plain(format!(
-                "your files have filled their 1 GiB at the host, so the oldest were deleted there \
-                 ({count}); members who have them keep them"
-            )),
             PeopleNotice::Admitted(group, user, name) => quiet(sentence!("{who} is your visitor in {group}", who = at_door(*user, name.as_ref()))),
             PeopleNotice::Denied(group, user, name) => {
                 quiet(sentence!("{who} has no access to {group} through you", who = at_door(*user, name.as_ref())))

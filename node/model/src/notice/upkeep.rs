@@ -5,11 +5,15 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 
-use super::presentation::{Presentation, plain, quiet};
+use super::presentation::Lifetime::UntilDismissed;
+use super::presentation::{Presentation, plain, quiet, warning};
 use crate::DeviceCode;
 
 /// The size of a backup that a screen restores, both as a file and unpacked.
 pub const BACKUP_MAX: u64 = 8 << 30;
+/// What the user reads about a larger one.
+pub const RESTORE_BY_COMMAND: &str =
+    "It has more than 8 GiB, so only the command `decury restore` can restore it";
 
 /// A task for the program.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,6 +43,8 @@ impl fmt::Debug for PassPhrase {
 pub enum UpkeepNotice {
     /// The backup is in this file.
     BackedUp(PathBuf),
+    /// The backup that has just been made is too large for a screen to restore.
+    BackupTooLarge,
     /// The backup is sound, and the program restarts with it.
     Restoring,
     /// The user must type these digits on the other computer. The answer follows.
@@ -53,6 +59,7 @@ impl UpkeepNotice {
     pub(super) fn kind(&self) -> &'static str {
         match self {
             UpkeepNotice::BackedUp(_) => "backed_up",
+            UpkeepNotice::BackupTooLarge => "backup_too_large",
             UpkeepNotice::Restoring => "restoring",
             UpkeepNotice::Digits(_) => "pairing_digits",
             UpkeepNotice::Paired => "paired",
@@ -65,6 +72,9 @@ impl UpkeepNotice {
         match self {
             UpkeepNotice::BackedUp(file) => {
                 quiet(format!("your backup is in {}; keep a copy away from this computer", file.display()))
+            }
+            UpkeepNotice::BackupTooLarge => {
+                warning(format!("your backup is large. {RESTORE_BY_COMMAND}")).lasts(UntilDismissed)
             }
             UpkeepNotice::Restoring => quiet("Decury restarts with the data of the backup"),
             UpkeepNotice::Digits(digits) => {

@@ -33,6 +33,7 @@ use thiserror::Error;
 use crate::base::chat::Chat;
 use crate::groups::subscription::Ticket;
 use crate::messages::amendment::{Amendment, Change};
+use crate::messages::file_offer::{FILE, FileOffer};
 use crate::messages::text::Text;
 use device::DeviceNote;
 use extra::Extra;
@@ -116,6 +117,15 @@ pub fn text(chat: Chat, payload: &Bytes) -> Text {
         Chat::Group(_) => group_codec::decode(payload),
         Chat::User(_) => private_codec::content(payload.clone()),
     }
+}
+
+/// Returns the file that a message offers, if any.
+pub fn offer(chat: Chat, payload: &Bytes) -> Option<FileOffer> {
+    // Most messages have no such byte, and need no decoding.
+    if !payload.iter().take(2).any(|&byte| byte == FILE) {
+        return None;
+    }
+    text(chat, payload).offer().cloned()
 }
 
 /// Returns the content of a message that is no line of its conversation, such as a reaction.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::SocketAddr;
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MemberId, MessageId, UserName};
@@ -18,6 +18,7 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use thiserror::Error;
 
+use super::files::FileRecord;
 use crate::base::chat::Chat;
 use crate::base::host_name::HostName;
 use crate::base::short_text::DisplayName;
@@ -26,7 +27,7 @@ use crate::groups::group_facts::StoredFacts;
 use crate::groups::roster::{Roster, RosterEntry};
 use crate::messages::amendment::Original;
 use crate::messages::erasure::Erasure;
-use crate::messages::file_offer::size;
+use crate::messages::file_offer::{KEPT, size};
 use crate::messages::file_report::FileReport;
 use crate::messages::message_ref::MessageRef;
 use crate::messages::origin::{Accepted, Origin};
@@ -260,13 +261,8 @@ pub enum JournalRecord {
         /// The limit in bytes.
         limit: u64,
     },
-    /// An offered file has this state.
-    File(Box<FileReport>),
-    /// An offered file is forgotten.
-    FileForgotten {
-        /// The file's number.
-        number: u32,
-    },
+    /// Offers or copies of files have changed.
+    File(FileRecord),
     /// The user has read a conversation up to this message.
     Read {
         /// The conversation.
@@ -557,8 +553,14 @@ pub struct Restored {
     pub unshown: Vec<UnshownMessages>,
     /// The last message that the user has read in each conversation.
     pub read: BTreeMap<Chat, MessageId>,
-    /// The offered files, the oldest first.
+    /// The latest offers, the oldest first. Before them come the older ones whose downloads run.
     pub files: Vec<FileReport>,
+    /// The user's offers whose messages are not stored.
+    pub unsent_files: Vec<FileReport>,
+    /// The highest number that an offer has had.
+    pub last_file: u32,
+    /// Whether this is a new computer that has yet to say that it has its user's files.
+    pub awaits_own_files: bool,
     /// For members who were away, the messages that their mailboxes may lack.
     pub backlogs: BTreeMap<(GroupName, UserName), StoredBacklog>,
     /// What is known about people.
@@ -646,6 +648,12 @@ pub struct UnsentLine {
 }
 
 impl Restored {
+    /// Gives the offers the paths of their copies, which lie in this folder of uploads.
+    pub fn locate_files(&mut self, uploads: &Path) {
+        let kept = uploads.join(KEPT);
+        self.files.iter_mut().for_each(|file| file.locate(&kept));
+    }
+
     /// Returns the users with whom there may be a private conversation. A user may come more than once.
     pub fn correspondents(&self) -> impl Iterator<Item = UserName> {
         let senders = self.last_private.iter().map(|(user, _)| *user);

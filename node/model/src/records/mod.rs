@@ -1,6 +1,7 @@
 //! What the store keeps, and what it reports about that.
 
 pub(crate) mod arrival;
+pub mod files;
 pub mod journal_record;
 pub mod private;
 pub(crate) mod review;

@@ -7,8 +7,6 @@ use decury::base::id::{MemberId, MessageId, UserName};
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
 
-use crate::FileHash;
-
 /// The number of senders that a recall names. Without a tracker, it would otherwise grow for years.
 const RECALLED_SENDERS_MAX: usize = 256;
 
@@ -69,8 +67,6 @@ pub struct Filed {
     pub to: UserName,
     /// Their highest sort time.
     pub highest: u64,
-    /// The files that they offer.
-    pub files: BTreeSet<FileHash>,
 }
 
 #[cfg(test)]

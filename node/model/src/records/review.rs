@@ -11,7 +11,6 @@ use crate::base::chat::Chat;
 use crate::base::key_tags;
 use crate::base::sanitise::sanitise;
 use crate::messages::amendment::{Amending, Change, Original};
-use crate::messages::file_offer::FileHash;
 use crate::messages::markup;
 use crate::messages::rows::{Key, Quote};
 use crate::messages::text::Text;
@@ -36,8 +35,8 @@ pub struct Review {
     pub erased: Vec<(MessageId, Bytes)>,
     /// The amendments that no longer matter.
     pub void: Vec<MessageId>,
-    /// The file whose offer is withdrawn.
-    pub file: Option<FileHash>,
+    /// Whether it has offered a file, and is withdrawn.
+    pub withdraws_file: bool,
 }
 
 impl HistoryEntry {
@@ -97,7 +96,7 @@ impl HistoryEntry {
             changes: news.map(|one| (one.from, one.amendment.change)).collect(),
             erased,
             void: void.iter().map(|one| one.id).collect(),
-            file: self.text.file().filter(|_| is_unsent),
+            withdraws_file: is_unsent && self.text.offer().is_some(),
         }
     }
 }

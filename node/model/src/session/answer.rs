@@ -42,6 +42,7 @@ macro_rules! re_of {
             | SessionEvent::Message(_)
             | SessionEvent::Progress { .. }
             | SessionEvent::Over(_)
+            | SessionEvent::Copies(_)
             | SessionEvent::Refused { .. }
             | SessionEvent::Bye { .. } => None,
         }

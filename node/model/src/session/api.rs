@@ -23,6 +23,7 @@ use crate::messages::text::Text;
 use crate::notice::Notice;
 use crate::notice::upkeep::Upkeep;
 use crate::records::arrival::Arrival;
+use crate::records::files::CopyNews;
 use crate::records::journal_record::{FoundMessage, HistoryEntry};
 
 /// An event that a session reports. `re` is the number of the input line that it answers.
@@ -201,7 +202,7 @@ pub enum SessionEvent {
     },
     /// A message has come, by whichever route. In a group, this includes the node's own messages.
     Message(Arrival),
-    /// The known files, the oldest first.
+    /// The latest offers, the oldest first.
     Files {
         /// The input line that this answers.
         re: Option<u64>,
@@ -215,6 +216,8 @@ pub enum SessionEvent {
         /// The file.
         file: Box<FileReport>,
     },
+    /// News of the copies in the data directory. No front end shows it.
+    Copies(CopyNews),
     /// The list of groups.
     Groups {
         /// The input line that this answers.

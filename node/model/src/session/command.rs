@@ -145,7 +145,7 @@ pub enum Command {
         /// What goes with it.
         note: FileNote,
     },
-    /// List the known files.
+    /// List the latest offers.
     Files,
     /// Accept a file that another user has offered.
     AcceptFile {
@@ -154,6 +154,13 @@ pub enum Command {
         /// The directory or the new file to write to. `None` means the current directory.
         path: Option<PathBuf>,
     },
+    /// Get a file into the data directory, from where a page reads it.
+    OpenFile {
+        /// The file's number. `None` means the last one.
+        number: Option<u32>,
+    },
+    /// Say where the file with this number is, because a page reads it. [`SessionEvent::Copies`] answers it.
+    LocateFile(u32),
     /// Stop the transfer of a file, or withdraw an offer.
     CancelFile {
         /// The file's number.

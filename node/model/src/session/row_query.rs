@@ -6,6 +6,7 @@ use decury::base::id::{MessageId, UserName};
 
 use super::mentions::Me;
 use crate::base::chat::Chat;
+use crate::messages::file_report::FileReport;
 use crate::messages::rows::{Placement, Position, Quote, Receipt, SystemLine};
 use crate::records::journal_record::HistoryEntry;
 
@@ -34,6 +35,8 @@ pub struct MessageRow {
     pub placement: Placement,
     /// Empty unless the message is the user's. In a group, the user's own entry shows that receipts were kept.
     pub receipts: BTreeMap<UserName, Receipt>,
+    /// The offer that it makes.
+    pub file: Option<FileReport>,
 }
 
 /// The rows at a position.

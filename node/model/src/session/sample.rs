@@ -78,6 +78,7 @@ pub fn accepted(chat: Chat, origin: Origin, message: StoredMessage, times: Times
         origin,
         messages: vec![(message, times)],
         hidden: Vec::new(),
+        offers: Vec::new(),
     })
 }
 

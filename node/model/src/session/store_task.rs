@@ -8,10 +8,12 @@ use decury::endpoint::StoredMessage;
 use super::row_query::{RowAnswer, RowQuery};
 use crate::base::chat::Chat;
 use crate::messages::erasure::{ErasureDates, Inventory};
+use crate::messages::file_report::FileReport;
 use crate::messages::origin::Origin;
 use crate::messages::rows::{ByAuthor, Quote, Receipt};
 use crate::messages::times::Times;
 use crate::payload::sync::Answer;
+use crate::records::files::{FileAnswer, FileQuery};
 use crate::records::journal_record::{
     ExportRequest, Exported, FoundMessage, HistoryEntry, HistoryQuery, HistoryResult, JournalRecord,
     LookedUp, Lookup, SearchQuery, StoreTrouble,
@@ -55,6 +57,8 @@ pub enum StoreTask {
     LastWords(GroupName),
     /// Find the messages of a conversation, or those that a deletion of release 0.6.0 covers. [`StoreReply::Inventory`] follows.
     Inventory(Chat, Option<ErasureDates>),
+    /// Read about offers or copies, including all records before this task. [`StoreReply::Files`] answers it.
+    Files(FileQuery),
     /// Read the state that a session would start with now.
     Restore,
 }
@@ -91,6 +95,7 @@ impl StoreTask {
             StoreTask::Backlog(group, user, _) => StoreReply::Backlog(group, user, Err(trouble)),
             StoreTask::LastWords(group) => StoreReply::LastWords(group, Vec::new()),
             StoreTask::Inventory(..) => StoreReply::Inventory(Err(trouble)),
+            StoreTask::Files(ref query) => StoreReply::Files(query.clone(), Err(trouble)),
             StoreTask::Restore => StoreReply::Restored(Err(trouble)),
             StoreTask::Serve(ref serving) => {
                 StoreReply::Served(serving.node, serving.number, Box::new(Answer::Later))
@@ -146,8 +151,10 @@ pub enum StoreReply {
     Filed(Box<Filed>),
     /// The answer to the oldest [`StoreTask::Inventory`].
     Inventory(Result<Inventory, StoreTrouble>),
-    /// The files with these numbers are forgotten, because their conversation is deleted.
-    FilesErased(Vec<u32>),
+    /// The answer to this question.
+    Files(FileQuery, Result<FileAnswer, StoreTrouble>),
+    /// These offers have gone with their messages.
+    OffersGone(Vec<FileReport>),
     /// No deleted message is stored any more.
     Swept(Swept),
     /// The store cannot save records at the moment. It tries again.
@@ -188,7 +195,7 @@ impl StoreReply {
                 | StoreReply::Added(..)
                 | StoreReply::Repeated(..)
                 | StoreReply::Filed(_)
-                | StoreReply::FilesErased(_)
+                | StoreReply::OffersGone(_)
                 | StoreReply::Swept(_)
         )
     }

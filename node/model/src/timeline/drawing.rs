@@ -1,7 +1,6 @@
 //! Makes a scene of the stored rows and the session's present state.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
@@ -21,7 +20,7 @@ use crate::messages::rows::{Key, Receipt, Unread};
 use crate::people::screen_names::{is_hashed_group, isolated};
 use crate::session::mentions::{self, Me};
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title, UPLOADS};
+use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -80,6 +79,7 @@ impl Drawing<'_> {
             conversations,
             former,
             alerts: present.alerts.usual(),
+            file_room: present.file_room,
             people: users.into_iter().map(|user| self.person(user)).collect(),
             nearby: nearby.map(|group| self.nearby_group(group)).collect(),
             notices,
@@ -260,8 +260,12 @@ impl Drawing<'_> {
                     let content = if let Some(words) = entry.text.announcement {
                         Content::System(format!("{} {words}", isolated(&names.of(entry.from))))
                     } else {
-                        let mut message =
-                            self.message(chat, entry.from, &entry.text, former.get(&key).copied());
+                        let mut message = self.message(
+                            entry.from,
+                            &entry.text,
+                            row.file.as_ref(),
+                            former.get(&key).copied(),
+                        );
                         self.add_stored(&mut message, chat, row, followed.contains(&entry.id));
                         Content::Message(message)
                     };
@@ -271,14 +275,22 @@ impl Drawing<'_> {
         }
         mark_crossed(&mut items);
         for Pending { key, text, .. } in self.pending.iter().filter(|it| it.chat == chat && window.has_end) {
-            let message = self.message(chat, *me, text, former.get(key).copied());
+            let is_its_offer = |file: &&FileReport| file.to == chat && Some(&file.offer) == text.offer();
+            let file = self.present.unsent_files.iter().rfind(is_its_offer);
+            let message = self.message(*me, text, file, former.get(key).copied());
             items.push(Item { key: *key, at: None, content: Content::Message(message) });
         }
         items
     }
 
     /// Returns a message as it looks while it is pending.
-    fn message(&self, chat: Chat, author: UserName, text: &Text, former: Option<&Message>) -> Box<Message> {
+    fn message(
+        &self,
+        author: UserName,
+        text: &Text,
+        stored: Option<&FileReport>,
+        former: Option<&Message>,
+    ) -> Box<Message> {
         let safe = text.safe().into_owned();
         Box::new(Message {
             author,
@@ -292,7 +304,7 @@ impl Drawing<'_> {
             quote: text.quote.as_deref().cloned(),
             reactions: Vec::new(),
             flags: Vec::new(),
-            file: text.offer().map(|offer| self.file(chat, author, offer, text)),
+            file: text.offer().map(|offer| self.file(offer, text, stored)),
             invitation: text.invitation().map(|line| GroupInvitation {
                 chat: Chat::Group(line.invitation.group),
                 name: line.screen_name(),
@@ -315,7 +327,7 @@ impl Drawing<'_> {
     }
 
     fn add_stored(&self, message: &mut Message, chat: Chat, row: &MessageRow, is_followed: bool) {
-        let MessageRow { entry, placement, receipts } = row;
+        let MessageRow { entry, placement, receipts, .. } = row;
         let me = self.present.me;
         let flags = [
             (Flag::Edited, entry.text.is_edited()),
@@ -365,13 +377,16 @@ impl Drawing<'_> {
         });
     }
 
-    /// Returns the file that a message offers. If the same one is offered again, the latest offer counts.
-    fn file(&self, chat: Chat, author: UserName, offer: &FileOffer, text: &Text) -> File {
+    /// Returns the file that a message offers.
+    fn file(&self, offer: &FileOffer, text: &Text, stored: Option<&FileReport>) -> File {
         let caption = text.caption();
-        let to = if chat == Chat::User(author) { Chat::User(self.present.me) } else { chat };
-        let is_it = |file: &FileReport| (file.from, file.to, &file.offer) == (author, to, offer);
-        let states = self.reported.files.values().rfind(|states| states.get(&None).is_some_and(is_it));
-        let here = states.and_then(|states| states.get(&None));
+        let mut states = BTreeMap::new();
+        if let Some(mut stored) = stored.cloned() {
+            stored.locate(&self.present.kept);
+            states = self.reported.files.get(&stored.number).cloned().unwrap_or_default();
+            states.entry(None).or_insert(stored);
+        }
+        let here = states.get(&None);
         let is_host = !self.present.is_visitor;
         let transfer = |file @ &FileReport { by, state, done, bytes_per_s, ref why, .. }| Transfer {
             by,
@@ -392,15 +407,10 @@ impl Drawing<'_> {
             path: here
                 .filter(|file| is_host && !file.is_elsewhere())
                 .and_then(|file| Some(file.path.as_ref()?.display().to_string())),
-            is_in_store: here.and_then(|file| file.path.as_deref()).is_some_and(is_in_store),
-            transfers: states.into_iter().flat_map(BTreeMap::values).map(transfer).collect(),
+            is_in_store: here.is_some_and(|file| file.is_in_store),
+            transfers: states.values().map(transfer).collect(),
         }
     }
-}
-
-/// Whether a path ends as `uploads/SOURCE/NUMBER/NAME`.
-fn is_in_store(path: &Path) -> bool {
-    path.ancestors().nth(3).is_some_and(|folder| folder.ends_with(UPLOADS))
 }
 
 /// Rounds down to two significant digits, and at least to hundreds.

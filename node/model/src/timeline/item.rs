@@ -147,11 +147,11 @@ pub struct File {
     /// The pieces to show in the caption's place, if it has markup.
     #[cfg_attr(test, ts(type = "[string, string[]][]"))]
     pub caption_parts: Vec<(String, Vec<Style>)>,
-    /// Its number at this node, unless the offer is forgotten.
+    /// Its number at this node, unless the store could not save it.
     pub number: Option<u32>,
     /// Its place on this node's disk. A visitor does not learn it.
     pub path: Option<String>,
-    /// Whether that is the node's own copy for the page, and no place that the user has chosen.
+    /// Whether that is the copy in the data directory, and no place that the user has chosen.
     pub is_in_store: bool,
     /// Its state here, and then at each user who gets it from here.
     pub transfers: Vec<Transfer>,

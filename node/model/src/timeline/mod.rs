@@ -48,10 +48,11 @@ pub use present::Present;
 pub use subscription::{Request, Scene, ScreenId, Update, Window};
 
 use crate::messages::rows::{Key, Position, SystemLine, Unread};
+use crate::records::files::{FileRecord, Shelf};
 use crate::records::journal_record::StoreTrouble;
 use crate::session::mentions::Me;
 use crate::session::row_query::{Row, RowAnswer, RowQuery, Rows};
-use crate::{Chat, FileReport, JournalRecord, Notice, SessionEvent, Title};
+use crate::{Chat, JournalRecord, Notice, SessionEvent, Title};
 use drawing::Drawing;
 use reported::Reported;
 use seen::Seen;
@@ -114,11 +115,6 @@ struct Screen {
 }
 
 impl Timeline {
-    /// Creates a timeline that knows these files from former runs.
-    pub fn new(files: &[FileReport]) -> Timeline {
-        Timeline { reported: Reported::new(files), ..Timeline::default() }
-    }
-
     /// Handles a screen's request.
     pub fn handle_request(&mut self, id: ScreenId, request: Request) {
         self.is_stale = true;
@@ -201,12 +197,10 @@ impl Timeline {
 
     /// Notes a record on its way to the store.
     pub fn handle_record(&mut self, record: &JournalRecord) {
-        // A file that is no longer on offer makes room without an event.
-        if let JournalRecord::FileForgotten { number } = *record {
-            self.is_stale = true;
-            self.reported.forget_file(number);
+        if let JournalRecord::File(record) = record {
+            self.note_file(record);
         }
-        // Nor does a profile change with one.
+        // A profile changes without an event.
         self.is_stale |= matches!(record, JournalRecord::Person(_));
         if matches!(record, JournalRecord::Accepted(_)) {
             self.arrivals += 1;
@@ -218,6 +212,14 @@ impl Timeline {
         if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
             self.is_stale = true;
             self.changed.insert(chat);
+        }
+    }
+
+    /// Lets the open conversations be read again, if the states of their offers may have changed.
+    fn note_file(&mut self, record: &FileRecord) {
+        if let FileRecord::State(_) | FileRecord::CopyGone(_, Shelf::Kept) | FileRecord::Found(_) = record {
+            self.is_stale = true;
+            self.changed.extend(self.screens.values().filter_map(|screen| Some(screen.position?.chat)));
         }
     }
 

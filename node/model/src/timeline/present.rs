@@ -1,6 +1,7 @@
 //! The state of the session that a scene depends on, beside the store.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::HeldMessage;
@@ -9,7 +10,8 @@ use super::overview::{Membership, Roles};
 use super::pages_seen::PagesSeen;
 use crate::groups::roster::AwayMember;
 use crate::messages::rows::Receipt;
-use crate::{AlertRules, MemberSummary, Names, ScreenNames, Title};
+use crate::records::files::FileRoom;
+use crate::{AlertRules, FileReport, MemberSummary, Names, ScreenNames, Title};
 
 /// What the session knows at this moment.
 #[derive(Debug)]
@@ -62,4 +64,10 @@ pub struct Present {
     pub held: BTreeMap<GroupName, Vec<HeldMessage>>,
     /// The members that lack the followed messages.
     pub lacking: Vec<(MessageId, UserName, Receipt)>,
+    /// The user's offers whose messages are not stored.
+    pub unsent_files: Vec<FileReport>,
+    /// The folder of the kept files.
+    pub kept: PathBuf,
+    /// The room that files take in the data directory.
+    pub file_room: FileRoom,
 }

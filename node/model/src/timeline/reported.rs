@@ -5,21 +5,23 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::limits::MEMBERS_MAX;
+use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, HeldMessage};
 
 use super::overview::{Group, Membership};
 use super::standing::StandingNotices;
-use crate::{Chat, FileReport, GroupSummary, Notice, PeopleNotice, SessionEvent};
+use crate::records::files::LISTED_MAX;
+use crate::{Chat, FileReport, FileState, GroupSummary, Notice, PeopleNotice, SessionEvent};
 
 /// The time without news after which the speed of a transfer to another user is unknown.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct Reported {
     pub(super) groups: BTreeMap<GroupName, Group>,
-    /// Each file's state here (`None`), and at each user who gets it from here.
-    pub(super) files: BTreeMap<u32, BTreeMap<Option<UserName>, FileReport>>,
+    /// What the store does not have of the latest transfers: their state here (`None`), and at each user who gets a file from here.
+    pub(super) files: Recent<u32, BTreeMap<Option<UserName>, FileReport>>,
     pub(super) nearby_users: Vec<UserName>,
     pub(super) nearby_groups: Vec<GroupSummary>,
     pub(super) notices: StandingNotices,
@@ -28,12 +30,21 @@ pub(super) struct Reported {
     heard: BTreeMap<(u32, UserName), Option<Instant>>,
 }
 
-impl Reported {
-    pub(super) fn new(files: &[FileReport]) -> Reported {
-        let files = files.iter().map(|file| (file.number, [(None, file.clone())].into())).collect();
-        Reported { files, ..Reported::default() }
+impl Default for Reported {
+    fn default() -> Reported {
+        Reported {
+            groups: BTreeMap::new(),
+            files: Recent::new(LISTED_MAX),
+            nearby_users: Vec::new(),
+            nearby_groups: Vec::new(),
+            notices: StandingNotices::default(),
+            held_since: BTreeMap::new(),
+            heard: BTreeMap::new(),
+        }
     }
+}
 
+impl Reported {
     pub(super) fn apply(&mut self, event: &SessionEvent) {
         match event {
             SessionEvent::Message(_) | SessionEvent::Sent { .. } => return,
@@ -63,10 +74,7 @@ impl Reported {
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
                 self.group(*group).absent.retain(|absent| absent != user);
             }
-            SessionEvent::File { file, .. } if !file.is_forgotten => {
-                self.files.entry(file.number).or_default().insert(file.by, FileReport::clone(file));
-                self.heard.extend(file.by.map(|by| ((file.number, by), None)));
-            }
+            SessionEvent::File { file, .. } => self.note_file(file),
             SessionEvent::Nearby { users, groups } => {
                 self.nearby_users.clone_from(users);
                 self.nearby_groups.clone_from(groups);
@@ -76,9 +84,20 @@ impl Reported {
         self.notices.apply(0, event, event.re().is_some());
     }
 
-    pub(super) fn forget_file(&mut self, number: u32) {
-        self.files.remove(&number);
-        self.heard.retain(|(its, _), _| *its != number);
+    fn note_file(&mut self, file: &FileReport) {
+        let mut states = self.files.remove(&file.number).unwrap_or_default();
+        if file.by.is_some() || matches!(file.state, FileState::Running | FileState::Failed) {
+            states.insert(file.by, file.clone());
+        } else {
+            states.remove(&None);
+        }
+        if !file.is_forgotten && !states.is_empty() {
+            self.files.insert(file.number, states);
+        }
+        self.heard.extend(file.by.map(|by| ((file.number, by), None)));
+        if self.heard.len() > LISTED_MAX {
+            self.heard.pop_first();
+        }
     }
 
     /// Takes a group off the list, if the user has been removed from it.
@@ -100,5 +119,6 @@ impl Reported {
                 file.bytes_per_s = None;
             }
         }
+        self.heard.retain(|_, heard| heard.is_none_or(|heard| now < heard + STALLED_AFTER));
     }
 }

@@ -6,6 +6,7 @@ use super::diff::{self, Diff};
 use super::item::Item;
 use super::overview::{Conversation, NearbyGroup, Person, Standing};
 use crate::messages::rows::{Key, Position};
+use crate::records::files::FileRoom;
 use crate::{Alerts, Chat};
 
 /// The number of a screen: 0 for the terminal, or that of a page or a local client.
@@ -56,6 +57,8 @@ pub struct Scene {
     pub listed: Vec<Chat>,
     /// The messages that notify the user in a conversation without a choice of its own.
     pub alerts: Alerts,
+    /// The room that files take in the data directory.
+    pub file_room: FileRoom,
     /// The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
     pub people: Vec<Person>,
     /// The open groups nearby.
@@ -76,6 +79,9 @@ pub struct Update {
     former: Vec<Diff<Conversation>>,
     listed: Vec<Diff<Chat>>,
     alerts: Alerts,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    file_room: Option<FileRoom>,
     people: Vec<Diff<Person>>,
     nearby: Vec<Diff<NearbyGroup>>,
     notices: Vec<Diff<Standing>>,
@@ -91,6 +97,7 @@ impl Scene {
             former: diff::between(&self.former, &new.former, |it| it.chat),
             listed: diff::between(&self.listed, &new.listed, |chat| *chat),
             alerts: new.alerts,
+            file_room: (new.file_room != self.file_room).then_some(new.file_room),
             people: diff::between(&self.people, &new.people, |it| it.user),
             nearby: diff::between(&self.nearby, &new.nearby, |it| it.chat),
             notices: diff::between(&self.notices, &new.notices, |it| it.number),
@@ -105,6 +112,7 @@ impl Scene {
         diff::apply(&mut self.former, update.former);
         diff::apply(&mut self.listed, update.listed);
         self.alerts = update.alerts;
+        self.file_room = update.file_room.unwrap_or(self.file_room);
         diff::apply(&mut self.people, update.people);
         diff::apply(&mut self.nearby, update.nearby);
         diff::apply(&mut self.notices, update.notices);

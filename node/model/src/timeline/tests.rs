@@ -39,6 +39,7 @@ fn the_page_has_the_present_types() {
         NearbyGroup,
         Standing,
         NoticeChoice,
+        crate::records::files::FileRoom,
         crate::Severity
     ];
     let items = declarations![

@@ -24,6 +24,7 @@ import { changed, view } from './view.js';
  * @property {boolean} [isChecked] Whether `isGone` was asked for since the last change.
  * @property {boolean} [isGone] Whether it has left the node's disk.
  * @property {boolean} [isFetched] Whether it was fetched without a click.
+ * @property {boolean} [wasHere] Whether the node has had it. If it has made way since, it takes a click, or two files would push each other out for ever.
  * @property {(copy: Copy) => unknown} [purpose] What the user has asked for, until the node has the file.
  * @property {boolean} [isBroken] Whether the browser cannot show or play it.
  * @property {boolean} [isSound] Whether a video file has turned out to have no pictures.
@@ -61,7 +62,7 @@ export const isPhoto = (message) => shownAs(message) === 'image';
  * Whether the node must get a file from elsewhere. The user's own may be on another computer.
  * @type {(author: string, file: File) => boolean}
  */
-export const isReceived = (author, { path, transfers: [{ state }] }) => author !== me.user || (!me.host && (!path || state === 'running' || state === 'complete'));
+export const isReceived = (author, { path, transfers: [{ state }] }) => author !== me.user || state === 'running' || state === 'complete' || (!me.host && !path);
 
 /** @type {(number: number, file: globalThis.File) => void} */
 export function keepUpload(number, file) {
@@ -80,7 +81,8 @@ export function copyOf(key, file, number) {
 export function advance(copy) {
   const [{ state }] = copy.file.transfers;
   if (state !== 'complete') copy.isGone = false;
-  const isMissing = state === 'offered' || copy.isGone;
+  copy.wasHere ||= state === 'complete';
+  const isMissing = (state === 'offered' && !copy.wasHere) || copy.isGone;
   // A refusal means that another tab was faster.
   if (isSmall(copy.file) && isMissing && !copy.isFetched) fetchToNode(copy).catch(() => {});
   copy.isFetched = isMissing;
@@ -90,6 +92,12 @@ export function advance(copy) {
   if (!purpose || copy.isGone) return;
   copy.purpose = undefined;
   purpose(copy);
+}
+
+/** @param {Copy} copy The user's own file, which is not where it was sent from. Someone else may have it. */
+export function replaceOwn(copy) {
+  if (isSmall(copy.file) && !copy.isFetched) fetchToNode(copy).catch(() => {});
+  copy.isFetched = true;
 }
 
 /** @param {Copy} copy */
@@ -104,7 +112,7 @@ async function check(copy) {
  * @param {Copy} copy
  */
 export async function fetchToNode(copy, line = JSON.stringify({ fetch: copy.number })) {
-  if (copy.isGone) await ask(`!cancel ${copy.number}`);
+  if (copy.isGone && copy.file.transfers[0].state === 'complete') await ask(`!cancel ${copy.number}`);
   await ask(line);
   copy.isChecked = false;
   changed();

@@ -1,6 +1,6 @@
 // What a message shows of its file: the picture or the player, how far it has come, and the ways to get it.
 
-import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, save, shownAs, want } from './copies.js';
+import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, replaceOwn, save, shownAs, want } from './copies.js';
 import { make } from './dom.js';
 import { icon } from './icons.js';
 import { isConnected } from './link.js';
@@ -9,7 +9,7 @@ import { named } from './names.js';
 import { me } from './scene.js';
 import { action, paragraph, report } from './sheet.js';
 import { showPhoto } from './viewer.js';
-import { isolated } from './words.js';
+import { isolated, size } from './words.js';
 
 /** @import { File, Transfer } from 'timeline' */
 /** @import { Copy } from './copies.js' */
@@ -30,7 +30,12 @@ export function fileParts({ key, at, author }, file) {
   if (isReceived(author, file)) return receivedParts(copy, here);
   const receivers = others.filter(({ by }) => by !== me.user).map((other) => paragraph(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
   if (here.state === 'cancelled') return [paragraph('No longer offered'), ...receivers];
-  if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), ...receivers];
+  const again = action('Get it from the others', () => fetchToNode(copy).catch(report));
+  if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), again, ...receivers];
+  if (copy.isGone) {
+    replaceOwn(copy);
+    return [paragraph('Moved or deleted'), again];
+  }
   // A visitor's own files come from the same device.
   const isLinked = !me.isLocal && !me.host;
   // The ticks say enough about a picture.
@@ -98,8 +103,7 @@ function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
   // Without the node, the last speed is no longer true.
   if (!speed || !isConnected()) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
-  const rate = speed < 1e6 ? `${Math.ceil(speed / 1e3)} kB/s` : `${(speed / 1e6).toFixed(1)} MB/s`;
-  return `${percent}, ${rate}, ${timeInWords(seconds)} left`;
+  return `${percent}, ${size(speed)}/s, ${timeInWords(seconds)} left`;
 }
 
 /** @param {number} seconds */

@@ -18,6 +18,7 @@ import { readersOfOwner, readersOfVisitor } from './privacy.js';
 import { conversationOf, me, scene } from './scene.js';
 import { action, actions, choice, command, confirmFirst, drawSheet, field, heading, paragraph, run, showSheet, table, toggle } from './sheet.js';
 import { view } from './view.js';
+import { size } from './words.js';
 
 /** @import { Item, MaybeItem } from './sheet.js' */
 
@@ -49,13 +50,14 @@ export function showSettings() {
     section('Notifications', 'Which messages alert you', notificationItems),
     !me.host && section('Devices', 'Your phone and other computers', deviceItems),
     section('Security', me.isLocal ? 'Backups, your key and blocked people' : 'Privacy and blocked people', securityItems),
+    section('Storage', `Files take ${size(Object.values(scene.file_room).reduce((sum, bytes) => sum + bytes))}`, storageItems),
     section('Advanced', 'Exports and technical details', advancedItems),
     actions(['Help', help], !me.host && ['Quit', quit, 'danger']),
   ]);
 }
 
 /** @type {(title: string, about: string, items: () => MaybeItem[]) => Item} */
-const section = (title, about, items) => [title, () => make(
+const section = (title, about, items) => [`${title} ${about}`, () => make(
   'button',
   { class: 'entry', onclick: () => showSheet(title, items, showSettings) },
   make('span', { class: 'lines' }, make('span', {}, title), make('small', {}, about)),
@@ -90,6 +92,16 @@ function securityItems() {
     heading('Blocked people'),
     !blocked.length && paragraph('You have blocked no one.', 'soft'),
     ...blocked.map(({ user }) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
+  ];
+}
+
+/** @returns {MaybeItem[]} */
+function storageItems() {
+  const { own, opened, unopened } = scene.file_room;
+  return [
+    table([['Files that you have sent', size(own)], ['Files that you have opened', size(opened)], ['Files fetched in advance', size(unopened)]]),
+    paragraph('Your own files stay as long as their messages. To make room, delete some of those.', 'soft'),
+    paragraph('Other people’s files make way by themselves. You can get them again from anyone who has them.', 'soft'),
   ];
 }
 

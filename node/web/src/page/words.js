@@ -70,3 +70,9 @@ export function beginsWith(name, typed) {
 
 /** @type {(name: string, typed: string) => boolean} */
 export const contains = (name, typed) => name.split('').some((_, start) => beginsWith(name.slice(start), typed));
+
+/** @param {number} bytes */
+export function size(bytes) {
+  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
+  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
+}

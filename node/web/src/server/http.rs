@@ -104,7 +104,7 @@ impl PageServer {
         browser.transfer = Some(transfer);
     }
 
-    fn seat_of(&self, secret: &str) -> Option<SeatId> {
+    pub(super) fn seat_of(&self, secret: &str) -> Option<SeatId> {
         match self.reception.entry(secret) {
             Some(Entry::Link) => Some(HOST),
             Some(Entry::Visitor(name)) => Some(Some(name)),

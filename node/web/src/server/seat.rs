@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use decury::base::id::{GroupName, UserName};
 use decury_model::base::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId};
-use decury_model::{Command, ErrorCode, InputLine, Notice, PeopleNotice, SessionEvent};
+use decury_model::{Command, ErrorCode, InputLine, SessionEvent};
 use serde_json::Value;
 
 use super::Page;
@@ -165,33 +165,32 @@ impl Seat {
     /// Sets aside the room that a visitor's command needs on the disk.
     fn reserve(&mut self, line: LineNumber, command: &Command) -> Result<(), &'static str> {
         match command {
-            Command::AcceptFile { number, .. } => {
-                let number = number.ok_or("name the file by its number; !files lists them")?;
-                // The session refuses a file that it has, as when two tabs fetch one image.
-                let is_stored = self.snapshot.stored_files().any(|file| file.number == number);
-                let size = self.snapshot.size_of(number).unwrap_or(0);
-                if !is_stored {
-                    self.make_room(None, size)?;
-                    self.quota.request(line, size);
-                }
+            Command::OpenFile { number: None } => {
+                return Err("name the file by its number; !files lists them");
             }
-            Command::SendFile { path, .. } => {
-                let size = self.quota.release(path);
-                self.quota.request(line, size);
-            }
-            Command::Export { path, .. } => {
-                self.make_room(Some(path), VISITOR_HISTORY)?;
-                self.quota.hold(path, VISITOR_HISTORY);
-            }
+            Command::SendFile { path, .. } => self.quota.offer(line, path),
+            Command::Export { path, .. } => self.quota.hold(path, VISITOR_HISTORY)?,
             _ => {}
         }
         Ok(())
     }
 
+    /// Gives a task the path of the file with this number. If only the store knows that, the task waits for the session.
+    pub(super) fn locate(&mut self, number: u32, task: PageFileTask) -> PageFileTask {
+        let (path, file) = (self.snapshot.path_of(number), self.snapshot.file(number));
+        let is_unknown = path.is_none() && file.is_none();
+        // The session notes which of the opened files are in use.
+        let is_opened = file.is_none_or(|file| file.is_in_store && Some(file.from) != self.snapshot.me());
+        if is_unknown || (is_opened && matches!(task, PageFileTask::Read { at: 0, .. })) {
+            self.lines.push_back(InputLine { re: Some(OWN_LINE), command: Command::LocateFile(number) });
+        }
+        if is_unknown { PageFileTask::Locate { number, task: Box::new(task) } } else { task.at(path) }
+    }
+
     /// Returns what a request over HTTP asks of the disk.
     pub(super) fn task_for(&mut self, transfer: &Transfer, content: &[u8]) -> PageFileTask {
         let path = match (&transfer.resource, transfer.action) {
-            (Resource::File(number), _) => self.snapshot.path_of(*number).ok_or(ABSENT),
+            (Resource::File(_), _) => Ok(PathBuf::new()),
             (Resource::Export(key) | Resource::Upload(LineId(key), _), Action::Delete) => {
                 self.uploads.take(Path::new(key)).ok_or(ABSENT)
             }
@@ -200,7 +199,7 @@ impl Seat {
                 self.uploads.place(id, name).ok_or("too many uploads are unfinished; try again in an hour")
             }
         };
-        self.allow_task(match (path, transfer.action) {
+        let task = match (path, transfer.action) {
             (Err(why), _) => PageFileTask::Refuse { why },
             (Ok(path), Action::ReadWhole) => PageFileTask::Read { path, at: 0, len: u64::MAX },
             (Ok(path), Action::Read { at, len }) => PageFileTask::Read { path, at, len },
@@ -208,7 +207,11 @@ impl Seat {
             (Ok(path), Action::Measure) => PageFileTask::Size { path },
             (Ok(path), Action::Append { at }) => PageFileTask::Resume { path, at, bytes: content.to_vec() },
             (Ok(path), Action::Delete) => PageFileTask::Delete { path },
-        })
+        };
+        match transfer.resource {
+            Resource::File(number) => self.locate(number, task),
+            Resource::Export(_) | Resource::Upload(..) => self.allow_task(task),
+        }
     }
 
     /// Returns a page's task for the disk if this user has room for it, and otherwise its refusal.
@@ -218,27 +221,13 @@ impl Seat {
                 if self.groups.is_some() =>
             {
                 let size = at.saturating_add(bytes.len() as u64);
-                if let Err(why) = self.make_room(Some(path), size) {
+                if let Err(why) = self.quota.hold(path, size) {
                     return PageFileTask::Refuse { why };
                 }
-                self.quota.hold(path, size);
             }
             PageFileTask::Delete { path } => _ = self.quota.release(path),
             _ => {}
         }
         task
-    }
-
-    fn make_room(&mut self, path: Option<&Path>, size: u64) -> Result<(), &'static str> {
-        let evicted = self.quota.make_room(&self.snapshot, path, size)?;
-        for &number in &evicted {
-            self.lines.push_back(InputLine { re: Some(OWN_LINE), command: Command::CancelFile { number } });
-        }
-        if !evicted.is_empty() {
-            let notice = Notice::People(PeopleNotice::FilesDeleted(evicted.len()));
-            let command = Command::Report(Box::new(SessionEvent::Notice { re: None, notice }));
-            self.lines.push_back(InputLine { re: None, command });
-        }
-        Ok(())
     }
 }

@@ -367,6 +367,7 @@ fn a_page_names_no_paths_and_each_group() {
 
     page.socket.send_bytes(b"{\"read\":{\"file\":1,\"at\":0}}".to_vec());
     test.receives(&mut page);
+    test.happens(SessionEvent::Copies(CopyNews::Place(1, None)));
     assert!(matches!(test.server.poll_file_task(), Some((_, PageFileTask::Refuse { .. }))));
 
     page.socket.send_bytes(b"{\"upload\":{\"name\":\"a\",\"at\":0}}\n".to_vec());

@@ -74,6 +74,7 @@ pub(super) fn create(
                 origin,
                 messages: vec![(message, times)],
                 hidden: Vec::new(),
+                offers: Vec::new(),
             }));
         }
         if records.len() >= BATCH || index + 1 == messages {

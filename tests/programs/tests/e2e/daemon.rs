@@ -53,9 +53,14 @@ fn a_command_leaves_the_file_cache_alone() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let ann = Ann::new(&world, &tracker);
-    let cached = ann.data.join("file-cache").join("ab".repeat(32));
-    fs::create_dir_all(cached.parent().unwrap()).unwrap();
-    fs::write(&cached, "kept for others").unwrap();
+    let mut bob = ann.meets_bob(&tracker);
+    fs::write(world.data("map.txt"), "kept for others").unwrap();
+    bob.types(&format!("!send lobby {}", world.data("map.txt").display()));
+    let offer = bob.event("the offer", |event| event["event"] == "file");
+    let cached = ann.data.join("file-cache").join(offer["hash"].as_str().unwrap());
+    process::wait_until("the copy", || cached.exists());
+    ann.runs(&["stop"], 0);
+    drop(bob);
     ann.runs(&["--file-cache", "0", "--join", "lobby", "send", "--wait", "0s", "lobby", "hi"], 3);
     ann.runs_script("! grep file_cache ann/settings.json");
     assert!(cached.exists());

@@ -1,4 +1,4 @@
-//! The story of an album that overflows the caches, and the two checks of how long a file lasts.
+//! The story of an album that overflows the caches, and of how long its files last.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use decury_model::Chat;
 
 use super::folders::Folder;
 use super::texts::{marker, serial};
-use super::{HouseholdRun, Verdict};
+use super::{HouseholdRun, Verdict, require};
 use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
@@ -28,12 +28,22 @@ impl HouseholdRun<'_> {
         }
         self.world.run_for(Duration::from_secs(4));
         self.meet(&[])?;
-        let standing =
-            Vec::from_iter(self.messages_with(writer, &photos).into_iter().map(|(_, photo)| photo));
-        let standing = BTreeSet::from_iter(standing);
+        let offers = self.messages_with(writer, &photos);
+        let standing = BTreeSet::from_iter(offers.into_iter().map(|(_, photo)| photo));
         self.night();
 
-        self.meet(&[writer, witness, reader])?;
+        // A user with two computers goes on with the other one.
+        let mut computer = writer;
+        if let [_, laptop] = self.computers(writer)[..]
+            && self.setup.always_on != Some(writer)
+        {
+            self.meet(&[writer, laptop])?;
+            self.wait(|run, _| standing.iter().try_for_each(|&photo| run.has_own_file(laptop, photo)))?;
+            self.count("albums on another computer");
+            self.night();
+            computer = laptop;
+        }
+        self.meet(&[computer, witness, reader])?;
         for &photo in &standing {
             for host in [witness, reader] {
                 self.download(host, photo)?;
@@ -42,6 +52,14 @@ impl HouseholdRun<'_> {
         self.count("albums");
         self.night();
         Ok(())
+    }
+
+    /// Checks that a computer has a file of its user: at her own path, or among the kept ones.
+    pub(super) fn has_own_file(&self, host: HostId, photo: u64) -> Verdict {
+        let has_it = [Folder::Photos, Folder::Kept, Folder::Downloads]
+            .into_iter()
+            .any(|it| self.folders.has(host, it, photo));
+        require(has_it, "own files stay", || format!("{host} lacks its user's {}", marker(photo)))
     }
 
     /// Returns the numbers of the photos.
@@ -53,11 +71,15 @@ impl HouseholdRun<'_> {
                 photos[self.rng.below(photos.len() as u64) as usize]
             } else {
                 self.serial += 1;
-                self.folders.take_photo(host, self.serial);
                 self.serial
             };
             photos.push(photo);
-            let path = self.folders.get(host, Folder::Photos).join(marker(photo));
+            self.diary.borrow_mut().users[host.0].album.insert(photo);
+            let is_from_page = self.rng.chance(1, 2);
+            let path = match is_from_page {
+                true => self.folders.upload(host, photo, photos.len()),
+                false => self.folders.take_photo(host, photo),
+            };
             self.type_line(host, format!("!send {} {}", self.setup.group, path.display()));
             self.world.run_for(Duration::from_millis(300));
         }

@@ -109,6 +109,8 @@ pub(super) struct User {
     read_here: BTreeSet<MessageId>,
     /// The highest sort time that the user has read in each conversation on this computer.
     read_up_to: BTreeMap<Chat, u64>,
+    /// The photos of albums that the user has sent here, since the data was last restored.
+    pub(super) album: BTreeSet<u64>,
     /// The messages that the inviter had when the user joined, in the order of reading.
     pub(super) past: Vec<MessageId>,
     /// How many of them were recent ones.
@@ -234,6 +236,7 @@ impl Diary {
         user.texts.extend(texts);
         user.got.clear();
         user.handles.clear();
+        user.album.clear();
     }
 
     /// Notes that these computers are in step.

@@ -6,7 +6,7 @@ use decury_model::{Chat, FileReport, FileState};
 
 use super::diary::Diary;
 use super::folders::{Folder, Folders};
-use super::texts::{marker, number_in};
+use super::texts::{marker, number_in, serial};
 use super::{HouseholdRun, Verdict, require};
 use crate::sim::HostId;
 
@@ -119,6 +119,7 @@ impl HouseholdRun<'_> {
         let on_offer = Vec::from_iter(on_offer.map(|(serial, _)| serial));
         for &host in members.iter().filter(|host| Some(**host) != self.setup.outdated) {
             self.keeps_no_deleted_file(diary, host)?;
+            self.keeps_own_files(diary, host)?;
             for (serial, file) in known(diary, host).into_iter().filter(|(it, _)| on_offer.contains(it)) {
                 require(
                     !matches!(file.state, FileState::Running | FileState::Failed),
@@ -142,9 +143,20 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
+    /// Checks that a computer has each file that its user has sent there, as long as it has the message.
+    fn keeps_own_files(&self, diary: &Diary, host: HostId) -> Verdict {
+        let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };
+        let lines = disk.messages(Chat::Group(self.setup.group));
+        let photos =
+            lines.iter().filter(|line| line.text.offer().is_some()).filter_map(|line| serial(&line.text));
+        photos
+            .filter(|photo| diary.users[host.0].album.contains(photo))
+            .try_for_each(|photo| self.has_own_file(host, photo))
+    }
+
     fn keeps_no_deleted_file(&self, diary: &Diary, host: HostId) -> Verdict {
         let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };
-        let mut cached = self.folders.begun(host, Folder::Cache);
+        let mut cached = &self.folders.begun(host, Folder::Cache) | &self.folders.begun(host, Folder::Kept);
         let lines = disk.messages(Chat::Group(self.setup.group));
         // Another message may have the same bytes.
         for line in lines.iter().filter(|line| !line.text.is_withdrawn()) {

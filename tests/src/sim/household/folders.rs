@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use decury_model::KEPT;
 use decury_test_support::{ScratchDir, has_content};
 
 use super::setup::Setup;
@@ -15,6 +16,10 @@ pub(super) enum Folder {
     Photos,
     Downloads,
     Cache,
+    /// The folder in which a page's files arrive.
+    Uploads,
+    /// The user's own files, which lie within that one.
+    Kept,
 }
 
 /// All folders of one run, which are deleted with it.
@@ -35,7 +40,7 @@ impl Folders {
     pub(super) fn new(setup: &Setup) -> Folders {
         let mut folders = BTreeMap::new();
         for host in setup.all_hosts() {
-            for folder in [Folder::Photos, Folder::Downloads, Folder::Cache] {
+            for folder in [Folder::Photos, Folder::Downloads, Folder::Cache, Folder::Uploads] {
                 folders.insert((host, folder), ScratchDir::new());
             }
         }
@@ -48,20 +53,38 @@ impl Folders {
 
     /// Writes the file with this number among a computer's photos.
     pub(super) fn take_photo(&self, host: HostId, serial: u64) -> PathBuf {
-        self.get(host, Folder::Photos).put(&marker(serial), &content(serial))
+        let path = self.get(host, Folder::Photos).join(marker(serial));
+        // Writing it again would change the file of its earlier offers.
+        if !path.exists() {
+            self.get(host, Folder::Photos).put(&marker(serial), &content(serial));
+        }
+        path
+    }
+
+    /// Writes the file with this number as a page's upload with this count.
+    pub(super) fn upload(&self, host: HostId, serial: u64, count: usize) -> PathBuf {
+        self.get(host, Folder::Uploads).put(&format!("page/{count}/{}", marker(serial)), &content(serial))
+    }
+
+    /// Returns the files in a folder, with their contents.
+    fn contents(&self, host: HostId, folder: Folder) -> BTreeMap<PathBuf, Vec<u8>> {
+        match folder {
+            Folder::Kept => self.get(host, Folder::Uploads).contents_of(KEPT),
+            _ => self.get(host, folder).contents(),
+        }
     }
 
     /// Returns the numbers of the files of which a folder has at least the beginning.
     pub(super) fn begun(&self, host: HostId, folder: Folder) -> BTreeSet<u64> {
         let beginning = |bytes: &[u8]| String::from_utf8_lossy(&bytes[..bytes.len().min(32)]).into_owned();
-        let files = self.get(host, folder).contents();
+        let files = self.contents(host, folder);
         files.values().filter_map(|bytes| number_in(&beginning(bytes))).collect()
     }
 
     /// Whether a folder has all of a file, under its final name.
     pub(super) fn has(&self, host: HostId, folder: Folder, serial: u64) -> bool {
         let is_final = |path: &Path| path.extension().is_none_or(|ending| ending != "part");
-        let files = self.get(host, folder).contents();
+        let files = self.contents(host, folder);
         files.iter().any(|(path, bytes)| is_final(path) && *bytes == content(serial))
     }
 }

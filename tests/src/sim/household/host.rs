@@ -10,8 +10,7 @@ use decury::endpoint::Protection;
 use decury::group::HistoryBounds;
 use decury::identity::NodeKeys;
 use decury_engine::rig::{NodeDisk, Rig};
-use decury_engine::session::{Session, SessionConfig, TrackerChoice};
-use decury_engine::user_files::open_cache;
+use decury_engine::session::{FileFolders, Session, SessionConfig, TrackerChoice};
 use decury_model::messages::rows::SystemLine;
 use decury_model::records::journal_record::SENDERS_MAX;
 use decury_model::timeline::lines;
@@ -86,15 +85,17 @@ pub(super) fn start(
         host: if host == setup.visitor() { diary.borrow().visitors_host } else { None },
         ..config(&boot, &setup)
     };
-    let screens = Screens::new(&config, diary.borrow().ledger.clone());
+    let mut screens = Screens::new(&config, diary.borrow().ledger.clone());
     let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
     let mut rig = Rig::start_from(config, disk, restored, boot.now);
     if setup.outdated == Some(host) {
         rig.session.limit_capabilities(WITHOUT_SYNC);
     } else if setup.has_files {
         let limit = if setup.has_small_caches { SMALL_CACHE_BYTES } else { CACHE_BYTES };
-        let cache = open_cache(folders.get(host, Folder::Cache).to_path_buf(), limit);
-        rig.session.set_file_cache(boot.now, cache.unwrap_or_else(|error| panic!("no cache: {error}")));
+        let [uploads, cache] = [Folder::Uploads, Folder::Cache].map(|it| folders.get(host, it).to_path_buf());
+        let folders = FileFolders { uploads, cache, cache_limit: Some(limit), quota: None };
+        rig.session.set_file_folders(boot.now, folders.clone());
+        screens.folders = Some(folders);
     }
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
     diary.borrow_mut().begin_run(&setup, host, rig.store.clone(), is_new);

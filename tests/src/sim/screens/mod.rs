@@ -13,7 +13,7 @@ use decury::base::id::UserName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury_engine::rig::Rig;
-use decury_engine::session::{Session, SessionConfig};
+use decury_engine::session::{FileFolders, Session, SessionConfig};
 use decury_model::StoreTask;
 use decury_model::messages::rows::Position;
 use decury_model::timeline::{Request, Scene, ScreenId};
@@ -68,6 +68,8 @@ struct Screen {
 #[derive(Clone)]
 pub(super) struct Screens {
     config: SessionConfig,
+    /// The folders that the session has got. They show in the paths of files.
+    pub(super) folders: Option<FileFolders>,
     ledger: Rc<RefCell<Ledger>>,
     rng: Rng,
     screens: [Screen; 2],
@@ -83,6 +85,7 @@ impl Screens {
         let mut rng = Rng::from_seed(!config.seed);
         Screens {
             config: config.clone(),
+            folders: None,
             ledger,
             are_open: rng.chance(1, 3),
             rng,
@@ -117,7 +120,12 @@ impl Screens {
     pub(super) fn attend(&mut self, rig: &mut Rig, context: &mut HostContext<'_>) {
         let mut verdict = if self.are_open { self.follow(&mut rig.session, context.now) } else { Ok(()) };
         if verdict.is_ok() && std::mem::take(&mut self.must_compare) && !rig.session.is_over() {
-            let probe = Probe { rig: rig.clone(), screens: self.screens.to_vec(), now: context.now };
+            let probe = Probe {
+                rig: rig.clone(),
+                screens: self.screens.to_vec(),
+                folders: self.folders.clone(),
+                now: context.now,
+            };
             verdict = probe.check(&self.config, &mut self.ledger.borrow_mut());
         }
         if let Err((promise, what)) = verdict {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury_engine::rig::Rig;
-use decury_engine::session::SessionConfig;
+use decury_engine::session::{FileFolders, SessionConfig};
 use decury_model::messages::rows::{Key, Position, Receipt, Unread};
 use decury_model::timeline::{Content, Item, Request, Scene, ScreenId, Transfer};
 use decury_model::{Chat, FileState, Restored};
@@ -24,6 +24,7 @@ const ROUNDS: usize = 10;
 pub(super) struct Probe {
     pub(super) rig: Rig,
     pub(super) screens: Vec<Screen>,
+    pub(super) folders: Option<FileFolders>,
     pub(super) now: Instant,
 }
 
@@ -51,6 +52,9 @@ impl Probe {
         let restored = Restored { unsent: Vec::new(), ..self.rig.store.restart() };
         let groups = Vec::from_iter(restored.groups.iter().map(|place| place.group));
         self.rig = Rig::start_from(config.clone(), self.rig.store, restored, self.now);
+        if let Some(folders) = self.folders.take() {
+            self.rig.session.set_file_folders(self.now, folders);
+        }
         let restarted = self.open(&positions)?;
         for (before, after) in fresh.iter().zip(&restarted) {
             ledger.check(config.name, before)?;

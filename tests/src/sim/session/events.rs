@@ -75,6 +75,7 @@ impl SessionHost {
             | SessionEvent::Titled { .. }
             | SessionEvent::Door { .. }
             | SessionEvent::Over(_)
+            | SessionEvent::Copies(_)
             | SessionEvent::Upkeep { .. }
             | SessionEvent::Entrance { .. }
             | SessionEvent::Nearby { .. }

@@ -126,7 +126,18 @@ impl Core {
         } else {
             (self.line_of(chat, origin, &messages[0]), Vec::new())
         };
-        self.append(JournalRecord::Accepted(Accepted { chat, correspondent, origin, messages, hidden }));
+        let mut offers = Vec::new();
+        for (message, _) in &messages {
+            offers.extend(self.offer_numbers.of_message(chat, message).map(|number| (message.id, number)));
+        }
+        self.append(JournalRecord::Accepted(Accepted {
+            chat,
+            correspondent,
+            origin,
+            messages,
+            hidden,
+            offers,
+        }));
         if let Some(line) = line {
             self.show(chat, origin, line);
         }

@@ -13,6 +13,7 @@ mod intake;
 mod journal;
 mod labels;
 mod letter_keys;
+mod offer_numbers;
 mod own_nodes;
 mod part;
 mod phase;
@@ -104,6 +105,7 @@ pub(crate) struct Core {
     pub(crate) intake: intake::Intake,
     pub(crate) devices: own_nodes::OwnNodes,
     pub(crate) elsewhere: elsewhere::UnconfirmedElsewhere,
+    pub(crate) offer_numbers: offer_numbers::OfferNumbers,
     /// Whether a person types the lines. A script is told of a line that cannot be sent, and may try again itself.
     pub(crate) is_attended: bool,
     /// Whether the tracker comes from an earlier run, so that the user has not asked this one to depend on it.
@@ -192,6 +194,7 @@ impl Core {
             sign_in_due: now + SIGN_IN_WITHIN,
             intake: intake::Intake::new(restored),
             devices: own_nodes::OwnNodes::default(),
+            offer_numbers: offer_numbers::OfferNumbers::new(config.name, restored),
             elsewhere: elsewhere::UnconfirmedElsewhere::new(restored),
             secrets: SecretGroups::new(&config),
             people,
@@ -211,7 +214,7 @@ impl Core {
             tracker,
             phase: SessionPhase::Starting { until: now + SIGN_IN_WITHIN },
             journal: Journal::default(),
-            timeline: Timeline::new(&restored.files),
+            timeline: Timeline::default(),
             me: restored.user.key(),
             letters: LetterKeys(restored.user.clone()),
             figures: RunStatistics::new(now),
@@ -269,6 +272,7 @@ impl Core {
         self.events.extend(own);
         std::mem::swap(&mut self.figures, &mut former.figures);
         std::mem::swap(&mut self.timeline, &mut former.timeline);
+        std::mem::swap(&mut self.offer_numbers, &mut former.offer_numbers);
         self.phase = former.phase.clone();
         self.is_attended = former.is_attended;
         self.has_optional_tracker = former.has_optional_tracker;
@@ -416,6 +420,7 @@ impl Core {
         self.rosters.handle_record(&record, &self.sort_times, &self.endpoint);
         self.conversations.handle_record(&record);
         self.elsewhere.handle_record(&record);
+        self.offer_numbers.handle_record(&record);
         self.journal.append(record);
     }
 

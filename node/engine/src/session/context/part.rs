@@ -45,6 +45,8 @@ pub(crate) trait Part {
 pub(crate) enum Effect {
     /// Lines that wait may be possible now.
     RetryLines,
+    /// A new computer wants to know whether it has all of its user's messages, so that it can tell about her files.
+    OwnFilesDue,
     /// A join has failed.
     JoinFailed(GroupName),
     /// A group's roster has taken in that of another node. Before, it had these entries.

@@ -69,7 +69,7 @@ impl Download {
             written_at: now,
             requests: Requests::new(now, next, ROUND_TRIP),
         };
-        download.handle_written(written);
+        download.handle_written(if done == download.offer.bytes { done } else { written });
         download
     }
 

@@ -18,17 +18,6 @@ const SEEK_EVERY: Duration = Duration::from_secs(1);
 /// Time for which a node that does not answer may only be behind a full link.
 const BUSY_FOR: Duration = Duration::from_secs(120);
 
-/// How a file comes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Route {
-    /// Its pieces are requested.
-    Network,
-    /// The cache is fetching it already. A second download would only share the line with that one.
-    Fetch,
-    /// The disk copies it from the cache.
-    Copy,
-}
-
 /// A file on its way to this node.
 #[derive(Clone, Debug)]
 pub(super) struct IncomingFile {
@@ -46,7 +35,6 @@ pub(super) struct IncomingFile {
     lacks_source: bool,
     /// When a node first failed to answer since the last piece.
     unanswered_since: Option<Instant>,
-    pub(super) route: Route,
     /// When to look for a source, if there is none.
     seek_at: Instant,
     /// Whether it waits for its turn.
@@ -69,7 +57,6 @@ impl IncomingFile {
             is_hopeless: false,
             lacks_source: false,
             unanswered_since: None,
-            route: Route::Network,
             seek_at: now,
             is_paused: false,
             is_finishing: false,
@@ -87,9 +74,6 @@ impl IncomingFile {
         if self.download.is_complete() {
             let is_new = !std::mem::replace(&mut self.is_finishing, true);
             return Vec::from_iter(is_new.then_some(FileTask::Finish { number: file.number }));
-        }
-        if self.route != Route::Network {
-            return Vec::new();
         }
         self.is_paused = !is_its_turn && !self.is_stalled(core.now);
         if self.is_paused {
@@ -195,7 +179,7 @@ impl IncomingFile {
 
     pub(super) fn timeout(&self) -> Option<Instant> {
         match self.source {
-            _ if self.is_finishing || self.route != Route::Network => None,
+            _ if self.is_finishing => None,
             None => Some(self.seek_at),
             Some(_) => self.download.timeout().filter(|_| !self.is_paused),
         }
@@ -203,7 +187,7 @@ impl IncomingFile {
 }
 
 /// Returns the nodes in reach that may have a file: those of its author first.
-fn sources(core: &Core, file: &FileReport) -> Vec<NodeContact> {
+pub(super) fn sources(core: &Core, file: &FileReport) -> Vec<NodeContact> {
     let nodes_of = |user| {
         let others = core.people.key(user).into_iter().flat_map(|key| core.endpoint.nodes_of(key));
         core.endpoint.find(user).into_iter().chain(others)
@@ -216,6 +200,7 @@ fn sources(core: &Core, file: &FileReport) -> Vec<NodeContact> {
         }
         Chat::User(to) => nodes.extend(nodes_of(to)),
     }
+    nodes.extend(core.endpoint.nodes_of(core.me));
     nodes.retain(|node| {
         node.incarnation != core.endpoint.incarnation() && !core.is_retired_node(node.incarnation)
     });

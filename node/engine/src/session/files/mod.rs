@@ -1,317 +1,269 @@
 //! Files that users offer each other.
 //!
-//! An offer is a message with the file's name, size and hash. A node that accepts it requests the file piece by piece
-//! (`download.rs`) from the author's node, or from another member that has it. Pieces travel in datagrams of their own,
-//! behind all messages, and no node has more than a few of them in memory.
+//! An offer is a message with the file's name, size and hash. A file can be opened as long as its message exists, by anyone who
+//! may read that message, from any copy. So the store has the offers and knows the copies, and this part holds only what moves:
 //!
-//! One file arrives at a time, the one with the least left to do. So several files neither slow each other down nor add up
-//! their queues on the way, and a small one does not wait for a large one. A file that the cache is fetching is not
-//! requested a second time: the user's copy waits for that one.
+//! - `offering` makes the user's offers, and `commands` answers about all offers.
+//! - `transfers` gets the files that the user asks for, and `prefetch` those that she does not. Both request pieces (`download`).
+//! - `serving` gives pieces to other nodes. They travel in datagrams of their own, behind all messages.
+//! - `shelves` deletes the copies that must go.
 
-mod cache;
+mod commands;
 mod download;
 mod incoming;
-mod known_files;
+mod lookups;
+mod offering;
 mod outgoing;
+mod own_files;
 mod packet;
+mod prefetch;
+mod serving;
+mod shelves;
 mod speed;
 mod task;
-mod unoffered;
+mod transfers;
+mod wanted;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-use decury::base::id::{GroupName, Incarnation, MessageId, UserName};
 use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
 use decury::machine::Wakeup;
-use decury_model::Sentence;
-use decury_model::records::private::Filed;
+use decury_model::records::files::{
+    CopyNews, FileAnswer, FileCopy, FileQuery, FileRecord, FileRoom, OfferChoice, Shelf,
+};
+use decury_model::records::journal_record::StoreTrouble;
 use decury_model::{
-    Arrival, Chat, ErrorCode, FileHash, FileNote, FileOffer, FileReport, FileState, JournalRecord, Notice,
-    Origin, Original, SessionEvent,
+    Accepted, Arrival, Chat, FileHash, FileReport, FileState, JournalRecord, Restored, SessionEvent,
+    StoreTask, payload,
 };
 
 use crate::session::context::{Core, Effect, Part};
-pub use cache::CacheContents;
-use cache::FileCache;
-use incoming::{IncomingFile, Route};
-use known_files::KnownFiles;
+pub(crate) use commands::Unanswered;
+use incoming::IncomingFile;
+use lookups::Lookups;
+use offering::UnofferedFile;
 use outgoing::OutgoingFiles;
-use packet::{FilePacket, OfferTag, PieceRequest};
-pub use task::{FileReply, FileTask, FoundFile};
-use unoffered::{Description, UnofferedFile, UnofferedFiles};
-
-/// Files that a session remembers, besides those on their way.
-const FILES_MAX: usize = 1_000;
+use own_files::OwnFilesWait;
+use packet::FilePacket;
+use prefetch::{Prefetch, is_unasked};
+pub use serving::Asker;
+pub use shelves::FileFolders;
+use shelves::Shelves;
+pub use task::{FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
+use transfers::Transfer;
 
 /// The files of a session.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Files {
-    known: KnownFiles,
-    unoffered: UnofferedFiles,
+    lookups: Lookups,
+    /// The numbers of the files that a page waits to read.
+    locating: BTreeSet<u32>,
+    /// The user's own files for which a command waits, each with whether the disk has found it, once that is known.
+    sought: BTreeMap<u32, Option<bool>>,
+    unoffered: Vec<UnofferedFile>,
     /// The files whose offers may still be refused, by input line.
-    unsent: BTreeMap<u64, u32>,
-    /// The latest withdrawn offers. The store may report a withdrawal before the offer is shown.
-    withdrawn: VecDeque<(Chat, MessageId)>,
-    incoming: BTreeMap<u32, IncomingFile>,
+    unanswered: BTreeMap<u64, FileReport>,
+    /// The names of the user's latest offers of this run that no one has fetched.
+    unfetched: BTreeMap<u32, String>,
+    transfers: BTreeMap<u32, Transfer>,
+    prefetch: Prefetch,
+    own_files: Option<OwnFilesWait>,
     outgoing: OutgoingFiles,
-    /// The user's offers of this run that no one has fetched.
-    unfetched: BTreeSet<u32>,
-    cache: FileCache,
+    /// The requests of other nodes that wait for the store.
+    waiting: VecDeque<Asker>,
+    /// Until when the places that could not be read are left alone.
+    unread: Option<Instant>,
+    shelves: Shelves,
+    /// Whether an offer has gone since the last round of the shelves.
+    has_freed_room: bool,
     tasks: VecDeque<FileTask>,
 }
 
 impl Files {
-    /// Restores the files of a former session, and continues those that were on their way.
-    pub(crate) fn new(former: Vec<FileReport>) -> Files {
-        let running = former.iter().filter(|file| file.state == FileState::Running);
-        let tasks = running.map(|file| begin(file, None)).collect();
-        Files { known: KnownFiles::new(former), tasks, ..Files::default() }
+    /// Continues the downloads of a former session.
+    pub(crate) fn new(restored: &mut Restored) -> Files {
+        let running =
+            std::mem::take(&mut restored.files).into_iter().filter(|file| file.state == FileState::Running);
+        Files {
+            lookups: Lookups::new(),
+            locating: BTreeSet::new(),
+            sought: BTreeMap::new(),
+            unoffered: Vec::new(),
+            unanswered: BTreeMap::new(),
+            unfetched: BTreeMap::new(),
+            transfers: running.map(|file| (file.number, Transfer::new(file, None))).collect(),
+            prefetch: Prefetch::new(),
+            own_files: restored.awaits_own_files.then(OwnFilesWait::default),
+            outgoing: OutgoingFiles::default(),
+            waiting: VecDeque::new(),
+            unread: None,
+            shelves: Shelves::default(),
+            has_freed_room: false,
+            tasks: VecDeque::new(),
+        }
     }
 
-    pub(crate) fn set_cache(&mut self, core: &mut Core, contents: CacheContents) {
-        self.cache = FileCache::new(contents);
+    pub(crate) fn set_folders(&mut self, core: &mut Core, folders: FileFolders) {
+        let running = self.transfers.values().map(|transfer| transfer.file.offer.hash).collect();
+        self.tasks.extend(self.shelves.set_folders(folders, running));
+        let kept = self.kept_folder();
+        self.transfers.values_mut().for_each(|transfer| transfer.file.locate(&kept));
         self.handle_peers(core);
-        self.plan_cache(core);
     }
 
-    /// Lets the cache try again if a node has come into one of the user's groups.
+    pub(crate) fn kept_folder(&self) -> PathBuf {
+        self.shelves.folder(Shelf::Kept)
+    }
+
+    pub(crate) fn room(&self) -> FileRoom {
+        self.shelves.room
+    }
+
+    /// Handles that the user's groups or the nodes in them may have changed.
     pub(crate) fn handle_peers(&mut self, core: &mut Core) {
-        let views = core.endpoint.groups().into_iter().filter_map(|group| core.endpoint.view(group));
-        let members = views.flat_map(|view| view.members).map(|member| member.id.incarnation);
-        let nodes = members.chain(core.devices.nodes.keys().copied());
-        if self.cache.note_nodes(nodes.filter(|node| *node != core.endpoint.incarnation()).collect()) {
-            self.plan_cache(core);
+        if self.shelves.cache_limit() > 0 {
+            self.prefetch.look(core);
         }
+        self.await_own_files(core);
+        self.pump(core);
     }
 
-    /// Brings the cache in line with the known files.
-    pub(crate) fn plan_cache(&mut self, core: &Core) {
-        let may_fetch = self.turn(core.now).is_none() && !core.phase.is_over();
-        self.tasks.extend(self.cache.plan(core, &self.known, may_fetch));
-    }
-
-    /// Lists the known files, the oldest first.
-    pub(crate) fn list(&self, core: &mut Core, re: Option<u64>) {
-        let files =
-            self.known.iter().filter(|file| !core.people.is_blocked(file.from, None)).cloned().collect();
-        core.emit(SessionEvent::Files { re, files });
-    }
-
-    /// Reads a file in order to offer it. [`Effect::Offer`] follows.
-    ///
-    /// `chats` are the meanings of a name. It stands for a group that this node is in, or else for a user.
-    pub(crate) fn prepare(
-        &mut self,
-        core: &Core,
-        re: Option<u64>,
-        chats: &[Chat],
-        path: PathBuf,
-        note: FileNote,
-    ) {
-        let joined =
-            chats.iter().find(|chat| chat.group().is_some_and(|group| core.groups.get(group).is_some()));
-        let Some(&chat) = joined.or(chats.last()) else { return };
-        let number = self.known.next_number();
-        self.tasks.push_back(FileTask::Describe { number, path });
-        self.unoffered.0.push((UnofferedFile { number, re, chat, note }, None));
-    }
-
-    /// Withdraws a file if an event refuses the message with its offer.
-    fn note_answer(&mut self, core: &mut Core, event: &SessionEvent) {
-        match event {
-            SessionEvent::Sent { re: Some(line), .. } | SessionEvent::PrivateSent { re: Some(line), .. } => {
-                self.unsent.remove(line);
-            }
-            SessionEvent::Error { re: Some(line), id: None, .. } => {
-                if let Some(number) = self.unsent.remove(line) {
-                    self.fail(core, number, "the offer was not sent".to_owned());
-                }
-            }
-            _ => {}
+    /// Handles messages on their way to the store.
+    pub(crate) fn handle_accepted(&mut self, core: &mut Core, accepted: &Accepted) {
+        if accepted.offers.is_empty() {
+            return;
         }
+        for (message, _) in &accepted.messages {
+            if let Some(offer) = payload::offer(accepted.chat, &message.payload) {
+                self.lookups.note_change(offer.hash);
+            }
+        }
+        self.prefetch.restart();
+        self.pump(core);
     }
 
-    /// Makes the files known that an event offers, and withdraws those that it refuses.
-    pub(crate) fn note_offer(&mut self, core: &mut Core, event: &SessionEvent) {
-        let &SessionEvent::Message(Arrival { chat, to, ref message, origin, again, .. }) = event else {
+    /// Reports the offer in the event of a message. Withdraws the user's own if an event refuses it.
+    pub(crate) fn note_event(&mut self, core: &mut Core, event: &SessionEvent) {
+        let &SessionEvent::Message(Arrival { chat, to, ref message, again, .. }) = event else {
             return self.note_answer(core, event);
         };
-        // Old offers must not push out recent ones.
-        let has_room = origin != Origin::Synced { is_fresh: false } || self.known.has_room();
-        // This computer's offers are known before their messages. Those of the user's other computers are not.
-        let is_own = message.from == core.config.name;
-        if has_room
-            && message.id.sender.incarnation != core.endpoint.incarnation()
-            && let Some(offer) = message.text.offer()
-            && !self.withdrawn.contains(&(chat, message.id))
-            && !core.intake.erasures.get(&chat).is_some_and(|erasure| erasure.has(message.id))
-        {
-            self.handle_offer(
-                core,
-                message.from,
-                to.map_or(chat, Chat::User),
-                offer,
-                origin.is_caught_up() || again || is_own,
-            );
-            self.plan_cache(core);
+        let Some(offer) = message.text.offer() else { return };
+        if let Some(number) = core.offer_numbers.take_unshown(chat, message.id) {
+            let file = FileReport::new(number, message.from, to.map_or(chat, Chat::User), offer.clone());
+            // The user may have found it in a list already.
+            if self.lookups.note_new(&file) {
+                core.emit(SessionEvent::File { re: None, file: Box::new(file) });
+            }
+        } else if again {
+            // A crash has come before the user saw the message, and so before its number.
+            let query = FileQuery::Offers(OfferChoice::OfMessage(chat, message.id));
+            core.journal.request(StoreTask::Files(query));
         }
     }
 
-    /// Handles a message with an offer, which the user can accept from now on. `is_old` messages may come again.
-    fn handle_offer(&mut self, core: &mut Core, from: UserName, to: Chat, offer: &FileOffer, is_old: bool) {
-        if !self.known.has(from, to, offer, is_old) {
-            let number = self.known.next_number();
-            self.add(core, None, FileReport::new(number, from, to, offer.clone()));
-        }
-    }
-
-    fn add(&mut self, core: &mut Core, re: Option<u64>, mut file: FileReport) {
-        set_state(core, re, &mut file, FileState::Offered);
-        if let Some(oldest) = self.known.add(file) {
-            self.forget(core, &oldest);
-            if oldest.state == FileState::Offered {
-                report_forgotten(core, oldest);
+    /// Handles that offers have gone with their messages. A copy that the user has saved stays on the disk.
+    pub(crate) fn handle_gone(&mut self, core: &mut Core, files: Vec<FileReport>) {
+        for stored in files {
+            let mut file =
+                self.transfers.get(&stored.number).map_or(stored, |transfer| transfer.file.clone());
+            self.discard(core, &file);
+            self.withdraw(file.number);
+            self.lookups.forget(&file);
+            if core.offer_numbers.forget(file.number) && !core.people.is_blocked(file.from, None) {
+                file.locate(&self.kept_folder());
+                let last = FileReport { state: FileState::Cancelled, is_forgotten: true, ..file };
+                let last = FileReport {
+                    bytes_per_s: None,
+                    modified_us: None,
+                    why: None,
+                    lacks_source: false,
+                    ..last
+                };
+                core.emit(SessionEvent::File { re: None, file: Box::new(last) });
             }
         }
+        self.pump(core);
     }
 
-    /// Removes the traces of a file that is no longer among the known ones.
-    fn forget(&mut self, core: &mut Core, file: &FileReport) {
-        core.append(JournalRecord::FileForgotten { number: file.number });
-        self.release(file.number, file.path.clone());
+    /// Ends all that this node does for an offer by itself. Its copy goes, unless another offer needs that.
+    fn withdraw(&mut self, number: u32) {
+        self.unfetched.remove(&number);
+        self.unanswered.retain(|_, file| file.number != number);
+        self.outgoing.forget(number);
+        self.tasks.extend(self.prefetch.skip(|its, _| its == number));
+        self.has_freed_room = true;
+        self.shelves.review();
     }
 
-    /// Lets the disk delete a page's copy of a file, unless another offer needs it.
-    fn release(&mut self, number: u32, path: Option<PathBuf>) {
-        if let Some(path) = path
-            && !self.known.iter().any(|file| file.is_offered_at(&path))
-        {
-            self.tasks.push_back(FileTask::Release { number, path });
+    /// Handles that an author or a conversation has another name in the store.
+    pub(crate) fn handle_renamed(&mut self, core: &mut Core) {
+        self.lookups.forget_all();
+        self.prefetch.restart_all();
+        for &number in self.transfers.keys() {
+            self.lookups.offers(core, OfferChoice::Number(number));
         }
     }
 
-    /// Accepts a file, by default the last one that another user has offered, or else the user's last that is elsewhere.
-    pub(crate) fn accept(
+    /// Handles an answer of the store.
+    pub(crate) fn handle_answer(
         &mut self,
         core: &mut Core,
-        re: Option<u64>,
-        number: Option<u32>,
-        path: Option<PathBuf>,
+        query: FileQuery,
+        answer: Result<FileAnswer, StoreTrouble>,
     ) {
-        let me = core.config.name;
-        let last = self.known.iter().rfind(|file| file.from != me);
-        let last =
-            last.or_else(|| self.known.iter().rfind(|file| file.is_elsewhere())).map(|file| file.number);
-        let Some(file) = number.or(last).and_then(|number| self.known.get_mut(number)) else {
-            return no_such_file(core, re, number);
-        };
-        let why = match file.state {
-            FileState::Offered if file.is_sent_by(me) => "this is your own file".into(),
-            FileState::Running => "this file is on its way already".into(),
-            FileState::Complete => {
-                let advice = format!("to get it again, type !cancel {} first", file.number);
-                Sentence::advising(format!("{} has arrived already", file.offer.name), advice)
+        match (query, answer) {
+            (FileQuery::Offers(OfferChoice::OfMessage(..)), Ok(FileAnswer::Offers(files))) => {
+                for file in files.into_iter().filter(FileReport::is_elsewhere) {
+                    core.emit(SessionEvent::File { re: None, file: Box::new(file) });
+                }
             }
-            FileState::Offered | FileState::Cancelled | FileState::Failed => {
-                // The path of the user's own file is no part of a download.
-                let is_resumed = file.state == FileState::Failed && file.from != me;
-                let former = std::mem::replace(&mut file.path, path).filter(|_| is_resumed);
-                file.modified_us = None;
-                file.done = 0;
-                self.tasks.push_back(begin(file, former));
-                set_state(core, re, file, FileState::Running);
-                return self.plan_cache(core);
+            (FileQuery::Offers(choice), Ok(FileAnswer::Offers(files))) => {
+                for file in &files {
+                    if let Some(transfer) = self.transfers.get_mut(&file.number) {
+                        (transfer.file.from, transfer.file.to) = (file.from, file.to);
+                    }
+                }
+                self.lookups.handle_offers(choice, Ok(files), &self.kept_folder());
             }
-        };
-        core.error(re, ErrorCode::BadCommand, why);
+            (FileQuery::Content(hash), Ok(FileAnswer::Content(content))) => {
+                self.lookups.handle_content(hash, content)
+            }
+            (FileQuery::Wanted(wishes), Ok(FileAnswer::Wanted(files))) => {
+                self.prefetch.handle_wanted(wishes.class, files)
+            }
+            (FileQuery::Surplus(limits), Ok(FileAnswer::Surplus(copies, room))) => {
+                // Older files may fit where deleted ones have been.
+                if copies.is_empty() && std::mem::take(&mut self.has_freed_room) {
+                    self.prefetch.restart_all();
+                }
+                self.tasks.extend(self.shelves.handle_surplus(core, limits, (copies, room)));
+            }
+            (query, answer) => self.handle_unreadable(core, query, answer.err()),
+        }
+        for number in std::mem::take(&mut self.locating) {
+            self.locate(core, number);
+        }
+        self.retry_requests(core);
+        self.pump(core);
     }
 
-    /// Stops a transfer and deletes what has arrived, or no longer lets others have a file.
-    pub(crate) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) {
-        let Some(file) = self.known.get_mut(number) else { return no_such_file(core, re, Some(number)) };
-        if self.incoming.get(&number).is_some_and(|incoming| incoming.download.is_complete()) {
-            let text = "this file is arriving at this moment".to_owned();
-            return core.error(re, ErrorCode::BadCommand, text);
-        }
-        self.incoming.remove(&number);
-        if has_part(core, file) {
-            self.tasks.push_back(discard(file));
-        }
-        file.modified_us = None;
-        set_state(core, re, file, FileState::Cancelled);
-        let path = file.path.clone();
-        self.release(number, path);
-        self.plan_cache(core);
-    }
-
-    /// Forgets a file whose offer is withdrawn. A copy that the user has saved stays on the disk.
-    pub(crate) fn withdraw(&mut self, core: &mut Core, offer: &Original, hash: FileHash) {
-        let to = if matches!(offer.chat, Chat::User(user) if user == offer.from) {
-            Chat::User(core.config.name)
-        } else {
-            offer.chat
-        };
-        // A file keeps the handle that its sender had before the user accepted the key, and may be known under both.
-        let author = core.people.current_name(offer.from);
-        let is_it = |file: &&FileReport| {
-            (file.to, file.offer.hash) == (to, hash) && core.people.current_name(file.from) == author
-        };
-        if self.withdrawn.len() == FILES_MAX {
-            self.withdrawn.pop_front();
-        }
-        self.withdrawn.push_back((offer.chat, offer.id));
-        let latest =
-            BTreeMap::from_iter(self.known.iter().filter(is_it).map(|file| (file.from, file.number)));
-        for number in latest.into_values() {
-            self.erase(core, &[number]);
-        }
-    }
-
-    /// Forgets files whose messages are gone, and deletes the node's own copies of them.
-    pub(crate) fn erase(&mut self, core: &mut Core, numbers: &[u32]) {
-        for number in numbers {
-            let Some(file) = self.known.remove(*number) else { continue };
-            self.incoming.remove(number);
-            if has_part(core, &file) {
-                self.tasks.push_back(discard(&file));
+    /// Goes on as if the store had nothing. The user has had a notice of its trouble.
+    fn handle_unreadable(&mut self, core: &mut Core, query: FileQuery, trouble: Option<StoreTrouble>) {
+        log::warn!("the store has no answer about files: {trouble:?}");
+        match query {
+            FileQuery::Offers(choice) => {
+                self.lookups.handle_offers(choice, trouble.map_or(Ok(Vec::new()), Err), &self.kept_folder());
             }
-            self.forget(core, &file);
-            report_forgotten(core, file);
-        }
-        self.plan_cache(core);
-    }
-
-    /// Moves the files of a history that has another handle now.
-    pub(crate) fn rename(&mut self, core: &mut Core, from: GroupName, to: GroupName) {
-        for number in
-            Vec::from_iter(self.known.iter().filter(|it| it.to == Chat::Group(from)).map(|it| it.number))
-        {
-            if let Some(file) = self.known.get_mut(number) {
-                file.to = Chat::Group(to);
-                core.append(JournalRecord::File(Box::new(file.clone())));
-                core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
+            FileQuery::Content(hash) => {
+                self.lookups.handle_content(hash, Default::default());
+                self.note_unread(core);
             }
-        }
-    }
-
-    /// Moves the files of private messages that have gone to another conversation.
-    pub(crate) fn refile(&mut self, core: &mut Core, Filed { from, to, files, .. }: &Filed) {
-        let is_moved = |file: &&FileReport| {
-            let is_of_conversation =
-                file.to == Chat::User(*from) || (file.from == *from && file.to.user().is_some());
-            is_of_conversation && files.contains(&file.offer.hash)
-        };
-        for number in Vec::from_iter(self.known.iter().filter(is_moved).map(|file| file.number)) {
-            let Some(file) = self.known.get_mut(number) else { continue };
-            if file.from == *from {
-                file.from = *to;
-            } else {
-                file.to = Chat::User(*to);
+            FileQuery::Wanted(wishes) => self.prefetch.handle_wanted(wishes.class, Vec::new()),
+            FileQuery::Surplus(limits) => {
+                _ = self.shelves.handle_surplus(core, limits, (Vec::new(), self.room()))
             }
-            core.append(JournalRecord::File(Box::new(file.clone())));
-            core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
         }
     }
 
@@ -323,346 +275,192 @@ impl Files {
     /// Handles an answer of the disk.
     pub(crate) fn handle_reply(&mut self, core: &mut Core, reply: FileReply) {
         match reply {
-            reply if cache::is_of_cache(reply.number()) => {
-                self.tasks.extend(self.cache.handle_reply(core, &reply));
-                self.pump(core);
-                self.plan_cache(core);
-            }
-            FileReply::Described { number, path, found } => {
-                self.unoffered.handle_described(number, (path, found));
-                while let Some((file, description)) = self.unoffered.pop() {
-                    self.offer(core, file, description);
-                }
-                // An export waits for offers, also for those that fail.
-                core.push(Effect::RetryLines);
-            }
-            FileReply::Read { number, to, request, bytes } => match bytes {
-                Some(bytes) => self.outgoing.handle_read(core, to, &request, &bytes),
-                None => self.handle_changed(core, number, to, request),
-            },
-            FileReply::Begun { number, path, done } => {
-                let Some(file) = self.known.get_mut(number) else { return self.release(number, Some(path)) };
-                if file.state == FileState::Running {
-                    file.path = Some(path);
-                    core.append(JournalRecord::File(Box::new(file.clone())));
-                    let mut incoming = IncomingFile::new(core.now, file, done);
-                    incoming.route = Route::Fetch;
-                    self.incoming.insert(number, incoming);
-                    self.pump(core);
-                } else {
-                    // The user has cancelled it meanwhile.
-                    self.tasks.push_back(discard(file));
+            FileReply::Read { place, asker, bytes } => return self.handle_read(core, place, asker, bytes),
+            FileReply::Described { number, path, found } => self.handle_described(core, number, path, found),
+            FileReply::Found { number, is_there } => {
+                self.sought.entry(number).and_modify(|answer| *answer = Some(is_there));
+                if is_there {
+                    self.handle_found(number);
                 }
             }
+            FileReply::Kept { number, copy } => self.handle_kept(core, number, copy),
+            FileReply::Deleted(copy) => {
+                self.shelves.handle_deleted(copy);
+                self.lose_copy(core, copy.hash, copy.shelf);
+            }
+            FileReply::Listed(copies) => {
+                self.shelves.handle_listed(core, copies);
+                self.lookups.forget_all();
+            }
+            FileReply::Begun { number, done, .. } if is_unasked(number) => {
+                match self.prefetch.with_number(number) {
+                    Some((incoming, file)) => *incoming = Some(IncomingFile::new(core.now, file, done)),
+                    None => self.tasks.push_back(FileTask::Discard { number, part: None }),
+                }
+            }
+            FileReply::Begun { number, path, done } => self.handle_begun(core, number, path, done),
             FileReply::Written { number, done } => {
-                if let Some(incoming) = self.incoming.get_mut(&number) {
-                    match self.known.get(number) {
-                        // A copy that is cut short continues from the network.
-                        Some(file) if incoming.route == Route::Copy && done < file.offer.bytes => {
-                            *incoming = IncomingFile::new(core.now, file, done)
-                        }
-                        _ => incoming.download.handle_written(done),
-                    }
-                    self.pump(core);
+                for (incoming, _) in self.arriving().filter(|(_, file)| file.number == number) {
+                    incoming.download.handle_written(done);
                 }
             }
-            FileReply::Finished { number, path, modified_us } => {
-                let incoming = self.incoming.remove(&number);
-                if let Some(file) = self.known.get_mut(number) {
-                    incoming.iter().for_each(|incoming| incoming.say_complete(core, file));
-                    (file.path, file.done, file.modified_us) =
-                        (Some(path), file.offer.bytes, Some(modified_us));
-                    set_state(core, None, file, FileState::Complete);
-                } else {
-                    self.release(number, Some(path));
+            FileReply::Finished { number, path, modified_us, copy } => {
+                if let Some(offer) = self.prefetch.finish(core, number) {
+                    core.append(JournalRecord::File(FileRecord::Fetched(offer)));
                 }
-                self.pump(core);
-                self.plan_cache(core);
-            }
-            FileReply::Failed { number, why } => {
-                // The copy in the cache may be the cause.
-                if let Some(file) = self.known.get(number) {
-                    self.tasks.extend(self.cache.evict(file.offer.hash));
+                self.complete(core, number, path, modified_us);
+                if let Some(copy) = copy {
+                    self.add_copy(core, copy);
                 }
-                self.fail(core, number, why);
-                self.pump(core);
             }
+            FileReply::Failed { number, why, .. } if is_unasked(number) => {
+                log::info!("gave up a file that was fetched unasked: {why}");
+                self.tasks.push_back(self.prefetch.give_up(number));
+            }
+            FileReply::Failed { number, why, lacking } => self.handle_failed(core, number, why, lacking),
         }
+        self.pump(core);
     }
 
-    fn fail(&mut self, core: &mut Core, number: u32, why: String) {
-        if self.incoming.remove(&number).is_some() {
-            self.tasks.extend(self.known.get(number).map(discard));
+    fn handle_kept(&mut self, core: &mut Core, number: u32, copy: Result<FileCopy, String>) {
+        if self.handle_moved(core, number, &copy) {
+            return;
         }
-        if let Some(file) = self.known.get_mut(number).filter(|file| file.state != FileState::Cancelled) {
-            (file.why, file.done, file.modified_us) = (Some(why), 0, None);
-            set_state(core, None, file, FileState::Failed);
-            let path = file.path.clone();
-            self.release(number, path);
+        self.shelves.unpin(number);
+        let copy = copy.inspect_err(|why| log::info!("a copy of a file is not there: {why}")).ok();
+        if let Some(copy) = copy {
+            self.prefetch.finish(core, number);
+            self.add_copy(core, copy);
+        } else if is_unasked(number) {
+            self.tasks.push_back(self.prefetch.give_up(number));
         }
+        self.handle_opened(core, number, copy);
     }
 
-    fn offer(&mut self, core: &mut Core, file: UnofferedFile, (path, found): Description) {
-        let UnofferedFile { number, re, chat, note } = file;
-        match found {
-            Ok(FoundFile { offer, modified_us, shape }) => {
-                let note = FileNote { shape: note.shape.or(shape), ..note };
-                let file = FileReport::new(number, core.config.name, chat, offer.clone());
-                self.add(core, re, FileReport { path: Some(path), modified_us: Some(modified_us), ..file });
-                self.unfetched.retain(|number| self.known.get(*number).is_some());
-                self.unfetched.insert(number);
-                self.unsent.extend(re.map(|line| (line, number)));
-                core.push(Effect::Offer { re, chat, offer, note });
-            }
-            Err(why) => {
-                core.error(re, ErrorCode::NoSuchFile, format!("{}: {why}; file not sent", path.display()));
-            }
+    /// Notes a copy that has arrived on its shelf. A computer has only one for each hash.
+    fn add_copy(&mut self, core: &mut Core, copy: FileCopy) {
+        core.append(JournalRecord::File(FileRecord::Copy(copy)));
+        if copy.shelf == Shelf::Kept {
+            self.tasks.push_back(FileTask::Remove(self.shelves.path(copy.hash, Shelf::Cache)));
         }
+        self.tasks.extend(self.prefetch.skip(|_, hash| hash == copy.hash));
+        self.lookups.note_change(copy.hash);
+        self.shelves.touch(copy.hash);
     }
 
-    /// Handles that a file is gone or has changed since it was offered or has arrived. Others no longer get it, since that
-    /// may be a private edit.
-    fn handle_changed(&mut self, core: &mut Core, number: u32, to: Incarnation, request: PieceRequest) {
-        self.outgoing.end_read();
-        if let Some(file) = self.known.get_mut(number)
-            && file.modified_us.is_some()
-        {
-            let is_own = file.is_sent_by(core.config.name);
-            file.modified_us = None;
-            if is_own {
-                file.why = Some(
-                    "it cannot be read as it was offered, so it has probably moved or changed; send it again"
-                        .to_owned(),
-                );
-                set_state(core, None, file, FileState::Failed);
-            } else {
-                core.append(JournalRecord::File(Box::new(file.clone())));
-            }
-        } else {
-            self.tasks.extend(self.cache.evict(request.hash()));
+    /// Notes that a copy has left its shelf. Its offers stay, and the user hears nothing.
+    fn lose_copy(&mut self, core: &mut Core, hash: FileHash, shelf: Shelf) {
+        core.append(JournalRecord::File(FileRecord::CopyGone(hash, shelf)));
+        self.lookups.note_change(hash);
+        self.shelves.review();
+        if shelf == Shelf::Kept {
+            self.lookups.lose_copy(hash);
+            core.emit(SessionEvent::Copies(CopyNews::Gone(hash)));
         }
-        // The same content may be at another place.
-        self.handle_request(core, to, request, None);
     }
 
     /// Handles a datagram about a file.
     pub(crate) fn handle_datagram(&mut self, core: &mut Core, datagram: &ReceivedDatagram) {
-        let from = datagram.from;
+        let node = datagram.from;
         let Some((packet, tag)) = FilePacket::decode(&datagram.payload) else {
             return log::debug!("dropped a datagram about a file that does not decode");
         };
         match packet {
-            FilePacket::Want(request) => self.handle_request(core, from, request, tag),
-            FilePacket::Piece { file, number: piece, bytes } => {
-                for (incoming, _) in self.incoming_of(file) {
-                    incoming.handle_piece(core.now, piece, bytes);
+            FilePacket::Want(request) => self.handle_request(core, Asker { node, request, tag }),
+            FilePacket::Piece { file: hash, number, bytes } => {
+                for (incoming, _) in self.arriving().filter(|(_, file)| file.offer.hash.short() == hash) {
+                    incoming.handle_piece(core.now, number, bytes);
                 }
                 self.pump(core);
             }
-            FilePacket::Lacking { file } => {
-                for (incoming, file) in self.incoming_of(file) {
-                    incoming.handle_lacking(core, file, from, tag);
+            FilePacket::Lacking { file: hash } => {
+                for (incoming, file) in self.arriving().filter(|(_, file)| file.offer.hash.short() == hash) {
+                    incoming.handle_lacking(core, file, node, tag);
                 }
                 self.pump(core);
             }
-            FilePacket::Complete { hash } => {
-                if let Some((file, true)) = self.known.served(core, FileHash(hash), tag, from, false)
-                    && let Some(by) = self.outgoing.finish(core, file.number, from)
-                {
-                    self.unfetched.remove(&file.number);
-                    let done = file.offer.bytes;
-                    let file = FileReport { state: FileState::Complete, by: Some(by), done, ..file.clone() };
-                    core.emit(SessionEvent::File { re: None, file: Box::new(file) });
-                }
-            }
+            FilePacket::Complete { hash } => self.handle_complete(core, node, FileHash(hash), tag),
         }
     }
 
-    /// Returns the transfers of the content that has this short hash.
-    fn incoming_of(&mut self, hash: u64) -> impl Iterator<Item = (&mut IncomingFile, &FileReport)> {
-        let known = &self.known;
-        let all = self.incoming.iter_mut().filter_map(|(&number, it)| Some((it, known.get(number)?)));
-        all.chain(self.cache.incoming()).filter(move |(_, file)| file.offer.hash.short() == hash)
+    /// Returns all files whose pieces are requested.
+    fn arriving(&mut self) -> impl Iterator<Item = (&mut IncomingFile, &FileReport)> {
+        self.transfers.values_mut().filter_map(Transfer::arriving).chain(self.prefetch.incoming())
     }
 
-    fn handle_request(
+    fn fail(&mut self, core: &mut Core, file: FileReport, why: String) {
+        self.unfetched.remove(&file.number);
+        self.shelves.review();
+        self.set_state(
+            core,
+            None,
+            FileReport { why: Some(why), done: 0, modified_us: None, ..file },
+            FileState::Failed,
+        );
+    }
+
+    /// Stores and reports a new state of an offer. Returns the offer as it is then.
+    fn set_state(
         &mut self,
         core: &mut Core,
-        from: Incarnation,
-        request: PieceRequest,
-        tag: Option<OfferTag>,
-    ) {
-        let cached = self.cache.get(request.hash());
-        let Some((file, is_meant)) = self.known.served(core, request.hash(), tag, from, cached.is_some())
-        else {
-            // Without an answer, the node asks again.
-            if self.known.is_lacking(core, request.hash(), from, cached.is_some()) {
-                let lacking = FilePacket::Lacking { file: request.hash().short() };
-                let elsewhere = self.known.offered_elsewhere(core.config.name, request.hash());
-                core.send_datagram(
-                    from,
-                    elsewhere.map_or_else(|| lacking.encode(), |file| lacking.encode_for(file)),
-                );
-            }
-            return;
-        };
-        let (at, _) = request.range(file.offer.bytes);
-        let done = at.min(file.offer.bytes);
-        if is_meant
-            && file.is_there()
-            && let Some(progress) = self.outgoing.note_progress(core, file, from, done)
-        {
-            core.emit(SessionEvent::File { re: None, file: Box::new(progress) });
+        re: Option<u64>,
+        mut file: FileReport,
+        state: FileState,
+    ) -> FileReport {
+        file.state = state;
+        file.bytes_per_s = None;
+        file.lacks_source = false;
+        if state != FileState::Failed {
+            file.why = None;
         }
-        if let Some((path, modified_us)) =
-            file.path.clone().zip(file.modified_us).filter(|_| file.is_there()).or(cached)
-            && self.outgoing.begin_read()
-        {
-            let (number, bytes) = (file.number, file.offer.bytes);
-            self.tasks.push_back(FileTask::Read { number, path, bytes, modified_us, to: from, request });
-        }
+        self.record_state(core, &file);
+        core.emit(SessionEvent::File { re, file: Box::new(file.clone()) });
+        file
     }
 
-    /// Returns the file whose turn it is: the one with the least left to do, among those whose pieces arrive.
-    fn turn(&self, now: Instant) -> Option<u32> {
-        let left = |(&number, incoming): (&u32, &IncomingFile)| {
-            let transfer = match incoming.route {
-                Route::Fetch => self.cache.transfer()?,
-                Route::Network | Route::Copy => incoming,
-            };
-            let is_active = !transfer.is_stalled(now) && !transfer.download.is_complete();
-            is_active.then(|| (transfer.download.left(), number))
-        };
-        self.incoming.iter().filter_map(left).min().map(|(_, number)| number)
+    fn record_state(&mut self, core: &mut Core, file: &FileReport) {
+        core.append(JournalRecord::File(FileRecord::State(Box::new(file.clone()))));
+        self.lookups.note(file);
     }
 
-    /// Continues the transfers to this node.
-    fn pump(&mut self, core: &mut Core) {
-        let turn = self.turn(core.now);
-        let is_caches_turn = turn.is_none_or(|number| self.incoming[&number].route == Route::Fetch);
-        self.tasks.extend(self.cache.pump(core, is_caches_turn));
-        for number in self.incoming.keys().copied().collect::<Vec<_>>() {
-            self.pump_file(core, number, turn == Some(number));
-        }
-        // The cache's turn also comes when the user's downloads stall.
-        if turn.is_none() && !self.cache.is_fetching() {
-            self.plan_cache(core);
-        }
-    }
-
-    fn pump_file(&mut self, core: &mut Core, number: u32, is_its_turn: bool) {
-        let (Some(incoming), Some(file)) = (self.incoming.get_mut(&number), self.known.get_mut(number))
-        else {
-            return;
-        };
-        if incoming.route == Route::Fetch && !self.cache.fetches(file.offer.hash) {
-            incoming.route = Route::Network;
-            if let Some((from, _)) = self.cache.get(file.offer.hash) {
-                incoming.route = Route::Copy;
-                self.tasks.push_back(FileTask::Copy { number, from });
-            }
-        }
-        self.tasks.extend(incoming.pump(core, file, is_its_turn));
-        if incoming.is_hopeless() {
-            let why = format!("{} does not offer it any more", file.from);
-            return self.fail(core, number, why);
-        }
-        let transfer = match self.cache.incoming() {
-            Some((fetch, _)) if incoming.route == Route::Fetch => fetch,
-            _ => incoming,
-        };
-        let mut speed = transfer.poll_speed(core.now);
-        if transfer.is_finishing || transfer.lacks_source() {
-            speed = None;
-        }
-        if speed.is_some() || file.lacks_source != transfer.lacks_source() {
-            (file.done, file.bytes_per_s) = (transfer.download.done(), speed);
-            file.lacks_source = transfer.lacks_source();
-            core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
-        }
+    /// Whether no file waits to be offered.
+    pub(crate) fn has_offered_all(&self) -> bool {
+        self.unoffered.is_empty()
     }
 }
 
 impl Part for Files {
-    fn timeout(&self, core: &Core) -> Option<Wakeup> {
-        let timeout = |(&number, incoming): (&u32, &IncomingFile)| match self.known.get(number) {
-            // The cache has given up, so this file must come by itself.
-            Some(file) if incoming.route == Route::Fetch && !self.cache.fetches(file.offer.hash) => {
-                Some(core.now)
-            }
-            _ => incoming.timeout(),
-        };
-        let at = self.incoming.iter().filter_map(timeout).chain(self.cache.timeout()).min()?;
+    fn announce(&mut self, core: &mut Core) {
+        self.pump(core);
+    }
+
+    fn timeout(&self, _: &Core) -> Option<Wakeup> {
+        let transfers = self.transfers.values().filter_map(|transfer| transfer.incoming()?.timeout());
+        let at = transfers
+            .chain(self.prefetch.timeout())
+            .chain(self.own_files.and_then(|wait| wait.check_at))
+            .min()?;
         Some(Wakeup { at, reason: "session: request a file again" })
     }
 
     fn handle_timeout(&mut self, core: &mut Core) {
-        if self.timeout(core).is_some_and(|wakeup| wakeup.at <= core.now) {
-            self.pump(core);
+        if self.timeout(core).is_none_or(|wakeup| wakeup.at > core.now) {
+            return;
         }
+        if let Some(wait) = &mut self.own_files
+            && wait.check_at.take_if(|at| *at <= core.now).is_some()
+        {
+            core.push(Effect::OwnFilesDue);
+        }
+        self.pump(core);
     }
 
-    /// Whether no file waits to be offered.
+    /// Whether no file waits to be offered, and no deleted one is still on the disk.
     fn is_idle(&self, _: &Core) -> bool {
-        self.unoffered.0.is_empty()
+        self.has_offered_all() && self.shelves.is_idle()
     }
 
-    /// Abandons the files that are not offered yet, and names those that no one has fetched.
     fn give_up(&mut self, core: &mut Core) {
-        for (file, _) in self.unoffered.0.drain(..) {
-            core.note_dropped(file.re);
-            core.abandoned(file.re);
-        }
-        for number in std::mem::take(&mut self.unfetched) {
-            if let Some(file) = self.known.get(number).filter(|file| file.is_there()) {
-                core.notice(None, Notice::FileOnlyHere { name: file.offer.name.clone() });
-            }
-        }
+        self.stop_offering(core);
     }
-}
-
-/// Returns the task that begins or continues to write a file.
-fn begin(file: &FileReport, former: Option<PathBuf>) -> FileTask {
-    FileTask::Begin { number: file.number, path: file.path.clone(), former, offer: file.offer.clone() }
-}
-
-/// Whether a download may have left a part of a file on the disk.
-fn has_part(core: &Core, file: &FileReport) -> bool {
-    file.state == FileState::Running || (file.state == FileState::Failed && file.from != core.config.name)
-}
-
-/// Returns the task that deletes what has arrived of a file.
-fn discard(file: &FileReport) -> FileTask {
-    FileTask::Discard { number: file.number, path: file.path.clone(), offer: file.offer.clone() }
-}
-
-fn set_state(core: &mut Core, re: Option<u64>, file: &mut FileReport, state: FileState) {
-    (file.state, file.bytes_per_s) = (state, None);
-    file.lacks_source = false;
-    if state != FileState::Failed {
-        file.why = None;
-    }
-    core.append(JournalRecord::File(Box::new(file.clone())));
-    core.emit(SessionEvent::File { re, file: Box::new(file.clone()) });
-}
-
-fn report_forgotten(core: &mut Core, file: FileReport) {
-    let file = FileReport {
-        state: FileState::Cancelled,
-        bytes_per_s: None,
-        modified_us: None,
-        why: None,
-        lacks_source: false,
-        is_forgotten: true,
-        ..file
-    };
-    core.emit(SessionEvent::File { re: None, file: Box::new(file) });
-}
-
-fn no_such_file(core: &mut Core, re: Option<u64>, number: Option<u32>) {
-    let text = match number {
-        Some(number) => Sentence::advising(format!("there is no file {number}"), "!files lists them"),
-        None => "no one has offered you a file".into(),
-    };
-    core.error(re, ErrorCode::NoSuchFile, text);
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use decury::base::id::{Incarnation, UserName};
-use decury_model::{FileReport, FileState};
+use decury_model::{FileHash, FileReport, FileState};
 
-use super::packet::{FilePacket, PIECE, PieceRequest};
+use super::packet::{FilePacket, OfferTag, PIECE, PieceRequest};
 use super::speed::SpeedMeter;
 use crate::session::context::Core;
 
@@ -21,7 +21,7 @@ pub(super) struct OutgoingFiles {
     /// Requests that wait for the disk.
     reads: usize,
     /// How far each node has come with each file.
-    receivers: BTreeMap<(u32, Incarnation), SpeedMeter>,
+    receivers: BTreeMap<(u32, Incarnation), (FileReport, SpeedMeter)>,
 }
 
 impl OutgoingFiles {
@@ -38,14 +38,7 @@ impl OutgoingFiles {
     }
 
     /// Sends the pieces that the disk has read for a node.
-    pub(super) fn handle_read(
-        &mut self,
-        core: &mut Core,
-        to: Incarnation,
-        request: &PieceRequest,
-        bytes: &Bytes,
-    ) {
-        self.end_read();
+    pub(super) fn send(&self, core: &mut Core, to: Incarnation, request: &PieceRequest, bytes: &Bytes) {
         let file = request.hash().short();
         let pieces: Vec<&[u8]> = bytes.chunks(PIECE).collect();
         for (number, bytes) in request.pieces_of(&pieces) {
@@ -64,16 +57,32 @@ impl OutgoingFiles {
         if self.receivers.len() >= RECEIVERS_MAX {
             self.receivers.clear();
         }
-        let speed =
-            self.receivers.entry((file.number, by)).or_insert_with(|| SpeedMeter::new(core.now, done));
+        let (_, speed) = self
+            .receivers
+            .entry((file.number, by))
+            .or_insert_with(|| (file.clone(), SpeedMeter::new(core.now, done)));
         let bytes_per_s = Some(speed.poll(core.now, done)?);
         let by = Some(core.endpoint.name_of(by)?);
         Some(FileReport { state: FileState::Running, by, done, bytes_per_s, ..file.clone() })
     }
 
-    /// Forgets the transfer of a file to a node. Returns the node's user, if the transfer was known.
-    pub(super) fn finish(&mut self, core: &Core, file: u32, by: Incarnation) -> Option<UserName> {
-        self.receivers.remove(&(file, by))?;
-        core.endpoint.name_of(by)
+    /// Forgets the transfer of a file to a node. Returns its offer and the node's user, if the transfer was known.
+    pub(super) fn finish(
+        &mut self,
+        core: &Core,
+        hash: FileHash,
+        tag: Option<OfferTag>,
+        by: Incarnation,
+    ) -> Option<(FileReport, UserName)> {
+        let is_it =
+            |file: &FileReport| file.offer.hash == hash && tag.is_none_or(|tag| tag == OfferTag::of(file));
+        let (&key, _) = self.receivers.iter().rfind(|((_, node), (file, _))| *node == by && is_it(file))?;
+        let (file, _) = self.receivers.remove(&key)?;
+        Some((file, core.endpoint.name_of(by)?))
+    }
+
+    /// Forgets the transfers of a file that is no longer on offer.
+    pub(super) fn forget(&mut self, number: u32) {
+        self.receivers.retain(|(its, _), _| *its != number);
     }
 }

@@ -27,7 +27,7 @@ pub(super) enum FilePacket<'a> {
 
 /// A request for up to [`REQUEST_PIECES`] pieces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PieceRequest {
+pub(crate) struct PieceRequest {
     hash: [u8; 32],
     /// The number of the first piece that the request can name, starting at 0.
     first: u32,
@@ -76,7 +76,7 @@ impl PieceRequest {
     }
 
     /// Returns the part of a file with `size` bytes that has all wanted pieces: its position and its length.
-    pub fn range(&self, size: u64) -> (u64, usize) {
+    pub(crate) fn range(&self, size: u64) -> (u64, usize) {
         let count = REQUEST_PIECES - self.wanted.leading_zeros();
         let at = u64::from(self.first) * PIECE as u64;
         let rest = usize::try_from(size.saturating_sub(at)).unwrap_or(usize::MAX);

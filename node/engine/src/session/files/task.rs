@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use decury::base::id::Incarnation;
-use decury_model::{FileOffer, Shape};
+use decury_model::records::files::{FileCopy, Shelf};
+use decury_model::{FileHash, FileOffer, Shape};
 
-use super::packet::PieceRequest;
+use super::serving::Asker;
 
 /// A task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,29 +20,28 @@ pub enum FileTask {
     },
     /// Read pieces that a node wants. [`FileReply::Read`] answers it.
     Read {
-        /// The file's number.
-        number: u32,
         /// The file.
-        path: PathBuf,
-        /// The expected size.
-        bytes: u64,
-        /// The expected time of its last change, in microseconds since 1970.
-        modified_us: u64,
-        /// The node.
-        to: Incarnation,
-        /// The wanted pieces, which determine the range to read.
-        request: PieceRequest,
+        place: FilePlace,
+        /// The node and its request, which determines the range to read.
+        asker: Asker,
     },
     /// Begin to write a file, or continue one that an earlier attempt has begun. [`FileReply::Begun`] answers it.
     Begin {
         /// The file's number.
         number: u32,
-        /// The directory or the new file that the user has named, if any.
-        path: Option<PathBuf>,
-        /// The place of an attempt that has failed. If it is another one, the incomplete file there is deleted.
-        former: Option<PathBuf>,
+        /// Where it goes.
+        target: Target,
         /// The file's name, size and hash.
         offer: FileOffer,
+        /// The places on this computer from which it may be copied.
+        sources: Vec<FilePlace>,
+    },
+    /// Look whether a file is at one of these places. [`FileReply::Found`] answers it.
+    Find {
+        /// The file's number.
+        number: u32,
+        /// The places.
+        places: Vec<FilePlace>,
     },
     /// Write the next part of a file. [`FileReply::Written`] answers it.
     Write {
@@ -53,39 +52,88 @@ pub enum FileTask {
         /// The content.
         bytes: Bytes,
     },
-    /// Write as much of a file as a copy in the cache has. [`FileReply::Written`] answers it.
-    Copy {
+    /// Move a file within the data directory to the kept ones, unless it is there. [`FileReply::Kept`] answers it.
+    Keep {
         /// The file's number.
         number: u32,
-        /// The copy.
+        /// Its hash.
+        hash: FileHash,
+        /// Its present place.
         from: PathBuf,
+        /// Its place among the kept ones.
+        to: PathBuf,
     },
-    /// Delete a copy in the cache.
+    /// Delete the copy at this place, if there is one. It is damaged, or a kept one has taken its place.
+    Remove(PathBuf),
+    /// Delete a copy in the data directory. [`FileReply::Deleted`] answers it.
     Delete {
         /// The copy.
+        copy: FileCopy,
+        /// Its place.
         path: PathBuf,
+    },
+    /// List the copies, and delete incomplete ones. [`FileReply::Listed`] answers it.
+    List {
+        /// The folder of each shelf.
+        folders: Vec<(Shelf, PathBuf)>,
+        /// The files whose downloads continue.
+        running: Vec<FileHash>,
     },
     /// Check the hash of a complete file, and give it its name. [`FileReply::Finished`] answers it.
     Finish {
         /// The file's number.
         number: u32,
     },
-    /// Delete a file that is no longer needed, if it is only a copy for the page. The user's own files stay.
-    Release {
-        /// The file's number.
-        number: u32,
-        /// The file, or the directory in which it was to arrive.
-        path: PathBuf,
-    },
     /// Delete what has arrived of a file.
     Discard {
         /// The file's number.
         number: u32,
-        /// The directory or the new file that the user has named, if any.
-        path: Option<PathBuf>,
-        /// The file's name, size and hash.
-        offer: FileOffer,
+        /// Where it was to go, and its offer, if an earlier attempt may have left a part.
+        part: Option<(Target, FileOffer)>,
     },
+}
+
+/// A place at which a file is expected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FilePlace {
+    /// Its path.
+    pub path: PathBuf,
+    /// Its size.
+    pub bytes: u64,
+    /// The time of its last change, in microseconds since 1970. No one edits a copy in the data directory, so that has none.
+    pub modified_us: Option<u64>,
+}
+
+/// The place of a file that arrives.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Target {
+    /// One that the user has chosen.
+    User {
+        /// The directory or the new file, if the user has named any.
+        path: Option<PathBuf>,
+        /// The place of an attempt that has failed. If it is another one, the incomplete file there is deleted.
+        former: Option<PathBuf>,
+    },
+    /// A shelf in the data directory.
+    Store {
+        /// The shelf.
+        shelf: Shelf,
+        /// The copy's place there.
+        path: PathBuf,
+        /// The bytes that must stay free on the disk.
+        spare: u64,
+    },
+}
+
+/// The reason why a file cannot be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unread {
+    /// Nothing has its path. A disk that is unplugged may come back.
+    Missing,
+    /// Its size or its time is another one.
+    Changed,
+    /// The system has refused.
+    Refused,
 }
 
 /// A file that a user wants to offer.
@@ -113,22 +161,38 @@ pub enum FileReply {
     },
     /// A part of an offered file.
     Read {
+        /// The file.
+        place: FilePlace,
+        /// The node that wants it.
+        asker: Asker,
+        /// The content.
+        bytes: Result<Bytes, Unread>,
+    },
+    /// The places have been looked at.
+    Found {
         /// The file's number.
         number: u32,
-        /// The node that wants it.
-        to: Incarnation,
-        /// The pieces that the node wants.
-        request: PieceRequest,
-        /// The content. `None` if the file is gone or has changed.
-        bytes: Option<Bytes>,
+        /// Whether the file is at one of them.
+        is_there: bool,
     },
+    /// The file is among the kept ones.
+    Kept {
+        /// The file's number.
+        number: u32,
+        /// The copy, or the reason why there is none.
+        copy: Result<FileCopy, String>,
+    },
+    /// A copy is deleted, or stays until the next start.
+    Deleted(FileCopy),
+    /// The copies, sorted by hash, unless a folder cannot be read.
+    Listed(Option<Vec<FileCopy>>),
     /// The file can be written.
     Begun {
         /// The file's number.
         number: u32,
         /// The directory or the new file to write, from the root directory on.
         path: PathBuf,
-        /// The bytes that are there from an earlier attempt.
+        /// The bytes that are there: from an earlier attempt, or from a source on this computer.
         done: u64,
     },
     /// A part of the file is written.
@@ -146,6 +210,8 @@ pub enum FileReply {
         path: PathBuf,
         /// When it was last changed, in microseconds since 1970.
         modified_us: u64,
+        /// The copy, if that place is in the data directory.
+        copy: Option<FileCopy>,
     },
     /// The file cannot be written.
     Failed {
@@ -153,18 +219,7 @@ pub enum FileReply {
         number: u32,
         /// The reason, for the user.
         why: String,
+        /// The bytes that the disk lacks, if that is the reason.
+        lacking: u64,
     },
-}
-
-impl FileReply {
-    pub(super) fn number(&self) -> u32 {
-        match *self {
-            FileReply::Described { number, .. }
-            | FileReply::Read { number, .. }
-            | FileReply::Begun { number, .. }
-            | FileReply::Written { number, .. }
-            | FileReply::Finished { number, .. }
-            | FileReply::Failed { number, .. } => number,
-        }
-    }
 }

@@ -15,7 +15,8 @@ use decury_model::{Sentence, sentence};
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;
-use crate::session::context::{Effect, Part};
+use crate::session::context::Effect;
+use crate::session::files::Unanswered;
 use crate::session::people::Reply;
 use crate::session::queries::list_requests::UserSearch;
 
@@ -111,10 +112,11 @@ impl Session {
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
             Command::Export { chat, format, path } => self.export(re, chat, format, path),
             Command::SendFile { chats, path, note } => self.files.prepare(core, re, &chats, path, note),
-            Command::Files if self.erasures.owes_answer() => self.postpone(re, Command::Files),
-            Command::Files => self.files.list(core, re),
-            Command::AcceptFile { number, path } => self.files.accept(core, re, number, path),
-            Command::CancelFile { number } => self.files.cancel(core, re, number),
+            command @ (Command::Files
+            | Command::AcceptFile { .. }
+            | Command::OpenFile { .. }
+            | Command::CancelFile { .. }) => self.route_files(re, command),
+            Command::LocateFile(number) => self.files.locate(core, number),
             Command::Find { chat, words } => self.search(re, chat, words),
             Command::Erase(chat) => self.erase(re, chat),
             Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),
@@ -170,6 +172,21 @@ impl Session {
     /// Unlike piped input, such a line does not wait for lines about groups that this node is joining.
     pub fn wants_aside(&self) -> bool {
         self.has_room() && !self.waiting.awaits_room(&self.core)
+    }
+
+    /// Executes a command about offers, or lets it wait for the store.
+    fn route_files(&mut self, re: Option<u64>, command: Command) {
+        let (core, files) = (&mut self.core, &mut self.files);
+        let outcome = match command {
+            Command::AcceptFile { number, ref path } => files.accept(core, re, number, path.clone()),
+            Command::OpenFile { number } => files.open(core, re, number),
+            Command::CancelFile { number } => files.cancel(core, re, number),
+            _ if self.erasures.owes_answer() => Err(Unanswered),
+            _ => files.list(core, re),
+        };
+        if outcome == Err(Unanswered) {
+            self.postpone(re, command);
+        }
     }
 
     /// Lets a line wait, to be executed anew.
@@ -307,7 +324,7 @@ impl Session {
         let is_joining = |group| !self.core.groups.is_member(group) && self.core.groups.get(group).is_some();
         let is_behind = matches!(chat, Chat::Group(group) if is_joining(group))
             || self.is_history_behind(chat)
-            || !self.files.is_idle(&self.core);
+            || !self.files.has_offered_all();
         if is_behind || !self.history.has_room() {
             return self.postpone(re, Command::Export { chat: Some(chat), format, path });
         }

@@ -142,7 +142,8 @@ impl Session {
             }
             StoreReply::Restored(restored) => self.handle_restored(restored),
             StoreReply::Inventory(inventory) => self.handle_inventory(inventory),
-            StoreReply::FilesErased(files) => self.files.erase(core, &files),
+            StoreReply::Files(query, answer) => self.files.handle_answer(core, query, answer),
+            StoreReply::OffersGone(files) => self.files.handle_gone(core, files),
             StoreReply::Swept(swept) => self.erasures.handle_swept(core, swept),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Filed(filed) => self.handle_filed(*filed),

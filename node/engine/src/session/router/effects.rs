@@ -67,12 +67,13 @@ impl Session {
                 if !core.returns_to(group) {
                     self.keeper.forget(group);
                     self.facts.forget(group);
-                    self.files.plan_cache(core);
+                    self.files.handle_peers(core);
                     if let Some(choice) = self.devices.choices.expected_of(group) {
                         self.adopt(choice);
                     }
                 }
             }
+            Effect::OwnFilesDue => self.files.check_own_files(core, self.sync.is_in_step_with_own(core)),
             Effect::Locate(user) => self.reachability.locate(core, user),
             Effect::Located(user, place) => self.private.handle_located(core, outbox, user, place),
             Effect::Posted(Label { parcel: Some(parcel), .. }, result) => {

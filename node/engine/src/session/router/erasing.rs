@@ -12,13 +12,12 @@ use decury_model::{Chat, Command, ErrorCode, JournalRecord, PeopleNotice, Senten
 
 use super::dropping::Dropped;
 use crate::session::Session;
-use crate::session::context::Part as _;
 use crate::session::queries::erasures::{AwaitedInventory, Erasing};
 
 impl Session {
     /// Deletes all that this computer has of a conversation, once the user's earlier lines are part of it.
     pub(super) fn erase(&mut self, re: Option<u64>, chat: Chat) {
-        if self.is_history_behind(chat) || !self.files.is_idle(&self.core) {
+        if self.is_history_behind(chat) || !self.files.has_offered_all() {
             return self.postpone(re, Command::Erase(chat));
         }
         let parts = self.parts_of(chat);

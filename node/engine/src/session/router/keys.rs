@@ -83,7 +83,7 @@ impl Session {
             core.sort_times.forget(Chat::User(filed.from));
         }
         core.timeline.note_deletion();
-        self.files.refile(core, &filed);
+        self.files.handle_renamed(core);
         self.sync.look(core);
         self.sync.handle_rekeyed(core, filed.to);
     }

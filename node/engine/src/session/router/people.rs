@@ -205,15 +205,12 @@ impl Session {
     }
 
     /// Reports what the store has made of an amendment, and erases the same text from what waits to be sent or shown.
-    pub(super) fn handle_review(&mut self, Review { original, quote, changes, erased, file, .. }: Review) {
+    pub(super) fn handle_review(&mut self, Review { original, quote, changes, erased, .. }: Review) {
         let (chat, id) = (original.chat, original.id);
         for (id, content) in &erased {
             self.drop_texts(chat, Dropped::Replaced(*id, content));
         }
         let core = &mut self.core;
-        if let Some(hash) = file {
-            self.files.withdraw(core, &original, hash);
-        }
         for (from, change) in changes {
             if !core.people.is_blocked(from, None) && !core.people.is_blocked(original.from, None) {
                 core.emit(SessionEvent::Amended { chat, id, from, change, quote: quote.clone() });

@@ -13,9 +13,14 @@ impl Session {
                 self.sync.handle_record(&mut self.core, record);
                 may_be_renamed |= !matches!(record, JournalRecord::Accepted(_));
                 match record {
-                    JournalRecord::Accepted(accepted) => self.follow_messages(accepted),
-                    &JournalRecord::Renamed { from, to } => {
-                        self.files.rename(&mut self.core, from, to);
+                    JournalRecord::Accepted(accepted) => {
+                        self.files.handle_accepted(&mut self.core, accepted);
+                        self.follow_messages(accepted);
+                    }
+                    JournalRecord::Renamed { .. }
+                    | JournalRecord::Trusted(..)
+                    | JournalRecord::Attributed(..) => {
+                        self.files.handle_renamed(&mut self.core);
                         self.devices.handle_record(&mut self.core, record);
                     }
                     _ => self.devices.handle_record(&mut self.core, record),

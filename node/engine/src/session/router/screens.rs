@@ -144,6 +144,9 @@ impl Session {
             titles: core.titles.clone(),
             groups,
             lacking,
+            unsent_files: core.offer_numbers.unsent().to_vec(),
+            kept: self.files.kept_folder(),
+            file_room: self.files.room(),
         };
         self.core.timeline.draw(self.core.now, &present);
         self.core.note_visitors_page();

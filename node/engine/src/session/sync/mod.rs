@@ -148,6 +148,13 @@ impl StoreSync {
         self.pulls.values().any(|pull| pull.peer().0 == chat && !pull.is_stalled())
     }
 
+    /// Whether another computer of the user is in reach, and has nothing more to give.
+    pub(crate) fn is_in_step_with_own(&self, core: &Core) -> bool {
+        let own = Vec::from_iter(self.peers.iter().filter(|(_, peer)| peer.key == core.me));
+        let is_pulled = |id: &PeerId| self.pulls.values().any(|pull| pull.peer() == *id);
+        !own.is_empty() && own.iter().all(|(id, peer)| peer.pull.is_none() && !is_pulled(id))
+    }
+
     /// Tells the members of a group that the user leaves it for good.
     pub(crate) fn announce_leave(&mut self, core: &mut Core, group: GroupName) {
         let Some(id) = core.groups.id(group) else { return };

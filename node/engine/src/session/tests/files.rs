@@ -106,7 +106,7 @@ fn a_missing_changed_or_withdrawn_file_does_not_arrive() {
 
     for is_withdrawn in [false, true] {
         world.nodes.iter_mut().for_each(|node| node.events.clear());
-        offer(&mut world, 0, "lobby", &ann.write("a", 10_000));
+        offer(&mut world, 0, "lobby", &ann.write("a", 10_000 + usize::from(is_withdrawn)));
         let own = wait_for(&mut world, 0, FileState::Offered);
         wait_for(&mut world, 1, FileState::Offered);
         match is_withdrawn {
@@ -232,7 +232,7 @@ fn a_file_is_withdrawn_if_its_offer_is_refused() {
         offer(&mut world, 0, to, &path);
     }
     wait_for(&mut world, 1, FileState::Offered);
-    assert!(!wait_for(&mut world, 0, FileState::Failed).is_offered_at(&path));
+    assert!(!wait_for(&mut world, 0, FileState::Failed).is_there());
     world.submit(0, Command::Files);
     let listed = world.wait(0, |event| matches!(event, SessionEvent::Files { .. }));
     let SessionEvent::Files { files, .. } = listed else { unreachable!() };

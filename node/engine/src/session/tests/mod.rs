@@ -17,6 +17,7 @@ mod invitation;
 mod journal;
 mod keep;
 mod known_users;
+mod lasting_files;
 mod mailbox;
 mod names;
 mod namesakes;

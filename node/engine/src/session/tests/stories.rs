@@ -12,8 +12,7 @@ use super::people::{
 };
 use super::world::{SessionWorld, group};
 use super::*;
-use crate::session::CacheContents;
-use crate::user_files::open_cache;
+use crate::session::FileFolders;
 
 /// Returns the texts that a node has stored, in the order of reading.
 pub(super) fn stored(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<String> {
@@ -365,9 +364,14 @@ pub(super) fn download(world: &mut SessionWorld, node: usize, original: &Path) {
 }
 
 fn give_cache(world: &mut SessionWorld, node: usize, directory: &ScratchDir, limit: u64) {
-    let (now, contents): (_, CacheContents) =
-        (world.now, open_cache(directory.to_path_buf(), limit).unwrap());
-    world.nodes[node].session.set_file_cache(now, contents);
+    let folders = FileFolders {
+        uploads: directory.join("uploads"),
+        cache: directory.to_path_buf(),
+        cache_limit: Some(limit),
+        quota: None,
+    };
+    let now = world.now;
+    world.nodes[node].session.set_file_folders(now, folders);
 }
 
 #[test]

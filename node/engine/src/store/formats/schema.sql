@@ -130,20 +130,74 @@ CREATE TABLE heard (
     PRIMARY KEY (name, incarnation, joined)
 ) WITHOUT ROWID;
 
--- The files that users offer each other. `kind` and `recipient` are a conversation as in `talks`. `state`: 0 is offered,
--- 1 on its way, 2 complete, 3 cancelled, 4 failed. `path` is the file's place on this disk, if it has one, and `modified` when it
--- was last changed there, in microseconds since 1970.
+-- One offer for each message that has a file. Numbers are never reused: the fact 'last_file' has the highest. `message` is
+-- null until the user's own message is stored. Only then do `sender`, `kind` and `talk` count, which are as in `messages` and
+-- `talks`. `rank` gives the order in lists, and `time` is the message's sort time. `class`: 0 is small, 1 the user's own, 2 large.
+-- `state`: 0 is offered, 1 on its way, 2 complete, 3 cancelled, 4 failed. `path` is a place that the user has
+-- chosen, and `modified` when the file there was last changed, in microseconds since 1970. `genuine` is `KnownOffer::is_genuine`.
+-- An offer is `gone` from the deletion of its message to the end of that transaction.
 CREATE TABLE files (
     number INTEGER PRIMARY KEY,
+    message INTEGER UNIQUE,
     sender TEXT NOT NULL,
     kind INTEGER NOT NULL,
-    recipient TEXT NOT NULL,
+    talk TEXT NOT NULL,
     name TEXT NOT NULL,
     bytes INTEGER NOT NULL,
     hash BLOB NOT NULL,
-    state INTEGER NOT NULL,
+    rank INTEGER NOT NULL,
+    time INTEGER NOT NULL,
+    class INTEGER NOT NULL,
+    state INTEGER NOT NULL DEFAULT 0,
     path TEXT,
-    modified INTEGER
+    modified INTEGER,
+    in_store INTEGER NOT NULL DEFAULT 0,
+    genuine INTEGER NOT NULL DEFAULT 0,
+    gone INTEGER NOT NULL DEFAULT 0
+);
+
+CREATE INDEX file_hashes ON files (hash);
+
+CREATE INDEX file_ranks ON files (rank);
+
+CREATE INDEX file_times ON files (class, time);
+
+CREATE INDEX running_files ON files (number) WHERE state = 1;
+
+CREATE INDEX gone_files ON files (number) WHERE gone;
+
+-- However a message is deleted or moved, its offer follows in the same transaction.
+CREATE TRIGGER offer_goes AFTER DELETE ON messages BEGIN
+    UPDATE files SET message = NULL, gone = 1 WHERE message = old.number;
+END;
+
+CREATE TRIGGER offer_moves AFTER UPDATE OF number ON messages BEGIN
+    UPDATE files SET message = new.number WHERE message = old.number;
+END;
+
+-- The copies in the data directory. `kept` says on which `Shelf`. `worth`: 0 has no offer, 1 is large and unopened, 2 small and
+-- unopened, 3 opened, 4 the user's own. Within one worth, the lowest `rank` goes first.
+CREATE TABLE copies (
+    hash BLOB PRIMARY KEY,
+    bytes INTEGER NOT NULL,
+    kept INTEGER NOT NULL,
+    worth INTEGER NOT NULL,
+    rank INTEGER NOT NULL
+) WITHOUT ROWID;
+
+CREATE INDEX copy_order ON copies (worth, rank);
+
+-- The bytes of all copies of each worth.
+CREATE TABLE room (worth INTEGER PRIMARY KEY, bytes INTEGER NOT NULL);
+
+-- The paths at which the user has offered or saved a file (`UserPath`).
+CREATE TABLE paths (
+    number INTEGER PRIMARY KEY,
+    hash BLOB NOT NULL,
+    path TEXT NOT NULL,
+    bytes INTEGER NOT NULL,
+    modified INTEGER NOT NULL,
+    UNIQUE (hash, path)
 );
 
 -- For each member who is away, the first message of the group that the member's mailbox may lack.

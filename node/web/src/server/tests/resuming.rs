@@ -35,6 +35,15 @@ impl TestServer {
     }
 
     fn run_file_tasks(&mut self) {
+        // The sessions know no other files than the server.
+        for seat in Vec::from_iter(self.server.seats.keys().copied()) {
+            for line in self.server.seats[&seat].lines.clone() {
+                if let Command::LocateFile(number) = line.command {
+                    let absent = SessionEvent::Copies(CopyNews::Place(number, None));
+                    self.server.handle_event(seat, routing::split(7, absent).1.unwrap());
+                }
+            }
+        }
         while let Some((stream, task)) = self.server.poll_file_task() {
             self.server.handle_file_answer(stream, task.run());
         }

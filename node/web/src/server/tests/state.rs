@@ -83,22 +83,24 @@ fn a_changed_key_stands_until_the_codes_are_compared() {
 }
 
 #[test]
-fn a_page_gets_all_offers_with_their_own_states() {
+fn a_page_gets_the_latest_offers_with_their_own_states_and_those_that_run() {
     let mut test = started();
     let file = |number, from| {
         let offer = FileOffer { name: format!("{number}.txt"), bytes: 1, hash: FileHash([1; 32]) };
         FileReport::new(number, name(from), Chat::Group(name("lobby")), offer)
     };
-    let complete = FileReport { state: FileState::Complete, ..file(1, "bob") };
+    let running = FileReport { state: FileState::Running, ..file(1, "bob") };
+    let complete = FileReport { state: FileState::Complete, ..file(2_100, "bob") };
     let fetched = FileReport { state: FileState::Running, by: Some(name("cid")), ..complete.clone() };
-    for file in [complete, fetched].into_iter().chain((2..=2_100).map(|number| file(number, "cid"))) {
+    let idle = (2..2_100).map(|number| file(number, "cid"));
+    for file in [running].into_iter().chain(idle).chain([complete, fetched]) {
         test.happens(SessionEvent::File { re: None, file: Box::new(file) });
     }
     let files: Vec<FileReport> = (test.server.seats[&seat::HOST].snapshot.events())
         .filter_map(|(_, event)| if let SessionEvent::File { file, .. } = event { Some(*file) } else { None })
         .collect();
-    assert_eq!((files[0].state, files[1].state), (FileState::Complete, FileState::Running));
-    assert_eq!((files.len(), files[2].number), (2_001, 102), "the oldest ones of the busiest user make room");
+    assert_eq!((files.len(), files[0].number, files[1].number), (1_001, 1, 1_102));
+    assert_eq!((files[999].state, files[1_000].state), (FileState::Complete, FileState::Running));
 }
 
 #[test]

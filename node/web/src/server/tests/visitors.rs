@@ -1,9 +1,8 @@
 //! The door, and everything that a visitor must not reach.
 
 use decury_model::Encryption;
-use decury_model::{
-    DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, FileState, Notice, PeopleNotice,
-};
+use decury_model::records::files::FileRoom;
+use decury_model::{DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, Notice, PeopleNotice};
 use decury_test_support::ScratchDir;
 use serde_json::json;
 
@@ -122,14 +121,11 @@ fn a_visitor_has_only_the_commands_on_the_list() {
     ] {
         assert!(!matches!(command_of(&mut test, &mut page, line), Command::Refuse { .. }), "{line}");
     }
-    for line in ["!export text /etc/passwd", "!accept 1"] {
-        let (Command::Export { path, .. } | Command::AcceptFile { path: Some(path), .. }) =
-            command_of(&mut test, &mut page, line)
-        else {
-            panic!()
-        };
-        assert!(path.starts_with(home.join("")), "{path:?}");
-    }
+    let Command::Export { path, .. } = command_of(&mut test, &mut page, "!export text /etc/passwd") else {
+        panic!()
+    };
+    assert!(path.starts_with(home.join("")), "{path:?}");
+    assert_eq!(command_of(&mut test, &mut page, "!accept 1"), Command::OpenFile { number: Some(1) });
 }
 
 #[test]
@@ -149,10 +145,7 @@ fn a_visitor_sees_nothing_of_the_host_its_network_or_its_disk() {
     test.visitor_gets(SessionEvent::File { re: None, file: Box::new(file) });
     let shown = test.events(&mut page).remove(0);
     assert!(shown["path"].is_null() && shown["why"].as_str().unwrap().starts_with("..."), "{shown}");
-    assert!(matches!(
-        command_of(&mut test, &mut page, "!accept 1"),
-        Command::Refuse { code: ErrorCode::TooLong, .. }
-    ));
+    assert_eq!(command_of(&mut test, &mut page, "!accept 1"), Command::OpenFile { number: Some(1) });
     for (at, is_refused) in [(0, false), (256 << 20, true)] {
         page.socket.send_bytes(format!("{}\nx", json!({ "upload": { "name": "a", "at": at } })).into_bytes());
         test.receives(&mut page);
@@ -346,39 +339,42 @@ fn the_door_opens_again_after_too_many_knocks() {
     assert_eq!(test.knock("Pia").1["event"], "knocked");
 }
 
-fn large_file(number: u32, from: &str, state: FileState, re: Option<u64>) -> SessionEvent {
-    let offer = FileOffer { name: "film".to_owned(), bytes: 250 << 20, hash: FileHash([1; 32]) };
-    let file = FileReport::new(number, name(from), Chat::Group(name("camp")), offer);
-    let modified_us = (state == FileState::Complete).then_some(1);
-    SessionEvent::File { re, file: Box::new(FileReport { state, modified_us, ..file }) }
+/// Lets the page upload a byte at this position. Returns the refusal, if there is one.
+fn refusal_of_upload(
+    test: &mut TestServer,
+    page: &mut TestPage,
+    name: &str,
+    at: u64,
+) -> Option<&'static str> {
+    let mut tasks = Vec::new();
+    for at in [0, at] {
+        page.socket
+            .send_bytes(format!("{}\nx", json!({ "upload": { "name": name, "at": at } })).into_bytes());
+        test.receives(page);
+        tasks.extend(test.server.poll_file_task());
+    }
+    if let Some((_, PageFileTask::Refuse { why })) = tasks.pop() { Some(why) } else { None }
 }
 
 #[test]
-fn a_visitors_oldest_copies_make_room_for_new_files() {
+fn a_visitors_own_files_stay_and_an_upload_beyond_her_room_is_refused() {
     let home = ScratchDir::new();
     let (mut test, mut page) = visited(&home);
-    // This file is from the user that `ready` has named, so it stays.
-    test.visitor_gets(large_file(1, "ann", FileState::Complete, None));
-    for number in 2..20 {
-        test.visitor_gets(large_file(number, "bob", FileState::Offered, None));
-        test.types(&mut page, &format!("!accept {number}"));
-        let mut lines = Vec::from_iter(std::iter::from_fn(|| test.server.poll_line(Some(name("pia")))));
-        let accept = lines.pop().unwrap();
-        assert!(matches!(accept.command, Command::AcceptFile { .. }), "{accept:?}");
-        let before = Vec::from_iter(lines.into_iter().map(|line| line.command));
-        if number > 4 {
-            let told = Command::Report(Box::new(notice(None, PeopleNotice::FilesDeleted(1))));
-            assert_eq!(before, [Command::CancelFile { number: number - 3 }, told]);
-            test.visitor_gets(large_file(number - 3, "bob", FileState::Cancelled, None));
-        } else {
-            assert_eq!(before, []);
-        }
-        test.visitor_gets(large_file(number, "bob", FileState::Complete, accept.re));
-    }
+    let room = FileRoom { own: 900 << 20, opened: 124 << 20, unopened: 32 << 20 };
+    test.visitor_gets(SessionEvent::Copies(CopyNews::Room(room)));
+    assert_eq!(refusal_of_upload(&mut test, &mut page, "photo", 100 << 20), None);
+    assert!(refusal_of_upload(&mut test, &mut page, "second", 100 << 20).unwrap().contains("on its way"));
+    assert!(
+        refusal_of_upload(&mut test, &mut page, "film", 200 << 20)
+            .unwrap()
+            .contains("delete some of your messages")
+    );
+    assert!(refusal_of_upload(&mut test, &mut page, "long", 300 << 20).unwrap().contains("256 MiB each"));
+    assert!(test.server.poll_line(Some(name("pia"))).is_none(), "nothing is deleted, and no one is told");
 }
 
 #[test]
-fn files_on_their_way_count_and_discarded_exports_do_not() {
+fn discarded_exports_do_not_count() {
     let home = ScratchDir::new();
     let (mut test, mut page) = visited(&home);
     for _ in 0..200 {
@@ -387,11 +383,22 @@ fn files_on_their_way_count_and_discarded_exports_do_not() {
         test.receives(&mut page);
         assert!(matches!(test.server.poll_file_task(), Some((_, PageFileTask::Delete { .. }))));
     }
-    for number in 1..=5 {
-        test.visitor_gets(large_file(number, "bob", FileState::Offered, None));
-        let command = command_of(&mut test, &mut page, &format!("!accept {number}"));
-        assert_eq!(matches!(command, Command::Refuse { .. }), number == 5);
+}
+
+#[test]
+fn an_old_file_is_read_once_its_users_session_has_said_where_it_is() {
+    let home = ScratchDir::new();
+    let (mut test, mut page) = visited(&home);
+    for request in [&br#"{"size":{"file":7}}"#[..], br#"{"discard":{"name":"all"}}"#] {
+        page.socket.send_bytes(request.to_vec());
+        test.receives(&mut page);
     }
+    assert_eq!(test.server.poll_line(Some(name("pia"))).unwrap().command, Command::LocateFile(7));
+    test.happens(SessionEvent::Copies(CopyNews::Place(7, Some("the host's".into()))));
+    assert_eq!(test.server.poll_file_task(), None);
+    test.visitor_gets(SessionEvent::Copies(CopyNews::Place(7, Some("hers".into()))));
+    assert_eq!(test.server.poll_file_task(), Some((page.stream, PageFileTask::Size { path: "hers".into() })));
+    assert!(matches!(test.server.poll_file_task(), Some((_, PageFileTask::Refuse { .. }))));
 }
 
 #[test]

@@ -66,7 +66,7 @@ fn a_node_started_with_nohup_outlives_its_terminal() {
 
 #[test]
 fn a_file_size_limit_is_reported_and_the_node_continues() {
-    let mut node = node_after("ulimit -f 400");
+    let mut node = node_after("ulimit -f 800");
     node.type_line("!j lobby");
     node.wait_for("joined");
     let text = "x".repeat(60_000);

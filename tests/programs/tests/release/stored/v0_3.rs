@@ -112,7 +112,9 @@ fn an_upload_is_still_offered_after_a_restore_at_another_path() {
     let ann = world.node("ann", &WITH_PAGE);
     let mut cid = world.node("cid", &["--no-tracker", "--peer", &address(&ann)]);
     cid.sees("camp", &["ann", "cid"]);
-    assert_eq!(upload(&world), Some(V0_3.fact("upload_content")), "the start has kept the upload");
+    let kept = fs::read_dir(world.data("ann/uploads/kept")).unwrap();
+    let kept = Vec::from_iter(kept.map(|entry| fs::read_to_string(entry.unwrap().path()).unwrap()));
+    assert_eq!(kept, [V0_3.fact("upload_content")], "the start has kept the upload");
 
     let copy = world.data("copy.txt");
     cid.types(&format!("!accept 1 {}", copy.display()));

@@ -1,0 +1,209 @@
+//! The user's commands about offers. Each may have to wait for the store, and is then given again.
+
+use std::path::PathBuf;
+
+use decury_model::records::files::{CopyNews, FileRecord, OfferChoice, Shelf};
+use decury_model::{ErrorCode, FileReport, FileState, JournalRecord, Sentence, SessionEvent, size};
+
+use super::Files;
+use super::task::{FilePlace, FileTask};
+use super::transfers::Transfer;
+use crate::session::context::Core;
+
+/// The store or the disk is asked. The command must be given again after the answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Unanswered;
+
+impl Files {
+    /// Returns some offers as they are now. It reports if the store cannot be read.
+    fn offers(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        choice: OfferChoice,
+    ) -> Result<Option<Vec<FileReport>>, Unanswered> {
+        if let OfferChoice::Number(number) = choice
+            && let Some(transfer) = self.transfers.get(&number)
+        {
+            return Ok(Some(vec![transfer.file.clone()]));
+        }
+        match self.lookups.offers(core, choice).ok_or(Unanswered)? {
+            Ok(files) => {
+                let present =
+                    |file: FileReport| self.transfers.get(&file.number).map_or(file, |it| it.file.clone());
+                Ok(Some(files.into_iter().map(present).collect()))
+            }
+            Err(trouble) => {
+                core.error(
+                    re,
+                    ErrorCode::StoreUnavailable,
+                    format!("cannot read the list of files: {trouble}"),
+                );
+                Ok(None)
+            }
+        }
+    }
+
+    /// Returns the offer with a number, by default the last one. It reports if there is none.
+    fn chosen(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        number: Option<u32>,
+    ) -> Result<Option<FileReport>, Unanswered> {
+        let choice = number.map_or_else(|| OfferChoice::Last(core.people.blocked()), OfferChoice::Number);
+        let Some(mut files) = self.offers(core, re, choice)? else { return Ok(None) };
+        if files.is_empty() {
+            let text = match number {
+                Some(number) => Sentence::advising(format!("there is no file {number}"), "!files lists them"),
+                None => "no one has offered you a file".into(),
+            };
+            core.error(re, ErrorCode::NoSuchFile, text);
+        }
+        Ok(files.pop())
+    }
+
+    /// Lists the latest offers, the oldest first.
+    pub(crate) fn list(&mut self, core: &mut Core, re: Option<u64>) -> Result<(), Unanswered> {
+        if let Some(files) = self.offers(core, re, OfferChoice::Latest(core.people.blocked()))? {
+            core.emit(SessionEvent::Files { re, files });
+        }
+        Ok(())
+    }
+
+    /// Saves a file at the user's path. By default that is the last one from another user, or else the user's last that is elsewhere.
+    pub(crate) fn accept(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        number: Option<u32>,
+        path: Option<PathBuf>,
+    ) -> Result<(), Unanswered> {
+        let Some(mut file) = self.chosen(core, re, number)? else { return Ok(()) };
+        let me = core.config.name;
+        let refusal = match file.state {
+            FileState::Offered if file.is_sent_by(me) && self.is_at_its_path(&file)? => {
+                Some("this is your own file".into())
+            }
+            // So far it is only opened.
+            FileState::Complete if file.is_in_store => None,
+            _ => refusal(&file),
+        };
+        if let Some(why) = refusal {
+            core.error(re, ErrorCode::BadCommand, why);
+            return Ok(());
+        }
+        // The path of the user's own file is no part of a download.
+        let is_resumed = file.state == FileState::Failed && file.from != me && !file.is_in_store;
+        let former = if is_resumed { file.path.take() } else { None };
+        self.begin(core, re, FileReport { path, is_in_store: false, ..file }, former);
+        Ok(())
+    }
+
+    /// Whether the user's own file is still where she has offered it. After a move to another computer, it is not.
+    fn is_at_its_path(&mut self, file: &FileReport) -> Result<bool, Unanswered> {
+        let (number, Some(path)) = (file.number, file.path.clone()) else { return Ok(false) };
+        match self.sought.get(&number).copied() {
+            Some(Some(is_there)) => {
+                self.sought.remove(&number);
+                return Ok(is_there);
+            }
+            Some(None) => {}
+            None => {
+                let modified_us = file.modified_us.filter(|_| !file.is_in_store);
+                let places = vec![FilePlace { path, bytes: file.offer.bytes, modified_us }];
+                self.sought.insert(number, None);
+                self.tasks.push_back(FileTask::Find { number, places });
+            }
+        }
+        Err(Unanswered)
+    }
+
+    /// Gets a file among the kept ones. The user's own may be missing at its path.
+    pub(crate) fn open(
+        &mut self,
+        core: &mut Core,
+        re: Option<u64>,
+        number: Option<u32>,
+    ) -> Result<(), Unanswered> {
+        let Some(mut file) = self.chosen(core, re, number)? else { return Ok(()) };
+        if let Some(why) = refusal(&file) {
+            core.error(re, ErrorCode::BadCommand, why);
+        } else if !self.shelves.exist() {
+            core.error(re, ErrorCode::NoSuchFile, "this node has no folder for files");
+        } else if let Some(why) = self.beyond_quota(&file) {
+            core.error(re, ErrorCode::TooLong, why);
+        } else {
+            file.is_in_store = true;
+            file.locate(&self.shelves.folder(Shelf::Kept));
+            self.begin(core, re, file, None);
+        }
+        Ok(())
+    }
+
+    /// Says why a visitor has no room for a file, although all opened ones would go for it.
+    fn beyond_quota(&self, file: &FileReport) -> Option<String> {
+        let (quota, bytes) = (self.shelves.quota()?, file.offer.bytes);
+        let running: u64 = self.transfers.values().map(|transfer| transfer.file.offer.bytes).sum();
+        let own = self.shelves.room.own;
+        if bytes > quota / 4 {
+            Some(format!("a visitor's files have at most {} each", size(quota / 4)))
+        } else if own + bytes > quota {
+            Some(format!(
+                "your own files fill your {} at the host; delete some of your messages with files",
+                size(quota)
+            ))
+        } else if own + running + bytes > quota {
+            Some(format!("{} of your files is on its way; wait for one, or cancel it", size(running)))
+        } else {
+            None
+        }
+    }
+
+    fn begin(&mut self, core: &mut Core, re: Option<u64>, file: FileReport, former: Option<PathBuf>) {
+        let file =
+            self.set_state(core, re, FileReport { modified_us: None, done: 0, ..file }, FileState::Running);
+        self.transfers.insert(file.number, Transfer::new(file, former));
+        self.pump(core);
+    }
+
+    /// Stops a transfer and deletes what has arrived, or no longer lets others have a file.
+    pub(crate) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) -> Result<(), Unanswered> {
+        let Some(file) = self.chosen(core, re, Some(number))? else { return Ok(()) };
+        let incoming = self.transfers.get(&number).and_then(Transfer::incoming);
+        if incoming.is_some_and(|incoming| incoming.download.is_complete()) {
+            core.error(re, ErrorCode::BadCommand, "this file is arriving at this moment");
+            return Ok(());
+        }
+        self.discard(core, &file);
+        self.withdraw(number);
+        self.set_state(core, re, FileReport { modified_us: None, ..file }, FileState::Cancelled);
+        self.pump(core);
+        Ok(())
+    }
+
+    /// Tells the server of a page where a file is. An opened one then counts as used.
+    pub(crate) fn locate(&mut self, core: &mut Core, number: u32) {
+        let Some(offers) = self.lookups.offers(core, OfferChoice::Number(number)) else {
+            self.locating.insert(number);
+            return;
+        };
+        let file = offers.unwrap_or_default().pop().filter(FileReport::is_there);
+        if let Some(file) = file.as_ref().filter(|file| file.is_in_store) {
+            core.append(JournalRecord::File(FileRecord::Read(file.offer.hash)));
+        }
+        core.emit(SessionEvent::Copies(CopyNews::Place(number, file.and_then(|file| file.path))));
+    }
+}
+
+/// Says why a file cannot be got now, if that is so.
+fn refusal(file: &FileReport) -> Option<Sentence> {
+    match file.state {
+        FileState::Running => Some("this file is on its way already".into()),
+        FileState::Complete => {
+            let advice = format!("to get it again, type !cancel {} first", file.number);
+            Some(Sentence::advising(format!("{} has arrived already", file.offer.name), advice))
+        }
+        FileState::Offered | FileState::Cancelled | FileState::Failed => None,
+    }
+}

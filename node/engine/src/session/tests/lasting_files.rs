@@ -1,0 +1,354 @@
+//! A file lasts as long as its message: for a member, a second computer and a visitor.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use decury_model::records::files::CopyNews;
+use decury_model::{
+    Chat, Command, DeviceNotice, ErrorCode, FileNote, FileReport, FileState, Notice, SessionEvent,
+};
+use decury_test_support::{ScratchDir, is_same};
+
+use super::devices::second;
+use super::people::{ANN, BOB, CID, camp, come_back, enter, start, stop};
+use super::stories::{has_notice, offer, run};
+use super::world::{SessionWorld, group};
+use super::{SECOND, timeline};
+use crate::session::FileFolders;
+use crate::session::context::Effect;
+
+const MINUTE: Duration = Duration::from_secs(60);
+
+/// The folders of a data directory.
+struct Home {
+    uploads: ScratchDir,
+    cache: ScratchDir,
+    cache_limit: u64,
+    quota: Option<u64>,
+}
+
+impl Home {
+    fn new(cache_limit: u64) -> Home {
+        Home { uploads: ScratchDir::new(), cache: ScratchDir::new(), cache_limit, quota: None }
+    }
+
+    fn of(world: &mut SessionWorld, node: usize, cache_limit: u64) -> Home {
+        let home = Home::new(cache_limit);
+        home.give(world, node);
+        home
+    }
+
+    fn give(&self, world: &mut SessionWorld, node: usize) {
+        let (uploads, cache) = (self.uploads.to_path_buf(), self.cache.to_path_buf());
+        let folders = FileFolders { uploads, cache, cache_limit: Some(self.cache_limit), quota: self.quota };
+        let now = world.now;
+        world.nodes[node].session.set_file_folders(now, folders);
+        world.pass(SECOND);
+    }
+
+    /// Brings a file as a page does. Its content follows from its size.
+    fn upload(&self, bytes: usize) -> PathBuf {
+        fs::create_dir_all(self.uploads.join("page/1")).unwrap();
+        self.uploads.write("page/1/photo.jpg", bytes)
+    }
+
+    /// Returns the sizes of the kept files.
+    fn kept(&self) -> Vec<u64> {
+        let files = fs::read_dir(self.uploads.join("kept")).into_iter().flatten();
+        let mut sizes = Vec::from_iter(files.map(|file| file.unwrap().metadata().unwrap().len()));
+        sizes.sort_unstable();
+        sizes
+    }
+}
+
+/// Returns the files in the rows of a conversation, each with its number and its state.
+fn rows(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<(u32, FileState)> {
+    let scene = timeline::open(world, node, chat);
+    let files = scene.items.iter().filter_map(|item| item.message()?.file.as_ref());
+    files.map(|file| (file.number.unwrap(), file.transfers[0].state)).collect()
+}
+
+/// Opens a file as a page does. Returns its last report within half a minute.
+fn open(world: &mut SessionWorld, node: usize, number: u32) -> FileReport {
+    world.submit(node, Command::OpenFile { number: Some(number) });
+    world.pass(30 * SECOND);
+    last_report(world, node, number)
+}
+
+fn last_report(world: &SessionWorld, node: usize, number: u32) -> FileReport {
+    let reports = world.nodes[node].events.iter().filter_map(|event| match event {
+        SessionEvent::File { file, .. } if file.number == number && file.by.is_none() => Some(file),
+        _ => None,
+    });
+    FileReport::clone(reports.last().unwrap())
+}
+
+fn unsend(world: &mut SessionWorld, node: usize, place: usize) {
+    let id = world.nodes[node].store.messages(Chat::Group(group("camp")))[place].id;
+    run(world, node, &format!("!unsend {id}"));
+}
+
+#[test]
+fn a_photo_outlasts_its_deleted_twin_and_goes_with_the_last_one() {
+    let mut world = camp();
+    let homes = [ANN, BOB].map(|node| Home::of(&mut world, node, 1 << 20));
+    for _ in 0..2 {
+        offer(&mut world, ANN, &homes[0].upload(5_000));
+    }
+    assert_eq!(rows(&mut world, BOB, "#camp"), [(1, FileState::Offered), (2, FileState::Offered)]);
+    assert_eq!((homes[0].kept(), homes[1].cache.count()), (vec![5_000], 1));
+    unsend(&mut world, ANN, 0);
+    assert_eq!(homes[0].kept(), [5_000]);
+
+    stop(&mut world, ANN);
+    let saved = ScratchDir::new();
+    run(&mut world, CID, &format!("!accept 2 {}", saved.display()));
+    assert_eq!(saved.sizes(), [5_000].into(), "from Bob's cache");
+    assert_eq!(open(&mut world, BOB, 2).state, FileState::Complete);
+    let ann = come_back(&mut world, ANN, None);
+    homes[0].give(&mut world, ann);
+    unsend(&mut world, ann, 1);
+    assert!(homes.iter().all(|home| home.kept().is_empty() && home.cache.count() == 0));
+}
+
+#[test]
+fn opening_a_photo_moves_its_one_copy_and_only_accept_copies_it_out() {
+    let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
+    let home = Home::of(&mut world, BOB, 1 << 20);
+    let photo = files.write("photo.jpg", 5_000);
+    offer(&mut world, ANN, &photo);
+    stop(&mut world, ANN);
+    assert!(is_same(&open(&mut world, BOB, 1).path.unwrap(), &photo));
+    assert_eq!((home.kept(), home.cache.count()), (vec![5_000], 0));
+    run(&mut world, BOB, &format!("!accept 1 {}", saved.display()));
+    assert!(is_same(&saved.join("photo.jpg"), &photo));
+    assert_eq!(home.kept(), [5_000]);
+}
+
+#[test]
+fn unopened_photos_make_room_in_silence_and_opened_ones_stay() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let home = Home::of(&mut world, BOB, 10_000);
+    offer(&mut world, ANN, &files.write("opened.jpg", 4_000));
+    open(&mut world, BOB, 1);
+    for bytes in [4_001, 4_002] {
+        offer(&mut world, ANN, &files.write("photo.jpg", bytes));
+    }
+    world.nodes[BOB].events.clear();
+    offer(&mut world, ANN, &files.write("photo.jpg", 4_003));
+    assert_eq!((home.kept(), home.cache.sizes()), (vec![4_000], [4_002, 4_003].into()));
+    let is_shown = |event: &&SessionEvent| !matches!(event, SessionEvent::Copies(_));
+    assert_eq!(world.nodes[BOB].events.iter().filter(is_shown).count(), 2, "the message and its offer");
+    assert_eq!(rows(&mut world, BOB, "#camp")[1], (2, FileState::Offered));
+    let room = timeline::open(&mut world, BOB, "#camp").file_room;
+    assert_eq!((room.own, room.opened, room.unopened), (0, 4_000, 8_005));
+}
+
+#[test]
+fn a_new_computer_copies_all_of_its_users_files_beyond_its_cache_and_says_so() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let old = Home::of(&mut world, ANN, 1_000);
+    offer(&mut world, ANN, &old.upload(5_000));
+    offer(&mut world, ANN, &files.write("from the terminal.jpg", 6_000));
+    run(&mut world, ANN, &format!("!send bob {}", old.upload(7_000).display()));
+    offer(&mut world, BOB, &files.write("too large for the cache.jpg", 8_000));
+
+    let laptop = start(&mut world, "ann", None);
+    stop(&mut world, laptop);
+    let secret = world.nodes[ANN].restored().user;
+    world.nodes[laptop].store.pair(&secret);
+    let laptop = come_back(&mut world, laptop, None);
+    let new = Home::of(&mut world, laptop, 1_000);
+    world.pass(MINUTE);
+    assert_eq!(new.kept(), [5_000, 6_000, 7_000]);
+    let is_told = |event: &&SessionEvent| {
+        matches!(event, SessionEvent::Notice { notice: Notice::Device(DeviceNotice::FilesCopied(0)), .. })
+    };
+    assert_eq!(world.nodes[laptop].events.iter().filter(is_told).count(), 1);
+    assert!(!world.nodes[laptop].restored().awaits_own_files);
+
+    stop(&mut world, ANN);
+    world.pass(MINUTE);
+    for (number, _) in rows(&mut world, laptop, "#camp") {
+        assert_eq!(open(&mut world, laptop, number).state, FileState::Complete);
+    }
+    let saved = ScratchDir::new();
+    for number in 1..=3 {
+        run(&mut world, BOB, &format!("!accept {number} {}", saved.display()));
+    }
+    assert_eq!(saved.sizes(), [5_000, 6_000, 7_000].into());
+}
+
+#[test]
+fn a_second_computer_gives_a_private_file_to_the_first() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let _desktop = Home::of(&mut world, BOB, 1 << 20);
+    run(&mut world, ANN, &format!("!send bob {}", files.write("photo.jpg", 5_000).display()));
+    stop(&mut world, ANN);
+    let laptop = second(&mut world, BOB);
+    let _laptop = Home::of(&mut world, laptop, 0);
+    assert_eq!(open(&mut world, laptop, 1).state, FileState::Complete);
+}
+
+#[test]
+fn a_file_on_a_stick_comes_back_with_the_stick() {
+    let (mut world, stick, drawer, saved) = (camp(), ScratchDir::new(), ScratchDir::new(), ScratchDir::new());
+    let photo = stick.write("photo.jpg", 5_000);
+    offer(&mut world, ANN, &photo);
+    stop(&mut world, ANN);
+    fs::rename(&photo, drawer.join("photo.jpg")).unwrap();
+    let ann = come_back(&mut world, ANN, None);
+    let accept = format!("!accept 1 {}", saved.display());
+    run(&mut world, BOB, &accept);
+    assert_eq!([ann, BOB].map(|node| last_report(&world, node, 1).state), [FileState::Failed; 2]);
+
+    fs::rename(drawer.join("photo.jpg"), &photo).unwrap();
+    run(&mut world, BOB, &accept);
+    assert!(is_same(&saved.join("photo.jpg"), &photo));
+    assert!(last_report(&world, ann, 1).is_there());
+}
+
+#[test]
+fn the_user_opens_her_own_photo_once_its_stick_is_back() {
+    let (mut world, stick, drawer) = (camp(), ScratchDir::new(), ScratchDir::new());
+    let _home = Home::of(&mut world, ANN, 0);
+    let photo = stick.write("photo.jpg", 5_000);
+    offer(&mut world, ANN, &photo);
+    fs::rename(&photo, drawer.join("photo.jpg")).unwrap();
+    assert!(open(&mut world, ANN, 1).lacks_source);
+    fs::rename(drawer.join("photo.jpg"), &photo).unwrap();
+    world.pass(10 * SECOND);
+    assert_eq!(last_report(&world, ANN, 1).state, FileState::Complete);
+}
+
+#[test]
+fn a_visitors_opened_photos_make_room_for_each_other_and_her_own_stay() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let pia = enter(&mut world, "pia", ANN, Some(ANN));
+    let home = Home { quota: Some(20_000), ..Home::new(0) };
+    home.give(&mut world, pia);
+    for bytes in [4_000, 4_001] {
+        offer(&mut world, pia, &home.upload(bytes));
+    }
+    for bytes in [4_002, 4_003, 4_004, 5_001] {
+        offer(&mut world, BOB, &files.write(&format!("{bytes}.jpg"), bytes));
+    }
+    open(&mut world, pia, 3);
+    open(&mut world, pia, 4);
+    world.submit(pia, Command::LocateFile(3));
+    open(&mut world, pia, 5);
+    assert_eq!(home.kept(), [4_000, 4_001, 4_002, 4_004], "the one that was used least recently has gone");
+    assert_eq!(rows(&mut world, pia, "#camp")[3], (4, FileState::Offered));
+    assert!(!has_notice(&world, pia, "files_deleted"));
+    assert_eq!(open(&mut world, pia, 4).state, FileState::Complete);
+
+    let line = world.submit(pia, Command::OpenFile { number: Some(6) });
+    let refusal = world.wait(pia, |event| event.re() == Some(line));
+    assert!(matches!(refusal, SessionEvent::Error { code: ErrorCode::TooLong, .. }), "{refusal:?}");
+}
+
+#[test]
+fn a_page_learns_where_an_old_file_is() {
+    let mut world = camp();
+    let home = Home::of(&mut world, ANN, 0);
+    offer(&mut world, ANN, &home.upload(5_000));
+    stop(&mut world, ANN);
+    let ann = come_back(&mut world, ANN, None);
+    home.give(&mut world, ann);
+    for (number, size) in [(1, Some(5_000)), (2, None)] {
+        world.submit(ann, Command::LocateFile(number));
+        let is_it = |event: &SessionEvent| matches!(event, SessionEvent::Copies(CopyNews::Place(its, _)) if *its == number);
+        let SessionEvent::Copies(CopyNews::Place(_, path)) = world.wait(ann, is_it) else { unreachable!() };
+        assert_eq!(path.map(|path| path.metadata().unwrap().len()), size);
+    }
+}
+
+#[test]
+fn an_offer_of_a_known_hash_gets_no_one_a_private_file() {
+    let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
+    let _homes = [ANN, BOB].map(|node| Home::of(&mut world, node, 1 << 20));
+    run(&mut world, ANN, &format!("!send bob {}", files.write("diary.jpg", 5_000).display()));
+    let offer = last_report(&world, BOB, 1).offer;
+    let (chat, note) = (Chat::Group(group("camp")), FileNote::default());
+    world.nodes[CID].session.core.push(Effect::Offer { re: None, chat, offer, note });
+    run(&mut world, CID, "look");
+    // Their pages open it by themselves.
+    for node in [ANN, BOB] {
+        assert_eq!(open(&mut world, node, 2).state, FileState::Complete);
+    }
+    run(&mut world, CID, &format!("!accept 1 {}", saved.display()));
+    world.pass(MINUTE);
+    assert_eq!(saved.sizes().into_iter().sum::<u64>(), 0);
+}
+
+#[test]
+fn a_forwarded_photo_outlasts_its_forwarder_at_a_member_who_had_it_in_private() {
+    let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
+    let _home = Home::of(&mut world, ANN, 1 << 20);
+    let photo = files.write("photo.jpg", 5_000);
+    run(&mut world, ANN, &format!("!send bob {}", photo.display()));
+    offer(&mut world, BOB, &photo);
+    stop(&mut world, BOB);
+    run(&mut world, CID, &format!("!accept 1 {}", saved.display()));
+    assert!(is_same(&saved.join("photo.jpg"), &photo));
+}
+
+#[test]
+fn copies_that_a_crash_has_hidden_or_the_user_has_deleted_are_noticed_at_the_start() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let home = Home::of(&mut world, BOB, 1 << 20);
+    offer(&mut world, ANN, &files.write("photo.jpg", 5_000));
+    let opened = open(&mut world, BOB, 1).path.unwrap();
+    stop(&mut world, BOB);
+    fs::rename(&opened, opened.with_file_name("ab".repeat(32))).unwrap();
+    let bob = come_back(&mut world, BOB, None);
+    home.give(&mut world, bob);
+    world.pass(10 * SECOND);
+    assert_eq!(rows(&mut world, bob, "#camp"), [(1, FileState::Offered)]);
+    assert_eq!((home.kept(), home.cache.sizes()), (Vec::new(), [5_000].into()));
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn large_files_get_half_of_the_cache_and_a_quarter_each() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let home = Home::of(&mut world, BOB, 34_000_000);
+    for bytes in [8_000_001, 8_000_002, 8_000_003, 8_500_001] {
+        offer(&mut world, ANN, &files.write(&format!("{bytes}.mp4"), bytes));
+    }
+    assert_eq!(home.cache.sizes(), [8_000_002, 8_000_003].into());
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_slow_link_gives_a_large_file_up_for_ten_minutes_unless_the_user_waits_for_it() {
+    let (mut world, files) = (camp(), ScratchDir::new());
+    let home = Home::of(&mut world, BOB, 40_000_000);
+    world.delay = Duration::from_millis(600);
+    world.pass(MINUTE);
+    offer(&mut world, ANN, &files.write("film.mp4", 9_000_000));
+    offer(&mut world, ANN, &files.write("photo.jpg", 3_000));
+    world.pass(MINUTE);
+    assert_eq!(home.cache.sizes(), [3_000].into());
+
+    world.delay = Duration::from_millis(1);
+    world.pass(5 * MINUTE);
+    assert_eq!(home.cache.sizes(), [3_000].into());
+    world.pass(5 * MINUTE);
+    assert_eq!(home.cache.sizes(), BTreeSet::from([3_000, 9_000_000]));
+
+    world.delay = Duration::from_millis(600);
+    world.pass(MINUTE);
+    world.type_line(ANN, &format!("!send camp {}", files.write("second.mp4", 9_000_001).display()));
+    while home.cache.count() < 3 {
+        world.pass(SECOND / 10);
+    }
+    world.submit(BOB, Command::OpenFile { number: Some(3) });
+    while home.kept().is_empty() {
+        assert_eq!(home.cache.count(), 3, "the same download goes on");
+        world.pass(SECOND);
+    }
+    assert_eq!(home.kept(), [9_000_001]);
+}
