@@ -1,8 +1,11 @@
 #![allow(clippy::disallowed_methods, reason = "tests predict handles")]
 
 mod account;
+mod albums;
 mod closed_tracker;
 mod combined;
+mod crowd;
+mod crowds;
 mod devices;
 mod erasing;
 mod failed_questions;
@@ -18,6 +21,7 @@ mod journal;
 mod keep;
 mod known_users;
 mod lasting_files;
+mod lines;
 mod mailbox;
 mod names;
 mod namesakes;

@@ -20,6 +20,7 @@ use decury_tracker::server::{self, Server};
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _};
 
 use super::answered;
+use super::lines::{self, Line};
 use crate::rig::{NodeDisk, Rig};
 use crate::session::{SessionConfig, TrackerChoice};
 
@@ -37,6 +38,8 @@ pub(super) struct SessionWorld {
     pub(super) sent: usize,
     /// The network's delay for a datagram.
     pub(super) delay: Duration,
+    /// The lines that datagrams pass before that.
+    pub(super) lines: Vec<Line>,
     pub(super) tracker_choice: TrackerChoice,
     /// The trackers in the configuration of new nodes.
     pub(super) trackers: Vec<HostName>,
@@ -132,6 +135,7 @@ impl SessionWorld {
             trackers: vec![tracker_address().into()],
             sent: 0,
             delay: Duration::from_millis(1),
+            lines: Vec::new(),
             tracker_choice: TrackerChoice::Fixed,
             peers: Vec::new(),
             discover: false,
@@ -412,7 +416,12 @@ impl SessionWorld {
                     continue;
                 }
                 let to = to.unwrap_or_default();
-                self.datagrams.push_back((now + self.delay, to, address(node), bytes.to_vec()));
+                let Some(passed_at) = lines::pass(&mut self.lines, now, (node, to), bytes.len()) else {
+                    continue;
+                };
+                let at = passed_at + self.delay;
+                let place = self.datagrams.partition_point(|datagram| datagram.0 <= at);
+                self.datagrams.insert(place, (at, to, address(node), bytes.to_vec()));
             }
         }
         // Discards announcements for the local network, since no node receives them.
