@@ -460,6 +460,10 @@ bytes_per_s: number | null,
  */
 waits_for: string | null,
 /**
+ * The name of a nearer member who gets the file first, and passes it on.
+ */
+follows: string | null,
+/**
  * The reason for a failure.
  */
 why: string | null, };

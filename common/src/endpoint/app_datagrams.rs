@@ -63,6 +63,7 @@ impl AppDatagrams {
     pub(super) fn write(&mut self, node: Incarnation, packer: &mut Packer) -> bool {
         let Some(receiver) = self.receivers.get_mut(&node) else { return false };
         while let Some(payload) = receiver.unsent.front() {
+            packer.is_for_application |= !packer.has_frames();
             if !packer.push(&Frame::App(AppDatagram { payload })) {
                 return true;
             }

@@ -140,6 +140,12 @@ impl Endpoint {
         self.mesh.rtt(node).map(|rtt| rtt.smoothed)
     }
 
+    /// Returns the shortest of the last few round trips to a node. Queues lengthen it less than the smoothed one.
+    #[doc(hidden)]
+    pub fn shortest_round_trip(&self, node: Incarnation) -> Option<Duration> {
+        self.mesh.shortest_round_trip(node)
+    }
+
     /// Whether messages for a node also go over a relay, because the usual way loses some.
     #[doc(hidden)]
     pub fn copies_to(&self, node: Incarnation) -> bool {

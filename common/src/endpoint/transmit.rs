@@ -36,6 +36,10 @@ impl Endpoint {
         }
         if !has_heartbeat {
             if packer.room() < HEARTBEAT_ROOM || !self.mesh.is_heartbeat_due(now, node, true) {
+                // The pieces of a file may be lost because they overflow a queue, and copies would add to that.
+                if packer.is_for_application {
+                    return self.transmit(now, node, to, packer);
+                }
                 return self.transmit_and_copy(now, node, to, packer);
             }
             self.write_all(now, node, true, &mut packer);

@@ -106,6 +106,10 @@ impl ClockFilter {
         let recent = self.samples.iter().filter(|sample| now.since(sample.since) <= age_max);
         recent.map(|sample| sample.offset(now)).min_by_key(|offset| offset.error)
     }
+
+    pub(super) fn shortest_round_trip(&self) -> Option<Duration> {
+        self.samples.iter().map(|sample| sample.round_trip).min()
+    }
 }
 
 #[cfg(test)]

@@ -175,6 +175,11 @@ impl Mesh {
         self.peers.get(&node)?.round_trip.rtt
     }
 
+    /// Returns the shortest of the last few round trips to this peer.
+    pub(crate) fn shortest_round_trip(&self, node: Incarnation) -> Option<Duration> {
+        self.peers.get(&node)?.round_trip.clock.shortest_round_trip()
+    }
+
     /// Returns the offset of this peer's clock, while it is known.
     pub fn clock(&self, now: Instant, node: Incarnation) -> Option<ClockOffset> {
         let peer = self.peers.get(&node)?;

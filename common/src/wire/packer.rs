@@ -45,6 +45,8 @@ pub struct Packer {
     pub(crate) repeated: Option<u64>,
     /// Whether any fragment, proposal or decision here was sent before.
     pub(crate) has_repetition: bool,
+    /// Whether the first frame is a datagram of the application, and so are all others.
+    pub(crate) is_for_application: bool,
 }
 
 /// Appends what postcard encodes, up to a length.
@@ -111,6 +113,7 @@ impl Packer {
             allows_runs: false,
             repeated: None,
             has_repetition: false,
+            is_for_application: false,
         }
     }
 

@@ -32,6 +32,9 @@ impl FileLines {
                     self.0.insert(transfer, last);
                     return None;
                 }
+                if let Some(member) = &file.follows {
+                    return Some(sentence!("{name}: {why}", why = following(member)));
+                }
                 let who = by.map_or(Sentence::default(), |by| sentence!(" for {by}"));
                 return Some(sentence!(
                     "{name}{who}: {progress}",
@@ -90,7 +93,10 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
         let state = match (file.state, &file.path) {
             (FileState::Offered, _) => "offered".to_owned(),
             (FileState::Running, _) if file.lacks_source => waiting_for(&from).to_string(),
-            (FileState::Running, _) => progress(file.done, file.offer.bytes, file.bytes_per_s),
+            (FileState::Running, _) => match file.follows {
+                Some(member) => following(&names.of(member)).to_string(),
+                None => progress(file.done, file.offer.bytes, file.bytes_per_s),
+            },
             (FileState::Complete, Some(path)) => path.display().to_string(),
             (FileState::Complete, None) => "complete".to_owned(),
             (FileState::Cancelled, _) => "cancelled".to_owned(),
@@ -104,6 +110,11 @@ pub(super) fn listed(me: Option<UserName>, names: &Names, files: &[FileReport]) 
 /// Says why a download does not move.
 pub(super) fn waiting_for(author: &impl Argument) -> Sentence {
     sentence!("waiting for {author}, since no one in reach has it")
+}
+
+/// Says why a download leaves the line to another member.
+pub(super) fn following(member: &impl Argument) -> Sentence {
+    sentence!("{member} gets it first, and passes it on")
 }
 
 /// Formats how far a file has come, as in `45 % (12.3 MB/s, 3 s left)`.

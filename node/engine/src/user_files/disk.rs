@@ -168,6 +168,7 @@ impl UserFileDisk {
                 let copy = part.copy();
                 Some(match part.finish() {
                     Ok((path, modified_us)) => FileReply::Finished { number, path, modified_us, copy },
+                    Err(error) if error.kind() == io::ErrorKind::InvalidData => FileReply::Spoiled { number },
                     Err(error) => failed(number, &error),
                 })
             }

@@ -162,7 +162,7 @@ impl PartFile {
     fn name(&self) -> io::Result<(PathBuf, u64)> {
         self.check_untouched()?;
         if finished(self.hash.clone()) != self.offer.hash {
-            return Err(io::Error::new(ErrorKind::InvalidData, "its content is not what was offered"));
+            return Err(ErrorKind::InvalidData.into());
         }
         sync_content(&self.file)?;
         let modified_us = modified_us(&self.file.metadata()?);

@@ -298,6 +298,7 @@ fn file(object: &mut Object<impl Write>, file: &FileReport) {
     object.optional("bytes_per_s", file.bytes_per_s).optional("by", file.by);
     object.optional("path", file.path.as_ref().map(|path| path.to_string_lossy()));
     object.optional("why", file.why.as_ref()).optional("waits_for", file.waits_for());
+    object.optional("follows", file.follows);
 }
 
 fn group(object: &mut Object<impl Write>, group: &GroupSummary) {

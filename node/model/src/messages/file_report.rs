@@ -54,6 +54,8 @@ pub struct FileReport {
     pub why: Option<String>,
     /// Whether the file is on its way, but no node in reach has it. Its author does.
     pub lacks_source: bool,
+    /// The member for whose copy the download waits, so that the file crosses a thin link once.
+    pub follows: Option<UserName>,
     /// Whether this is the last report: the message is deleted.
     pub is_forgotten: bool,
 }
@@ -118,6 +120,7 @@ impl FileReport {
             modified_us: None,
             why: None,
             lacks_source: false,
+            follows: None,
             is_forgotten: false,
         }
     }

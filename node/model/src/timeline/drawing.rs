@@ -395,6 +395,7 @@ impl Drawing<'_> {
             done: if state == FileState::Complete { offer.bytes } else { done },
             bytes_per_s,
             waits_for: file.waits_for().map(|user| self.present.screen_names.of(user)),
+            follows: file.follows.map(|user| self.present.screen_names.of(user)),
             why: why.clone().filter(|_| is_host),
         };
         File {

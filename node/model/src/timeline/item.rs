@@ -172,6 +172,8 @@ pub struct Transfer {
     pub bytes_per_s: Option<u64>,
     /// The name of the author, while no node in reach has the file.
     pub waits_for: Option<String>,
+    /// The name of a nearer member who gets the file first, and passes it on.
+    pub follows: Option<String>,
     /// The reason for a failure.
     pub why: Option<String>,
 }

@@ -19,7 +19,7 @@ use super::picture::Link;
 use super::state::State;
 use super::viewport::{Anchor, Viewport, id_of};
 use super::wrap::{cell, colour_of, cut, row_width, rule, styled, width, wrap};
-use crate::file_lines::{progress, waiting_for};
+use crate::file_lines::{following, progress, waiting_for};
 
 /// The columns of the time, and of the marks of delivery.
 const TIME: usize = 6;
@@ -279,9 +279,11 @@ impl<'a> Log<'a> {
             (FileState::Running, by) => {
                 let done = (transfer.done as f64 / file.bytes.max(1) as f64 * BAR as f64) as usize;
                 let bar = "█".repeat(done.min(BAR)) + &"░".repeat(BAR.saturating_sub(done));
-                let moving = || progress(transfer.done, file.bytes, transfer.bytes_per_s);
-                let words =
-                    transfer.waits_for.as_ref().map_or_else(moving, |author| waiting_for(author).to_string());
+                let words = match (&transfer.waits_for, &transfer.follows) {
+                    (Some(author), _) => waiting_for(author).to_string(),
+                    (None, Some(member)) => following(member).to_string(),
+                    (None, None) => progress(transfer.done, file.bytes, transfer.bytes_per_s),
+                };
                 format!("\n{}{bar} {words}", by.map_or(String::new(), |by| by + " "))
             }
             (FileState::Complete, Some(by)) => format!("\n{by} has it"),

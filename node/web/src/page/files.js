@@ -97,8 +97,9 @@ export function downloading(message) {
  * Says how far a file has come, as in `45 %, 12.3 MB/s, 3 s left`.
  * @type {(file: File, transfer: Transfer) => string}
  */
-function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author }) {
+function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author, follows }) {
   if (author) return `No one in reach has it. ${isolated(author)} may be away, or have deleted it`;
+  if (follows) return `${isolated(follows)} gets it first, and passes it on`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
   // Without the node, the last speed is no longer true.
   if (!speed || !isConnected()) return percent;

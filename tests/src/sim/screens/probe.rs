@@ -141,7 +141,14 @@ fn stored_items(scene: &Scene) -> Vec<Item> {
 
 fn forget_progress(transfer: &mut Transfer) {
     if transfer.state != FileState::Complete {
-        *transfer = Transfer { done: 0, bytes_per_s: None, waits_for: None, why: None, ..transfer.clone() };
+        *transfer = Transfer {
+            done: 0,
+            bytes_per_s: None,
+            waits_for: None,
+            follows: None,
+            why: None,
+            ..transfer.clone()
+        };
     }
 }
 

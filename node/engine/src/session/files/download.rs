@@ -3,13 +3,15 @@
 //! The receiver alone knows what it has and controls the pace. So the nodes that have the file remember nothing, any of
 //! them can continue where another one stopped, and the file on the disk is complete up to its end at any time.
 //!
-//! `requests` chooses the pieces and notices their loss, and `pace` says when a request may leave.
+//! `missing` has the pieces to request. `requests` notices their loss, and `pace` says when a request may leave. Those two belong to a
+//! source, and outlast a file.
 
 #[cfg(test)]
 mod line;
 #[cfg(test)]
 mod line_tests;
 mod loss;
+mod missing;
 mod pace;
 mod requests;
 
@@ -21,7 +23,9 @@ use decury::base::time::Instant;
 use decury_model::FileOffer;
 
 use super::packet::{PIECE, PieceRequest};
-use requests::Requests;
+use missing::Missing;
+pub(super) use missing::Pieces;
+pub(super) use requests::{Requests, Ticket};
 
 /// Bytes to pass to the disk at a time.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -29,12 +33,6 @@ const WRITE_BYTES: usize = 256 * 1024;
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
 /// Bytes that may wait for the disk. Beyond that, no further pieces are requested.
 const UNWRITTEN_MAX: u64 = 4 * 1024 * 1024;
-/// The least time without any piece after which another node is asked.
-const SILENT_FOR: Duration = Duration::from_secs(3);
-/// The least time without any piece after which other files get their turn.
-const STALLED_AFTER: Duration = Duration::from_secs(1);
-/// The round trip to assume until one is measured. A wrong guess costs a few pieces that are requested twice.
-const ROUND_TRIP: Duration = Duration::from_millis(100);
 
 /// A file that this node receives.
 #[derive(Clone, Debug)]
@@ -50,7 +48,7 @@ pub(super) struct Download {
     written: u64,
     confirmed: u64,
     written_at: Instant,
-    requests: Requests,
+    pub(super) missing: Missing,
 }
 
 impl Download {
@@ -67,7 +65,7 @@ impl Download {
             written,
             confirmed: written,
             written_at: now,
-            requests: Requests::new(now, next, ROUND_TRIP),
+            missing: Missing::new(next),
         };
         download.handle_written(if done == download.offer.bytes { done } else { written });
         download
@@ -78,9 +76,15 @@ impl Download {
         self.confirmed
     }
 
-    /// Returns how many bytes are missing.
+    /// Returns how many bytes have not arrived.
     pub(super) fn left(&self) -> u64 {
-        self.offer.bytes.saturating_sub(self.confirmed)
+        let pieces = u64::from(self.next) + self.early.len() as u64;
+        if self.is_complete() { 0 } else { self.offer.bytes.saturating_sub(pieces * PIECE as u64) }
+    }
+
+    /// Whether each piece has been requested once.
+    pub(super) fn has_requested_all(&self) -> bool {
+        self.missing.has_requested(self.offer.bytes.div_ceil(PIECE as u64))
     }
 
     /// Whether the disk has confirmed the whole file.
@@ -92,19 +96,30 @@ impl Download {
     pub(super) fn handle_written(&mut self, done: u64) {
         self.confirmed = done;
         let end = self.offer.bytes.min(done.saturating_add(UNWRITTEN_MAX)).div_ceil(PIECE as u64);
-        self.requests.allow(u32::try_from(end).unwrap_or(u32::MAX));
+        self.missing.allow(u32::try_from(end).unwrap_or(u32::MAX));
     }
 
-    /// Handles a piece. Ignores it unless it was requested.
-    pub(super) fn handle_piece(&mut self, now: Instant, number: u32, bytes: &[u8]) {
-        if bytes.len() != self.len_of(number) || !self.requests.handle_piece(now, number) {
-            return;
+    /// Handles a piece. `at` has the requests to its sender, if that is the present source. Returns whether the piece was wanted.
+    pub(super) fn handle_piece(
+        &mut self,
+        now: Instant,
+        at: Option<(&mut Requests, Ticket)>,
+        number: u32,
+        bytes: &[u8],
+    ) -> bool {
+        if bytes.len() != self.len_of(number) {
+            return false;
+        }
+        let was_under_way = at.is_some_and(|(requests, ticket)| requests.handle_piece(now, ticket, number));
+        if !was_under_way && !self.missing.find(number) {
+            return false;
         }
         self.early.insert(number, Bytes::copy_from_slice(bytes));
         while let Some(piece) = self.early.remove(&self.next) {
             self.ready.extend_from_slice(&piece);
             self.next += 1;
         }
+        true
     }
 
     fn len_of(&self, number: u32) -> usize {
@@ -125,35 +140,8 @@ impl Download {
         Some((at, self.ready.split().freeze()))
     }
 
-    /// Returns the next request to send.
-    pub(super) fn poll_request(&mut self, now: Instant) -> Option<PieceRequest> {
-        let pieces = self.requests.poll_request(now)?;
-        Some(PieceRequest::new(self.offer.hash, pieces.first, pieces.bits))
-    }
-
-    /// Whether requests have had no answer for a while.
-    pub(super) fn is_stalled(&self, now: Instant) -> bool {
-        self.requests.silence(now) >= self.requests.patience().max(STALLED_AFTER)
-    }
-
-    /// Whether to ask another node, since this one has not even answered a repeated request.
-    pub(super) fn is_silent(&self, now: Instant) -> bool {
-        self.requests.silence(now) >= (2 * self.requests.patience()).max(SILENT_FOR)
-    }
-
-    /// Notes that no answer is expected now.
-    pub(super) fn pause(&mut self, now: Instant) {
-        self.requests.pause(now);
-    }
-
-    /// Requests everything again, from a node with this round trip.
-    pub(super) fn change_source(&mut self, now: Instant, round_trip: Option<Duration>) {
-        self.requests.change_source(now, round_trip.unwrap_or(ROUND_TRIP));
-    }
-
-    /// Returns when to call [`Download::poll_request`] again.
-    pub(super) fn timeout(&self) -> Option<Instant> {
-        self.requests.timeout()
+    pub(super) fn request_for(&self, pieces: Pieces) -> PieceRequest {
+        PieceRequest::new(self.offer.hash, pieces.first, pieces.bits)
     }
 }
 
@@ -173,25 +161,52 @@ mod tests {
         FileOffer { name: "f".to_owned(), bytes: bytes as u64, hash: FileHash([1; 32]) }
     }
 
+    /// A download with a source of its own.
+    struct Alone {
+        download: Download,
+        requests: Requests,
+    }
+
+    impl Alone {
+        fn new(bytes: usize, done: usize) -> Alone {
+            let download = Download::new(Instant::ZERO, offer(bytes), done as u64);
+            Alone { download, requests: Requests::new(Instant::ZERO, 100 * MS, false) }
+        }
+
+        fn poll_request(&mut self, now: Instant) -> Option<PieceRequest> {
+            let pieces = line::poll(&mut self.requests, &mut self.download.missing, now)?;
+            Some(self.download.request_for(pieces))
+        }
+
+        fn handle_piece(&mut self, now: Instant, number: u32, bytes: &[u8]) {
+            self.download.handle_piece(now, Some((&mut self.requests, 0)), number, bytes);
+        }
+
+        fn write(&mut self, now: Instant) -> Option<(u64, Bytes)> {
+            let (at, bytes) = self.download.poll_write(now)?;
+            self.download.handle_written(at + bytes.len() as u64);
+            Some((at, bytes))
+        }
+    }
+
     /// Downloads a file over a line that loses every piece for which `is_lost` returns true. Returns what was written.
     fn download(content: &[u8], done: usize, mut is_lost: impl FnMut(u32) -> bool) -> Vec<u8> {
         let mut now = Instant::ZERO;
-        let mut download = Download::new(now, offer(content.len()), done as u64);
+        let mut it = Alone::new(content.len(), done);
         let mut written = content[..done / PIECE * PIECE].to_vec();
-        while !download.is_complete() {
+        while !it.download.is_complete() {
             now += MS;
-            assert!(now < Instant::ZERO + Duration::from_secs(600), "stuck at {}", download.done());
-            let requests: Vec<_> = std::iter::from_fn(|| download.poll_request(now)).collect();
+            assert!(now < Instant::ZERO + Duration::from_secs(600), "stuck at {}", it.download.done());
+            let requests: Vec<_> = std::iter::from_fn(|| it.poll_request(now)).collect();
             now += 2 * MS;
             for number in requests.iter().flat_map(PieceRequest::pieces).filter(|number| !is_lost(*number)) {
                 let piece = content.chunks(PIECE).nth(number as usize).unwrap();
-                download.handle_piece(now, number, piece);
-                download.handle_piece(now, number, piece);
+                it.handle_piece(now, number, piece);
+                it.handle_piece(now, number, piece);
             }
-            while let Some((at, bytes)) = download.poll_write(now) {
+            while let Some((at, bytes)) = it.write(now) {
                 assert_eq!(at, written.len() as u64);
                 written.extend_from_slice(&bytes);
-                download.handle_written(written.len() as u64);
             }
         }
         written
@@ -235,65 +250,64 @@ mod tests {
 
     #[test]
     fn pieces_that_were_not_requested_are_ignored() {
-        let mut download = Download::new(Instant::ZERO, offer(100 * PIECE), 0);
-        let request = download.poll_request(Instant::ZERO).unwrap();
+        let mut it = Alone::new(100 * PIECE, 0);
+        let request = it.poll_request(Instant::ZERO).unwrap();
         let outside = request.pieces().last().unwrap() + 1;
-        download.handle_piece(Instant::ZERO, outside, &[0; PIECE]);
-        download.handle_piece(Instant::ZERO, 0, &[0; PIECE - 1]);
-        assert!(download.early.is_empty() && download.ready.is_empty());
+        it.handle_piece(Instant::ZERO, outside, &[0; PIECE]);
+        it.handle_piece(Instant::ZERO, 0, &[0; PIECE - 1]);
+        assert!(it.download.early.is_empty() && it.download.ready.is_empty());
     }
 
     #[test]
     fn a_slow_download_reaches_the_disk_piece_by_piece() {
-        let mut download = Download::new(Instant::ZERO, offer(100 * PIECE), 0);
-        download.poll_request(Instant::ZERO).unwrap();
-        download.handle_piece(Instant::ZERO, 0, &[0; PIECE]);
-        assert_eq!(download.poll_write(Instant::ZERO), None);
-        assert_eq!(download.poll_write(Instant::ZERO + WRITE_WITHIN), Some((0, vec![0; PIECE].into())));
-    }
-
-    #[test]
-    fn another_source_is_asked_after_a_silence() {
-        let mut download = Download::new(Instant::ZERO, offer(100 * PIECE), 0);
-        download.poll_request(Instant::ZERO).unwrap();
-        let later = Instant::ZERO + SILENT_FOR;
-        assert!(!download.is_silent(Instant::ZERO + MS) && download.is_silent(later));
-        download.change_source(later, None);
-        assert_eq!(Vec::from_iter(download.poll_request(later).unwrap().pieces()), [0, 1]);
-        assert!(!download.is_silent(later));
+        let mut it = Alone::new(100 * PIECE, 0);
+        it.poll_request(Instant::ZERO).unwrap();
+        it.handle_piece(Instant::ZERO, 0, &[0; PIECE]);
+        assert_eq!(it.write(Instant::ZERO), None);
+        assert_eq!(it.write(Instant::ZERO + WRITE_WITHIN), Some((0, vec![0; PIECE].into())));
     }
 
     #[test]
     fn a_distant_source_gets_the_time_that_its_answers_need() {
-        let (mut download, trip) = (Download::new(Instant::ZERO, offer(100 * PIECE), 0), 10_000 * MS);
-        download.change_source(Instant::ZERO, Some(trip));
-        download.poll_request(Instant::ZERO).unwrap();
-        let answered = Instant::ZERO + trip;
-        assert!(!download.is_stalled(answered) && !download.is_silent(answered));
-        assert_eq!(download.poll_request(answered), None);
+        let (mut it, trip) = (Alone::new(100 * PIECE, 0), 10_000 * MS);
+        it.requests = Requests::new(Instant::ZERO, trip, false);
+        it.poll_request(Instant::ZERO).unwrap();
+        assert!(it.requests.patience() > trip);
+        assert_eq!(it.poll_request(Instant::ZERO + trip), None);
+    }
+
+    #[test]
+    fn the_margin_for_reordering_is_bounded_and_shrinks() {
+        let (mut now, mut pace) = (Instant::ZERO, pace::Pace::new(Instant::ZERO, 500 * MS, 10));
+        pace.handle_reordering(60_000 * MS);
+        assert_eq!(pace.reordering(), 500 * MS);
+        for _ in 0..20 {
+            let departure = pace.depart(now, 1);
+            now += 500 * MS;
+            pace.handle_piece(now, &departure);
+        }
+        assert_eq!(pace.reordering(), Duration::ZERO);
     }
 
     #[test]
     fn no_source_opens_the_window_beyond_its_limit() {
         let mut now = Instant::ZERO;
-        let mut download = Download::new(now, offer(1 << 40), 0);
+        let mut it = Alone::new(1 << 40, 0);
         // This source claims an endless rate: it sends each piece as soon as it could be requested, and all others too.
         for number in 0..50_000 {
             now += Duration::from_micros(1);
-            while download.poll_request(now).is_some() {}
+            while it.poll_request(now).is_some() {}
             for forged in [number, number, number + 5_000, u32::MAX] {
-                download.handle_piece(now, forged, &[0; PIECE]);
+                it.handle_piece(now, forged, &[0; PIECE]);
             }
-            if let Some((at, bytes)) = download.poll_write(now) {
-                download.handle_written(at + bytes.len() as u64);
-            }
+            it.write(now);
         }
         let mut requested = std::collections::BTreeSet::new();
         for _ in 0..1_000 {
             now += MS;
-            requested.extend(std::iter::from_fn(|| download.poll_request(now)).flat_map(|it| it.pieces()));
+            requested.extend(std::iter::from_fn(|| it.poll_request(now)).flat_map(|it| it.pieces()));
         }
         assert!((1..=pace::WINDOW_MAX as usize).contains(&requested.len()), "{}", requested.len());
-        assert!(download.early.len() * PIECE <= UNWRITTEN_MAX as usize);
+        assert!(it.download.early.len() * PIECE <= UNWRITTEN_MAX as usize);
     }
 }

@@ -4,11 +4,13 @@
 //! may read that message, from any copy. So the store has the offers and knows the copies, and this part holds only what moves:
 //!
 //! - `offering` makes the user's offers, and `commands` answers about all offers.
-//! - `transfers` gets the files that the user asks for, and `prefetch` those that she does not. Both request pieces (`download`).
+//! - `transfers` gets the files that the user asks for, and `prefetch` those that she does not. Each is `incoming`.
+//! - `sources` shares each source's pace among them (`download`), and `crowd` lets members take turns.
 //! - `serving` gives pieces to other nodes. They travel in datagrams of their own, behind all messages.
 //! - `shelves` deletes the copies that must go.
 
 mod commands;
+mod crowd;
 mod download;
 mod incoming;
 mod lookups;
@@ -19,13 +21,16 @@ mod packet;
 mod prefetch;
 mod serving;
 mod shelves;
+mod sources;
 mod speed;
+mod suspects;
 mod task;
 mod transfers;
 mod wanted;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury::endpoint::ReceivedDatagram;
@@ -41,7 +46,6 @@ use decury_model::{
 
 use crate::session::context::{Core, Effect, Part};
 pub(crate) use commands::Unanswered;
-use incoming::IncomingFile;
 use lookups::Lookups;
 use offering::UnofferedFile;
 use outgoing::OutgoingFiles;
@@ -49,10 +53,12 @@ use own_files::OwnFilesWait;
 use packet::FilePacket;
 use prefetch::{Prefetch, is_unasked};
 pub use serving::Asker;
+use serving::Question;
 pub use shelves::FileFolders;
 use shelves::Shelves;
+use sources::{Arriving, Sources};
 pub use task::{FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
-use transfers::Transfer;
+use transfers::{Transfer, arriving};
 
 /// The files of a session.
 #[derive(Clone, Debug)]
@@ -69,10 +75,11 @@ pub(crate) struct Files {
     unfetched: BTreeMap<u32, String>,
     transfers: BTreeMap<u32, Transfer>,
     prefetch: Prefetch,
+    sources: Sources,
     own_files: Option<OwnFilesWait>,
     outgoing: OutgoingFiles,
-    /// The requests of other nodes that wait for the store.
-    waiting: VecDeque<Asker>,
+    /// The questions of other nodes that wait for the store.
+    waiting: VecDeque<Question>,
     /// Until when the places that could not be read are left alone.
     unread: Option<Instant>,
     shelves: Shelves,
@@ -95,6 +102,7 @@ impl Files {
             unfetched: BTreeMap::new(),
             transfers: running.map(|file| (file.number, Transfer::new(file, None))).collect(),
             prefetch: Prefetch::new(),
+            sources: Sources::default(),
             own_files: restored.awaits_own_files.then(OwnFilesWait::default),
             outgoing: OutgoingFiles::default(),
             waiting: VecDeque::new(),
@@ -179,6 +187,7 @@ impl Files {
                     modified_us: None,
                     why: None,
                     lacks_source: false,
+                    follows: None,
                     ..last
                 };
                 core.emit(SessionEvent::File { re: None, file: Box::new(last) });
@@ -293,14 +302,12 @@ impl Files {
                 self.lookups.forget_all();
             }
             FileReply::Begun { number, done, .. } if is_unasked(number) => {
-                match self.prefetch.with_number(number) {
-                    Some((incoming, file)) => *incoming = Some(IncomingFile::new(core.now, file, done)),
-                    None => self.tasks.push_back(FileTask::Discard { number, part: None }),
-                }
+                self.tasks.extend(self.prefetch.handle_begun(core.now, number, done));
             }
             FileReply::Begun { number, path, done } => self.handle_begun(core, number, path, done),
             FileReply::Written { number, done } => {
-                for (incoming, _) in self.arriving().filter(|(_, file)| file.number == number) {
+                let all = arriving(&mut self.transfers, &mut self.prefetch);
+                for Arriving { incoming, .. } in all.filter(|it| it.file.number == number) {
                     incoming.download.handle_written(done);
                 }
             }
@@ -313,6 +320,10 @@ impl Files {
                     self.add_copy(core, copy);
                 }
             }
+            FileReply::Spoiled { number } if is_unasked(number) => {
+                self.tasks.push_back(self.prefetch.handle_spoiled(core, &self.shelves, number));
+            }
+            FileReply::Spoiled { number } => self.handle_spoiled(core, number),
             FileReply::Failed { number, why, .. } if is_unasked(number) => {
                 log::info!("gave up a file that was fetched unasked: {why}");
                 self.tasks.push_back(self.prefetch.give_up(number));
@@ -365,27 +376,39 @@ impl Files {
         let Some((packet, tag)) = FilePacket::decode(&datagram.payload) else {
             return log::debug!("dropped a datagram about a file that does not decode");
         };
-        match packet {
-            FilePacket::Want(request) => self.handle_request(core, Asker { node, request, tag }),
-            FilePacket::Piece { file: hash, number, bytes } => {
-                for (incoming, _) in self.arriving().filter(|(_, file)| file.offer.hash.short() == hash) {
-                    incoming.handle_piece(core.now, number, bytes);
-                }
-                self.pump(core);
+        let short = match packet {
+            FilePacket::Want(request) => return self.handle_request(core, Asker { node, request, tag }),
+            FilePacket::Piece { file, .. } | FilePacket::Lacking { file } => file,
+            FilePacket::Complete { hash } => {
+                self.handle_complete(core, node, FileHash(hash), tag);
+                FileHash(hash).short()
             }
-            FilePacket::Lacking { file: hash } => {
-                for (incoming, file) in self.arriving().filter(|(_, file)| file.offer.hash.short() == hash) {
-                    incoming.handle_lacking(core, file, node, tag);
-                }
-                self.pump(core);
+            FilePacket::Fetching { hash, .. } => {
+                self.handle_fetching(core, node, FileHash(hash), tag);
+                FileHash(hash).short()
             }
-            FilePacket::Complete { hash } => self.handle_complete(core, node, FileHash(hash), tag),
+        };
+        let all = arriving(&mut self.transfers, &mut self.prefetch);
+        for Arriving { incoming, file, .. } in all.filter(|it| it.file.offer.hash.short() == short) {
+            match packet {
+                FilePacket::Want(_) => {}
+                FilePacket::Piece { number, bytes, .. } => {
+                    incoming.handle_piece(core.now, &mut self.sources, node, number, bytes);
+                }
+                FilePacket::Lacking { .. } => {
+                    incoming.handle_lacking(core, &mut self.sources, file, node, tag)
+                }
+                FilePacket::Complete { .. } => {
+                    let Some(crowd) = incoming.crowd_of(core, file, node) else { continue };
+                    crowd.handle_complete(node);
+                }
+                FilePacket::Fetching { source, millis, .. } => {
+                    let Some(crowd) = incoming.crowd_of(core, file, node) else { continue };
+                    crowd.handle_report(core.now, node, source, Duration::from_millis(millis.into()));
+                }
+            }
         }
-    }
-
-    /// Returns all files whose pieces are requested.
-    fn arriving(&mut self) -> impl Iterator<Item = (&mut IncomingFile, &FileReport)> {
-        self.transfers.values_mut().filter_map(Transfer::arriving).chain(self.prefetch.incoming())
+        self.pump(core);
     }
 
     fn fail(&mut self, core: &mut Core, file: FileReport, why: String) {
@@ -410,6 +433,7 @@ impl Files {
         file.state = state;
         file.bytes_per_s = None;
         file.lacks_source = false;
+        file.follows = None;
         if state != FileState::Failed {
             file.why = None;
         }
@@ -438,6 +462,7 @@ impl Part for Files {
         let transfers = self.transfers.values().filter_map(|transfer| transfer.incoming()?.timeout());
         let at = transfers
             .chain(self.prefetch.timeout())
+            .chain(self.sources.timeout())
             .chain(self.own_files.and_then(|wait| wait.check_at))
             .min()?;
         Some(Wakeup { at, reason: "session: request a file again" })

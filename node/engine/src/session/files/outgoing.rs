@@ -12,8 +12,8 @@ use crate::session::context::Core;
 
 /// Requests that may wait for the disk. Further ones are dropped and come again.
 const READS_MAX: usize = 256;
-/// Transfers whose speed is measured.
-const RECEIVERS_MAX: usize = 256;
+/// Transfers whose speed is measured. Each member may have begun some dozens.
+const RECEIVERS_MAX: usize = 1_024;
 
 /// The transfers from this node to others.
 #[derive(Clone, Debug, Default)]

@@ -1,6 +1,7 @@
 //! The datagrams that nodes exchange about files.
 
 use bytes::Bytes;
+use decury::base::id::Incarnation;
 use decury_model::{Chat, FileHash, FileReport, Login};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
@@ -23,6 +24,10 @@ pub(super) enum FilePacket<'a> {
     Lacking { file: u64 },
     /// The sender has the whole file.
     Complete { hash: [u8; 32] },
+    /// The sender expects to have the file from `source` in so many milliseconds. Without one, it waits for its turn.
+    ///
+    /// A node that has the file answers with [`FilePacket::Complete`]. Releases up to 0.7 drop this.
+    Fetching { hash: [u8; 32], source: Option<Incarnation>, millis: u32 },
 }
 
 /// A request for up to [`REQUEST_PIECES`] pieces.
@@ -37,7 +42,7 @@ pub(crate) struct PieceRequest {
 
 /// Tells offers of equal content apart: a hash of the offer's author, group and file name.
 ///
-/// It follows [`FilePacket::Want`] and [`FilePacket::Complete`], where release 0.1 neither sends nor reads it. Releases up to
+/// It follows [`FilePacket::Fetching`], [`FilePacket::Want`] and [`FilePacket::Complete`], where release 0.1 neither sends nor reads it. Releases up to
 /// 0.5 ignore it behind [`FilePacket::Lacking`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OfferTag([u8; 8]);
@@ -104,6 +109,7 @@ impl FilePacket<'_> {
 #[cfg(test)]
 mod tests {
     use decury::base::limits::APP_DATAGRAM_MAX;
+    use decury::base::rng::Rng;
 
     use super::*;
 
@@ -113,6 +119,26 @@ mod tests {
         let encoded = piece.encode();
         assert!(encoded.len() <= APP_DATAGRAM_MAX, "{}", encoded.len());
         assert_eq!(FilePacket::decode(&encoded), Some((piece, None)));
+    }
+
+    #[test]
+    fn a_report_is_short_and_survives_and_so_does_whatever_a_damaged_one_decodes_to() {
+        let mut rng = Rng::from_seed(1);
+        for _ in 0..2_000 {
+            let (hash, millis) =
+                (std::array::from_fn(|_| rng.bits() as u8), rng.bits() as u32 >> rng.below(32));
+            let source = rng.chance(3, 4).then(|| Incarnation(rng.bits()));
+            let report = FilePacket::Fetching { hash, source, millis };
+            let mut bytes = report.encode().to_vec();
+            assert!(bytes.len() <= 49);
+            assert_eq!(FilePacket::decode(&bytes), Some((report, None)));
+            assert!((0..bytes.len()).all(|len| FilePacket::decode(&bytes[..len]).is_none()));
+            let place = rng.below(bytes.len() as u64) as usize;
+            bytes[place] = rng.bits() as u8;
+            if let Some((damaged, _)) = FilePacket::decode(&bytes) {
+                assert_eq!(FilePacket::decode(&damaged.encode()), Some((damaged, None)));
+            }
+        }
     }
 
     #[test]

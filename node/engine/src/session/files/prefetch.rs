@@ -1,7 +1,7 @@
-//! Fetches files unasked, one at a time, so that they are there when their authors are not.
+//! Fetches files unasked, so that they are there when their authors are not.
 //!
 //! Other people's small files come first. Then come the user's own from her other computers, which are kept. Large ones come last,
-//! and only where that is quick.
+//! and only where that is quick. The next file begins once the others have requested all their pieces, or wait for a member.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,14 +11,18 @@ use decury::base::time::Instant;
 use decury_model::records::files::{Company, FileClass, FileQuery, Shelf, WantedFile, Wishes};
 use decury_model::{FileHash, FileReport, StoreTask};
 
-use super::incoming::{IncomingFile, sources};
+use super::incoming::{IncomingFile, candidates};
 use super::shelves::{SPARE, Shelves};
+use super::sources::Arriving;
+use super::suspects::Suspects;
 use super::task::FileTask;
 use super::wanted::{Step, Walk};
 use crate::session::context::Core;
 
 /// Sets the numbers of these tasks apart from those of offers.
 const UNASKED: u32 = 1 << 31;
+/// The number of files on their way. So many photos fill the largest window.
+const FETCHES_MAX: usize = 16;
 /// The number of other people's files that may fail before the rest waits for another node. Each costs a round trip.
 const MISSED_MAX: usize = 1_000;
 /// A large file must come at the pace of a whole one in a minute, from its fifth second on.
@@ -30,9 +34,10 @@ const REST_FOR: Duration = Duration::from_secs(600);
 #[derive(Clone, Debug)]
 pub(super) struct Prefetch {
     walks: BTreeMap<FileClass, Walk>,
-    fetch: Option<Fetch>,
+    /// The files on their way, in the order of their beginning.
+    fetches: Vec<Fetch>,
     /// The number of fetches so far.
-    fetches: u32,
+    count: u32,
     /// The offers whose files none of these nodes has given.
     missed: BTreeMap<FileClass, BTreeSet<u32>>,
     nodes: BTreeSet<Incarnation>,
@@ -48,10 +53,46 @@ struct Fetch {
     /// The offer's own number.
     number: u32,
     class: FileClass,
+    shelf: Shelf,
+    /// Whether the user has asked for the same file since.
+    is_awaited: bool,
+    suspects: Suspects,
     /// `None` until the disk has begun.
     incoming: Option<IncomingFile>,
     /// Since when the file has had the line for itself, and how much was there then.
     judged_from: Option<(Instant, u64)>,
+}
+
+impl Fetch {
+    fn begin(&self, shelves: &Shelves) -> FileTask {
+        let (number, offer) = (self.file.number, self.file.offer.clone());
+        FileTask::Begin {
+            number,
+            target: shelves.target(offer.hash, self.shelf, SPARE),
+            offer,
+            sources: Vec::new(),
+        }
+    }
+
+    /// Whether the next file may begin.
+    fn leaves_room(&self) -> bool {
+        self.incoming.as_ref().is_some_and(|it| it.download.has_requested_all() || it.rival().is_some())
+    }
+
+    /// Whether it is a large file that lags behind its pace. The time in which it leaves the line to others does not count.
+    fn judge(&mut self, now: Instant) -> bool {
+        let is_judged = self.class == FileClass::Large && !self.is_awaited;
+        let Some(incoming) =
+            self.incoming.as_ref().filter(|it| is_judged && !it.is_held_back() && !it.is_finishing)
+        else {
+            self.judged_from = None;
+            return false;
+        };
+        let done = incoming.download.done();
+        let (since, before) = *self.judged_from.get_or_insert((now, done));
+        let due = self.file.offer.bytes as f64 * now.since(since).div_duration_f64(LARGE_WITHIN);
+        now.since(since) >= JUDGED_AFTER && (done.saturating_sub(before) as f64) < due
+    }
 }
 
 /// Whether a task with this number belongs to a fetch.
@@ -64,8 +105,8 @@ impl Prefetch {
         let classes = [FileClass::Small, FileClass::Own, FileClass::Large];
         Prefetch {
             walks: classes.map(|class| (class, Walk::default())).into(),
-            fetch: None,
-            fetches: 0,
+            fetches: Vec::new(),
+            count: 0,
             missed: BTreeMap::new(),
             nodes: BTreeSet::new(),
             company: Company::default(),
@@ -108,16 +149,17 @@ impl Prefetch {
         self.walks.values_mut().for_each(Walk::restart_all);
     }
 
-    /// Leaves out the files that are no longer wanted. Returns the task that ends the present one, if it is among them.
-    pub(super) fn skip(&mut self, is_it: impl Fn(u32, FileHash) -> bool) -> Option<FileTask> {
+    /// Leaves out the files that are no longer wanted. Returns the tasks that end those on their way.
+    pub(super) fn skip(&mut self, is_it: impl Fn(u32, FileHash) -> bool) -> Vec<FileTask> {
         for walk in self.walks.values_mut() {
             walk.skip(|wanted| is_it(wanted.file.number, wanted.file.offer.hash));
         }
         let is_finishing =
             |fetch: &Fetch| fetch.incoming.as_ref().is_some_and(|incoming| incoming.is_finishing);
-        let fetch =
-            self.fetch.take_if(|fetch| is_it(fetch.number, fetch.file.offer.hash) && !is_finishing(fetch))?;
-        Some(FileTask::Discard { number: fetch.file.number, part: None })
+        let ended = self
+            .fetches
+            .extract_if(.., |fetch| is_it(fetch.number, fetch.file.offer.hash) && !is_finishing(fetch));
+        ended.map(|fetch| FileTask::Discard { number: fetch.file.number, part: None }).collect()
     }
 
     pub(super) fn handle_wanted(&mut self, class: FileClass, files: Vec<WantedFile>) {
@@ -131,7 +173,8 @@ impl Prefetch {
         shelves: &mut Shelves,
         is_coming: impl Fn(FileHash) -> bool,
     ) -> Option<FileTask> {
-        if self.fetch.is_some() || self.nodes.is_empty() || shelves.cache_limit() == 0 {
+        let has_room = self.fetches.len() < FETCHES_MAX && self.fetches.iter().all(Fetch::leaves_room);
+        if !has_room || self.nodes.is_empty() || shelves.cache_limit() == 0 {
             return None;
         }
         for (&class, walk) in &mut self.walks {
@@ -141,10 +184,15 @@ impl Prefetch {
                 match walk.step(core.offer_numbers.last()) {
                     Step::File(wanted) => {
                         let (number, hash) = (wanted.file.number, wanted.file.offer.hash);
-                        if missed.contains(&number) || is_coming(hash) || shelves.is_pinned(hash) {
+                        let is_fetched = self.fetches.iter().any(|fetch| fetch.file.offer.hash == hash);
+                        if missed.contains(&number)
+                            || is_fetched
+                            || is_coming(hash)
+                            || shelves.is_pinned(hash)
+                        {
                             continue;
                         }
-                        if sources(core, &wanted.file).is_empty() {
+                        if candidates(core, &wanted.file).is_empty() {
                             missed.insert(number);
                             continue;
                         }
@@ -166,89 +214,120 @@ impl Prefetch {
 
     fn begin(&mut self, shelves: &mut Shelves, class: FileClass, wanted: WantedFile) -> FileTask {
         let WantedFile { file, copy, .. } = wanted;
-        self.fetches = self.fetches.wrapping_add(1);
-        let (number, offer) = (UNASKED | self.fetches, file.offer.clone());
-        let (hash, shelf) = (offer.hash, copy.map(|copy| copy.shelf));
-        let file_number = file.number;
-        self.fetch = Some(Fetch {
+        self.count = self.count.wrapping_add(1);
+        let (number, hash, present) = (UNASKED | self.count, file.offer.hash, copy.map(|copy| copy.shelf));
+        let is_kept = class == FileClass::Own || present == Some(Shelf::Kept);
+        let fetch = Fetch {
+            number: file.number,
             file: FileReport { number, ..file },
-            number: file_number,
             class,
+            shelf: if is_kept { Shelf::Kept } else { Shelf::Cache },
+            is_awaited: false,
+            suspects: Suspects::default(),
             incoming: None,
             judged_from: None,
-        });
-        let shelf = match (class, shelf) {
-            (FileClass::Own, Some(Shelf::Cache)) => {
-                return shelves.keep(number, hash, shelves.path(hash, Shelf::Cache));
-            }
-            (FileClass::Own, _) | (_, Some(Shelf::Kept)) => Shelf::Kept,
-            _ => Shelf::Cache,
         };
-        FileTask::Begin { number, target: shelves.target(hash, shelf, SPARE), offer, sources: Vec::new() }
+        let task = match (class, present) {
+            (FileClass::Own, Some(Shelf::Cache)) => {
+                shelves.keep(number, hash, shelves.path(hash, Shelf::Cache))
+            }
+            _ => fetch.begin(shelves),
+        };
+        self.fetches.push(fetch);
+        task
     }
 
-    /// Returns the transfer that the tasks with this number belong to.
-    pub(super) fn with_number(&mut self, number: u32) -> Option<(&mut Option<IncomingFile>, &FileReport)> {
-        let Fetch { file, incoming, .. } = self.fetch.as_mut().filter(|fetch| fetch.file.number == number)?;
-        Some((incoming, file))
+    /// Returns the fetch that the tasks with this number belong to.
+    fn with_number(&mut self, number: u32) -> Option<&mut Fetch> {
+        self.fetches.iter_mut().find(|fetch| fetch.file.number == number)
     }
 
-    /// Returns the transfer, if there is one.
-    pub(super) fn incoming(&mut self) -> Option<(&mut IncomingFile, &FileReport)> {
-        let Fetch { file, incoming, .. } = self.fetch.as_mut()?;
-        Some((incoming.as_mut()?, file))
+    fn take(&mut self, number: u32) -> Option<Fetch> {
+        self.fetches.extract_if(.., |fetch| fetch.file.number == number).next()
     }
 
-    pub(super) fn transfer(&self) -> Option<&IncomingFile> {
-        self.fetch.as_ref()?.incoming.as_ref()
+    /// Handles that the disk has begun a file. Returns the task that deletes it, if it is no longer wanted.
+    pub(super) fn handle_begun(&mut self, now: Instant, number: u32, done: u64) -> Option<FileTask> {
+        let Some(fetch) = self.with_number(number) else {
+            return Some(FileTask::Discard { number, part: None });
+        };
+        fetch.incoming = Some(IncomingFile::new(now, &fetch.file, done, fetch.suspects.clone()));
+        None
     }
 
-    /// Returns the hash of the file that is on its way.
-    pub(super) fn hash(&self) -> Option<FileHash> {
-        self.fetch.as_ref().map(|fetch| fetch.file.offer.hash)
+    /// Handles that a file has arrived with another content. Returns the task that begins it anew, or that ends it.
+    pub(super) fn handle_spoiled(&mut self, core: &Core, shelves: &Shelves, number: u32) -> FileTask {
+        log::warn!("a file that was fetched unasked has arrived with another content");
+        if let Some(fetch) = self.with_number(number)
+            && let Some(suspects) =
+                fetch.incoming.take().and_then(|incoming| incoming.blame(core, &fetch.file))
+        {
+            fetch.suspects = suspects;
+            return fetch.begin(shelves);
+        }
+        self.give_up(number)
+    }
+
+    pub(super) fn arriving(&mut self) -> impl Iterator<Item = Arriving<'_>> {
+        self.fetches.iter_mut().filter_map(|Fetch { file, incoming, is_awaited, .. }| {
+            Some(Arriving { incoming: incoming.as_mut()?, file, is_asked: *is_awaited })
+        })
+    }
+
+    /// Whether the file with this hash is on its way.
+    pub(super) fn has(&self, hash: FileHash) -> bool {
+        self.fetches.iter().any(|fetch| fetch.file.offer.hash == hash)
+    }
+
+    pub(super) fn incoming_of(&mut self, hash: FileHash) -> Option<&mut IncomingFile> {
+        self.fetches.iter_mut().find(|fetch| fetch.file.offer.hash == hash)?.incoming.as_mut()
+    }
+
+    /// Notes for which files the user waits.
+    pub(super) fn note_awaited(&mut self, is_awaited: impl Fn(FileHash) -> bool) {
+        for fetch in &mut self.fetches {
+            let was_awaited = std::mem::replace(&mut fetch.is_awaited, is_awaited(fetch.file.offer.hash));
+            if fetch.is_awaited && !was_awaited {
+                fetch.incoming.iter_mut().for_each(IncomingFile::hurry);
+            }
+        }
     }
 
     /// Ends the fetch with this number, whose file is there. Returns the number of its offer, if the file has come from a node.
     pub(super) fn finish(&mut self, core: &mut Core, number: u32) -> Option<u32> {
-        let fetch = self.fetch.take_if(|fetch| fetch.file.number == number)?;
+        let fetch = self.take(number)?;
         fetch.incoming?.say_complete(core, &fetch.file);
         Some(fetch.number)
     }
 
     /// Ends the fetch with this number, which has failed. Returns the task that deletes what has arrived.
     pub(super) fn give_up(&mut self, number: u32) -> FileTask {
-        if let Some(fetch) = self.fetch.take_if(|fetch| fetch.file.number == number) {
+        if let Some(fetch) = self.take(number) {
             self.missed.entry(fetch.class).or_default().insert(fetch.number);
         }
         FileTask::Discard { number, part: None }
     }
 
-    /// Continues the transfer. It ends once all nodes in reach lack the file, or have been silent for long.
+    /// Returns what the disk has to do. A fetch ends once all nodes in reach lack its file, or have been silent for long.
     ///
-    /// A large one also ends if it is slow, unless the user `waits` for it.
-    pub(super) fn pump(&mut self, core: &mut Core, is_its_turn: bool, waits: bool) -> Vec<FileTask> {
+    /// A large one also ends if it is slow.
+    pub(super) fn pump(&mut self, core: &Core) -> Vec<FileTask> {
         if self.rests_until.take_if(|until| *until <= core.now).is_some() {
             self.walks.entry(FileClass::Large).or_default().restart_all();
         }
-        let Some(Fetch { file, class, incoming: Some(incoming), judged_from, .. }) = &mut self.fetch else {
-            return Vec::new();
-        };
-        let (number, mut tasks) = (file.number, incoming.pump(core, file, is_its_turn));
-        if incoming.lacks_source() && !incoming.may_be_busy(core.now) {
-            tasks.push(self.give_up(number));
-            return tasks;
+        let (mut tasks, mut lacking, mut slow) = (Vec::new(), Vec::new(), Vec::new());
+        for fetch in &mut self.fetches {
+            let (number, Some(incoming)) = (fetch.file.number, &mut fetch.incoming) else { continue };
+            tasks.extend(incoming.poll_tasks(core.now, number));
+            if incoming.lacks_source() && !incoming.may_be_busy(core.now) {
+                lacking.push(number);
+            } else if fetch.judge(core.now) {
+                slow.push(number);
+            }
         }
-        let is_judged = *class == FileClass::Large && is_its_turn && !waits && !incoming.is_finishing;
-        if !is_judged {
-            *judged_from = None;
-            return tasks;
-        }
-        let done = incoming.download.done();
-        let (since, before) = *judged_from.get_or_insert((core.now, done));
-        let spent = core.now.since(since);
-        let due = file.offer.bytes as f64 * spent.div_duration_f64(LARGE_WITHIN);
-        if spent >= JUDGED_AFTER && (done.saturating_sub(before) as f64) < due {
-            self.fetch = None;
+        tasks.extend(lacking.into_iter().map(|number| self.give_up(number)));
+        for number in slow {
+            self.take(number);
             self.rests_until = Some(core.now + REST_FOR);
             tasks.push(FileTask::Discard { number, part: None });
         }
@@ -257,12 +336,13 @@ impl Prefetch {
 
     /// Returns how many of the user's own files no node has given, once all have had their turn.
     pub(super) fn lacking_own(&self) -> Option<usize> {
-        let is_fetching = self.fetch.as_ref().is_some_and(|fetch| fetch.class == FileClass::Own);
+        let is_fetching = self.fetches.iter().any(|fetch| fetch.class == FileClass::Own);
         let is_done = self.walks.get(&FileClass::Own).is_some_and(Walk::is_done) && !is_fetching;
         is_done.then(|| self.missed.get(&FileClass::Own).map_or(0, BTreeSet::len))
     }
 
     pub(super) fn timeout(&self) -> Option<Instant> {
-        self.transfer().and_then(IncomingFile::timeout).into_iter().chain(self.rests_until).min()
+        let fetches = self.fetches.iter().filter_map(|fetch| fetch.incoming.as_ref()?.timeout());
+        fetches.chain(self.rests_until).min()
     }
 }

@@ -28,17 +28,46 @@ pub struct Asker {
     pub(super) tag: Option<OfferTag>,
 }
 
+/// A question of another node that waits for the store.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Question {
+    Pieces(Asker),
+    /// It fetches this file. Does this node have it?
+    Holding(Incarnation, FileHash, Option<OfferTag>),
+}
+
 impl Files {
+    fn defer(&mut self, question: Question) {
+        if self.waiting.len() < WAITING_MAX {
+            self.waiting.push_back(question);
+        }
+    }
+
+    /// Tells a node that fetches a file that it could get it here, if that is so.
+    pub(super) fn handle_fetching(
+        &mut self,
+        core: &mut Core,
+        node: Incarnation,
+        hash: FileHash,
+        tag: Option<OfferTag>,
+    ) {
+        let Some(content) = self.lookups.content(core, hash) else {
+            return self.defer(Question::Holding(node, hash, tag));
+        };
+        if self.shelves.places(content).next().is_some()
+            && let Some((file, _)) = served(core, content, node, tag)
+        {
+            core.send_datagram(node, FilePacket::Complete { hash: hash.0 }.encode_for(file));
+        }
+    }
+
     pub(super) fn handle_request(&mut self, core: &mut Core, asker: Asker) {
         let hash = asker.request.hash();
         if self.unread.take_if(|until| *until <= core.now).is_some() {
             self.lookups.forget_contents();
         }
         let Some(content) = self.lookups.content(core, hash) else {
-            if self.waiting.len() < WAITING_MAX {
-                self.waiting.push_back(asker);
-            }
-            return;
+            return self.defer(Question::Pieces(asker));
         };
         let place = self.shelves.places(content).next();
         let (Some(place), Some((file, is_meant))) =
@@ -66,8 +95,11 @@ impl Files {
 
     /// Handles the requests that have waited for the store. Some may have to wait again.
     pub(super) fn retry_requests(&mut self, core: &mut Core) {
-        for asker in std::mem::take(&mut self.waiting) {
-            self.handle_request(core, asker);
+        for question in std::mem::take(&mut self.waiting) {
+            match question {
+                Question::Pieces(asker) => self.handle_request(core, asker),
+                Question::Holding(node, hash, tag) => self.handle_fetching(core, node, hash, tag),
+            }
         }
     }
 
@@ -225,7 +257,7 @@ fn say_lacking(core: &mut Core, content: &Content, asker: Asker) {
 }
 
 /// Whether a node has got the offer of a file, and so may get the file.
-fn may_get(core: &Core, file: &FileReport, node: Incarnation) -> bool {
+pub(super) fn may_get(core: &Core, file: &FileReport, node: Incarnation) -> bool {
     // A member's other computer is in no view with this node.
     let key = core.endpoint.certificate(node).map(|its| its.user);
     match file.to {

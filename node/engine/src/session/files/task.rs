@@ -213,6 +213,11 @@ pub enum FileReply {
         /// The copy, if that place is in the data directory.
         copy: Option<FileCopy>,
     },
+    /// The file was complete, but had another content. It is deleted.
+    Spoiled {
+        /// The file's number.
+        number: u32,
+    },
     /// The file cannot be written.
     Failed {
         /// The file's number.

@@ -1,8 +1,6 @@
 //! The files that the user has asked for, on their way to this computer.
-//!
-//! One file arrives at a time, the one with the least left to do. So several files neither slow each other down nor add up
-//! their queues on the way, and a small one does not wait for a large one.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -12,7 +10,10 @@ use decury_model::{FileReport, FileState, JournalRecord, SessionEvent};
 
 use super::Files;
 use super::incoming::IncomingFile;
+use super::prefetch::Prefetch;
 use super::shelves::SPARE;
+use super::sources::Arriving;
+use super::suspects::Suspects;
 use super::task::{FilePlace, FileTask, Target};
 use crate::session::context::Core;
 
@@ -33,6 +34,7 @@ pub(super) struct Transfer {
     find_at: Instant,
     /// Whether all of it was on this computer, so that no node has given a piece.
     is_local: bool,
+    suspects: Suspects,
 }
 
 #[derive(Clone, Debug)]
@@ -50,15 +52,25 @@ enum Stage {
 impl Transfer {
     pub(super) fn new(file: FileReport, former: Option<PathBuf>) -> Transfer {
         let (stage, paths) = (Stage::Waiting, Vec::new());
-        Transfer { file, stage, former, spare: SPARE, paths, find_at: Instant::ZERO, is_local: false }
+        Transfer {
+            file,
+            stage,
+            former,
+            spare: SPARE,
+            paths,
+            find_at: Instant::ZERO,
+            is_local: false,
+            suspects: Suspects::default(),
+        }
     }
 
     pub(super) fn incoming(&self) -> Option<&IncomingFile> {
         if let Stage::Arriving(incoming) = &self.stage { Some(incoming) } else { None }
     }
 
-    pub(super) fn arriving(&mut self) -> Option<(&mut IncomingFile, &FileReport)> {
-        if let Stage::Arriving(incoming) = &mut self.stage { Some((incoming, &self.file)) } else { None }
+    pub(super) fn arriving(&mut self) -> Option<Arriving<'_>> {
+        let Stage::Arriving(incoming) = &mut self.stage else { return None };
+        Some(Arriving { incoming, file: &self.file, is_asked: true })
     }
 
     fn is_waiting(&self) -> bool {
@@ -66,38 +78,30 @@ impl Transfer {
     }
 }
 
+/// Returns all files whose pieces are requested.
+pub(super) fn arriving<'a>(
+    transfers: &'a mut BTreeMap<u32, Transfer>,
+    prefetch: &'a mut Prefetch,
+) -> impl Iterator<Item = Arriving<'a>> {
+    transfers.values_mut().filter_map(Transfer::arriving).chain(prefetch.arriving())
+}
+
 impl Files {
-    /// Returns the file whose turn it is: the one with the least left to do, among those whose pieces arrive.
-    fn turn(&self, now: Instant) -> Option<u32> {
-        let left = |(&number, transfer): (&u32, &Transfer)| {
-            let incoming =
-                if self.waits_for_fetch(transfer) { self.prefetch.transfer() } else { transfer.incoming() }?;
-            let is_active = !incoming.is_stalled(now) && !incoming.download.is_complete();
-            is_active.then(|| (incoming.download.left(), number))
-        };
-        self.transfers.iter().filter_map(left).min().map(|(_, number)| number)
-    }
-
-    fn waits_for_fetch(&self, transfer: &Transfer) -> bool {
-        transfer.is_waiting() && self.prefetch.hash() == Some(transfer.file.offer.hash)
-    }
-
     /// Continues all transfers to this node.
     pub(super) fn pump(&mut self, core: &mut Core) {
         self.shelves.advance(core);
         if !self.shelves.is_listed() {
             return;
         }
-        let turn = self.turn(core.now);
-        let is_fetchs_turn = turn.is_none_or(|number| self.transfers[&number].is_waiting());
-        let is_awaited = self.transfers.values().any(|transfer| self.waits_for_fetch(transfer));
-        self.tasks.extend(self.prefetch.pump(core, is_fetchs_turn, is_awaited));
+        let is_coming = |hash| self.transfers.values().any(|transfer| transfer.file.offer.hash == hash);
+        self.prefetch.note_awaited(is_coming);
+        self.sources.pump(core, arriving(&mut self.transfers, &mut self.prefetch).collect());
+        self.tasks.extend(self.prefetch.pump(core));
         for number in Vec::from_iter(self.transfers.keys().copied()) {
             self.begin_transfer(core, number);
-            self.pump_transfer(core, number, turn == Some(number));
+            self.pump_transfer(core, number);
         }
-        // The turn of unasked files also comes when the user's downloads stall.
-        if turn.is_none() && !core.phase.is_over() {
+        if !core.phase.is_over() {
             let is_coming = |hash| self.transfers.values().any(|transfer| transfer.file.offer.hash == hash);
             self.tasks.extend(self.prefetch.advance(core, &mut self.shelves, is_coming));
         }
@@ -111,7 +115,7 @@ impl Files {
             transfer.stage = Stage::Waiting;
         }
         let hash = transfer.file.offer.hash;
-        if !transfer.is_waiting() || self.prefetch.hash() == Some(hash) {
+        if !transfer.is_waiting() || self.prefetch.has(hash) {
             return;
         }
         let Some(content) = self.lookups.content(core, hash) else { return };
@@ -138,12 +142,12 @@ impl Files {
         self.tasks.push_back(task);
     }
 
-    fn pump_transfer(&mut self, core: &mut Core, number: u32, is_its_turn: bool) {
+    fn pump_transfer(&mut self, core: &mut Core, number: u32) {
         let Some(transfer) = self.transfers.get_mut(&number) else { return };
-        let (file, hash) = (&mut transfer.file, self.prefetch.hash());
-        let incoming = match (&mut transfer.stage, self.prefetch.incoming()) {
+        let file = &mut transfer.file;
+        let incoming = match (&mut transfer.stage, self.prefetch.incoming_of(file.offer.hash)) {
             (Stage::Arriving(incoming), _) => {
-                self.tasks.extend(incoming.pump(core, file, is_its_turn));
+                self.tasks.extend(incoming.poll_tasks(core.now, number));
                 if incoming.is_hopeless() {
                     let why = format!("{} does not offer it any more", file.from);
                     return self.fail_transfer(core, number, why);
@@ -154,14 +158,16 @@ impl Files {
                 }
                 &mut **incoming
             }
-            (Stage::Waiting, Some((fetch, _))) if hash == Some(file.offer.hash) => fetch,
+            (Stage::Waiting, Some(fetch)) => fetch,
             _ => return,
         };
         let mut speed = incoming.poll_speed(core.now);
         if incoming.is_finishing || incoming.lacks_source() {
             speed = None;
         }
-        if speed.is_some() || file.lacks_source != incoming.lacks_source() {
+        let follows = incoming.rival().and_then(|rival| core.endpoint.name_of(rival));
+        if speed.is_some() || file.lacks_source != incoming.lacks_source() || file.follows != follows {
+            file.follows = follows;
             file.done = incoming.download.done();
             file.bytes_per_s = speed;
             file.lacks_source = incoming.lacks_source();
@@ -175,7 +181,8 @@ impl Files {
             return self.tasks.push_back(FileTask::Discard { number, part: None });
         };
         transfer.file.path = Some(path);
-        transfer.stage = Stage::Arriving(Box::new(IncomingFile::new(core.now, &transfer.file, done)));
+        let incoming = IncomingFile::new(core.now, &transfer.file, done, transfer.suspects.clone());
+        transfer.stage = Stage::Arriving(Box::new(incoming));
         transfer.is_local = done == transfer.file.offer.bytes;
         core.append(JournalRecord::File(FileRecord::State(Box::new(transfer.file.clone()))));
     }
@@ -226,6 +233,18 @@ impl Files {
             }
             _ => self.fail_transfer(core, number, why),
         }
+    }
+
+    /// Handles that a file has arrived with another content. If a member may be to blame, it comes once more from another.
+    pub(super) fn handle_spoiled(&mut self, core: &mut Core, number: u32) {
+        let Some(transfer) = self.transfers.get_mut(&number) else { return };
+        let Some(suspects) = transfer.incoming().and_then(|incoming| incoming.blame(core, &transfer.file))
+        else {
+            return self.fail_transfer(core, number, "its content is not what was offered".to_owned());
+        };
+        log::warn!("file {number} has arrived with another content, and is fetched again");
+        transfer.suspects = suspects;
+        transfer.stage = Stage::Waiting;
     }
 
     fn fail_transfer(&mut self, core: &mut Core, number: u32, why: String) {

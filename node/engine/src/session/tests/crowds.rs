@@ -1,12 +1,12 @@
 //! Many members fetch one file, which should cross a thin line about once.
 
-use decury_model::Chat;
+use decury_model::{Chat, SessionEvent, StoreTask};
 
 use super::SECOND;
 use super::crowd::{ALL, AUTHOR, Crowd, MEMBERS, assert_at_most, to_author};
 use super::lines::Line;
 use super::people::{ANN, BOB, CID, stop};
-use super::world::group;
+use super::world::{TestDisk, group};
 
 const VIDEO: usize = 3_000_000;
 const PHOTO: usize = 1_000_000;
@@ -174,4 +174,65 @@ fn text_waits_little_beside_a_crowd() {
     let mut crowd = on_a_ship(5);
     crowd.accept(1..6);
     assert_at_most("over the satellite link", crowd.longest_wait(1..6), 3.3);
+}
+
+/// Sends a report in the name of a member: a `FilePacket::Fetching` that names Ann as the source.
+fn claim(crowd: &mut Crowd, from: usize, to: usize, millis: u32) {
+    let files = crowd.world.nodes[ANN].store.messages(Chat::Group(group("camp")));
+    let hash = files.last().unwrap().text.offer().unwrap().hash;
+    let [source, to] = [ANN, to].map(|node| crowd.world.nodes[node].session.endpoint().incarnation());
+    let packet = postcard::to_stdvec(&(4_u8, hash.0, Some(source), millis)).unwrap();
+    let now = crowd.world.now;
+    let core = &mut crowd.world.nodes[from].session.core;
+    core.now = now;
+    core.send_datagram(to, packet.into());
+}
+
+#[test]
+fn a_member_who_lies_about_his_progress_delays_a_download_by_twice_its_own_time() {
+    let mut crowd = Crowd::new(2, to_author(1_000, 100, 100));
+    crowd.offer(1, PHOTO);
+    crowd.accept(1..2);
+    let began = crowd.world.now;
+    while crowd.count(BOB) == 0 {
+        claim(&mut crowd, CID, BOB, 1);
+        crowd.world.pass(SECOND / 2);
+        assert!(crowd.world.now < began + 40 * SECOND, "alone, it takes nine seconds");
+    }
+    let follows =
+        |event: &SessionEvent| matches!(event, SessionEvent::File { file, .. } if file.follows.is_some());
+    assert!(crowd.world.nodes[BOB].events.iter().any(follows), "he has waited, and said so");
+}
+
+#[test]
+fn a_file_that_a_neighbour_spoils_comes_again_from_another() {
+    for is_asked in [true, false] {
+        let mut crowd = on_a_ship(2);
+        crowd.cache(1..2);
+        crowd.finish([BOB]);
+        let (copy, content) = crowd.caches[BOB].contents().pop_first().unwrap();
+        std::fs::write(copy, vec![0; content.len()]).unwrap();
+        if is_asked {
+            crowd.accept(2..3)
+        } else {
+            crowd.cache(2..3)
+        }
+        assert_at_most("seconds", crowd.finish([CID]), 15.0);
+        let folder = if is_asked { &crowd.saved[CID] } else { &crowd.caches[CID] };
+        assert!(folder.contents().into_values().eq([content]));
+    }
+}
+
+#[test]
+fn the_download_of_a_private_file_is_reported_to_no_other_member() {
+    let mut crowd = Crowd::new(2, to_author(1_000, 600, 600));
+    let path = crowd.saved[ANN].write("letter.pdf", PHOTO);
+    crowd.world.type_line(ANN, &format!("!send bob {}", path.display()));
+    crowd.world.pass(5 * SECOND);
+    crowd.world.type_line(BOB, &format!("!accept 1 {}", crowd.saved[BOB].display()));
+    // A node that hears of a hash asks its store about it.
+    crowd.world.nodes[CID].disk = TestDisk::Stalled;
+    crowd.seconds_until(|crowd| crowd.count(BOB) == 1);
+    let mut tasks = std::iter::from_fn(|| crowd.world.nodes[CID].session.poll_task());
+    assert!(!tasks.any(|task| matches!(task, StoreTask::Files(_))));
 }

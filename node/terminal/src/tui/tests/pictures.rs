@@ -14,8 +14,15 @@ fn compare(stage: &Stage, name: &str) {
 }
 
 fn file(state: FileState, done: u64) -> Option<File> {
-    let transfers =
-        vec![Transfer { by: None, state, done, bytes_per_s: Some(70_000), waits_for: None, why: None }];
+    let transfers = vec![Transfer {
+        by: None,
+        state,
+        done,
+        bytes_per_s: Some(70_000),
+        waits_for: None,
+        follows: None,
+        why: None,
+    }];
     Some(File {
         shape: None,
         is_in_store: false,

@@ -319,6 +319,35 @@ fn invitations_and_files_work_between_the_builds() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
+fn a_crowd_with_members_of_a_release_gets_a_file_from_a_far_author() {
+    for (authors, others) in BOTH_WAYS {
+        let world = TestWorld::new();
+        let tracker = world.tracker();
+        let options = ["--tracker", &tracker.address, "--join", "lobby"];
+        let mut ann = authors.start(&world, "ann", &options);
+        let mut members = [(others, "bob"), (Current, "cid"), (Current, "dan")].map(|(build, name)| {
+            (build.start(&world, name, &[&options[..], &["--fault", "from=ann,delay=300ms"]].concat()), name)
+        });
+        ann.sees("lobby", &["ann", "bob", "cid", "dan"]);
+        let content = Vec::from_iter((0..400_000_u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 13) as u8));
+        fs::write(world.data("film"), &content).unwrap();
+        ann.types(&format!("!send lobby {}", world.data("film").display()));
+        for (member, name) in &mut members {
+            member.event("the offer", |event| event["event"] == "file");
+            member.types(&format!("!accept 1 {}", world.data(&format!("{name}'s film")).display()));
+        }
+        for (member, name) in &members {
+            member.downloads(1);
+            assert!(
+                fs::read(world.data(&format!("{name}'s film"))).unwrap() == content,
+                "{authors:?}, {others:?}"
+            );
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs the release's programs: scripts/release-check"]
 fn tokens_and_bans_meet_0_1_in_both_directions() {
     let world = TestWorld::new();
     let operate = |at: Build, tracker: &RunningTracker, words: &[&str]| {

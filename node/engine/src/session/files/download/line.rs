@@ -7,7 +7,8 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury_test_support::Bottleneck;
 
-use super::requests::{Pieces, Requests};
+use super::missing::{Missing, Pieces};
+use super::requests::Requests;
 
 /// Bytes of a piece on the line, with all headers.
 const PIECE_BYTES: usize = 1_200;
@@ -42,6 +43,14 @@ impl Line {
             release_every: None,
         }
     }
+}
+
+/// Returns the next pieces to request for a source's only download.
+pub(super) fn poll(requests: &mut Requests, missing: &mut Missing, now: Instant) -> Option<Pieces> {
+    while let Some((_, lost)) = requests.poll_lost(now) {
+        missing.lose(lost);
+    }
+    requests.poll_request(now, 0, missing).or_else(|| Some(requests.poll_probe(now)?.1))
 }
 
 /// What a stretch of time has shown.
@@ -82,7 +91,7 @@ pub(super) struct World {
     /// By time, and then by number.
     events: BTreeMap<(Instant, u64), Event>,
     scheduled: u64,
-    downloads: Vec<Requests>,
+    downloads: Vec<(Requests, Missing)>,
     tcp: Option<Tcp>,
     /// The pieces that each download has got in this stretch, and the packets of TCP.
     pieces: Vec<u32>,
@@ -113,16 +122,17 @@ impl World {
 
     /// Begins the download of an endless file.
     pub(super) fn download(&mut self) {
-        let mut requests = Requests::new(self.now, 0, self.line.round_trip);
-        requests.allow(u32::MAX);
-        self.downloads.push(requests);
+        let mut missing = Missing::new(0);
+        missing.allow(u32::MAX);
+        self.downloads.push((Requests::new(self.now, self.line.round_trip, false), missing));
     }
 
     /// Lets the downloads request everything again, and believe in this round trip.
     pub(super) fn change_source(&mut self, round_trip: Duration) {
         self.events.clear();
-        for download in &mut self.downloads {
-            download.change_source(self.now, round_trip);
+        for (requests, missing) in &mut self.downloads {
+            requests.cancel(0).into_iter().for_each(|pieces| missing.lose(pieces));
+            *requests = Requests::new(self.now, round_trip, true);
         }
     }
 
@@ -147,7 +157,7 @@ impl World {
             }
             self.now = tick;
             for download in 0..self.downloads.len() {
-                if self.downloads[download].timeout().is_some_and(|at| at <= tick) {
+                if self.downloads[download].0.timeout(true).is_some_and(|at| at <= tick) {
                     self.send_requests(download);
                 }
             }
@@ -177,7 +187,9 @@ impl World {
                 }
             }
             Event::Piece(download, number) => {
-                self.pieces[download] += u32::from(self.downloads[download].handle_piece(self.now, number));
+                let (requests, missing) = &mut self.downloads[download];
+                let is_new = requests.handle_piece(self.now, 0, number) || missing.find(number);
+                self.pieces[download] += u32::from(is_new);
                 self.send_requests(download);
             }
             Event::Ack { sent_at, is_lost } => {
@@ -195,10 +207,15 @@ impl World {
     }
 
     fn send_requests(&mut self, download: usize) {
-        while let Some(pieces) = self.downloads[download].poll_request(self.now) {
+        while let (requests, missing) = &mut self.downloads[download]
+            && let Some(pieces) = poll(requests, missing, self.now)
+        {
             self.travel(self.now, Event::Request(download, pieces));
         }
-        assert!(self.downloads[download].timeout() > Some(self.now), "the timer would spin, or never fire");
+        assert!(
+            self.downloads[download].0.timeout(true) > Some(self.now),
+            "the timer would spin, or never fire"
+        );
     }
 
     fn send_tcp(&mut self) {

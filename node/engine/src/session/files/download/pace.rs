@@ -33,6 +33,9 @@ pub(super) const WINDOW_MAX: u32 = APP_DATAGRAMS_MAX as u32;
 const SLACK: Duration = Duration::from_millis(10);
 /// The time that the pieces of one request take on the line. They leave at once, so the shortest queues must hold them.
 const BURST: Duration = Duration::from_millis(4);
+/// A request names so many pieces if they take no longer than this. A thin way back has no room for a request for each.
+const FEW_PIECES: f64 = 4.0;
+const FEW_WITHIN: Duration = Duration::from_millis(20);
 /// How late a timer may be without slowing the requests. Timers count in milliseconds.
 const TIMER_SLACK: Duration = Duration::from_millis(2);
 /// The longest pause for which the window allows. Wi-Fi that saves power holds packets for one or two beacons of 100 ms.
@@ -99,7 +102,7 @@ impl Phase {
     }
 }
 
-/// How far a download has come.
+/// How many pieces have come.
 #[derive(Clone, Copy, Debug)]
 struct Progress {
     pieces: u64,
@@ -123,9 +126,11 @@ struct Round {
     rate: f64,
     /// The longest time for which the line has held a piece that was due.
     pause: Duration,
+    /// The longest time by which a piece has come after one that had overtaken it.
+    reordering: Duration,
 }
 
-/// The pace of one download from one source.
+/// The pace of all downloads from one source.
 #[derive(Clone, Debug)]
 pub(super) struct Pace {
     phase: Phase,
@@ -195,13 +200,18 @@ impl Pace {
         if self.progress.pieces == 0 {
             return self.first_window;
         }
-        let pieces = self.rate() * BURST.as_secs_f64();
+        let few = (self.rate() * FEW_WITHIN.as_secs_f64()).min(FEW_PIECES);
+        let pieces = (self.rate() * BURST.as_secs_f64()).max(few);
         (pieces as u32).clamp(1, self.window() / 2)
     }
 
     /// Returns when the next request may leave.
     pub(super) fn next_at(&self) -> Instant {
         self.next_at
+    }
+
+    pub(super) fn has_pieces(&self) -> bool {
+        self.progress.pieces > 0
     }
 
     pub(super) fn delay(&self) -> Duration {
@@ -280,8 +290,21 @@ impl Pace {
         (self.shortest() + self.pause()).mul_f64(gain) + SLACK
     }
 
+    /// Handles that a piece has come so long after one that had overtaken it.
+    pub(super) fn handle_reordering(&mut self, lateness: Duration) {
+        self.round.reordering = self.round.reordering.max(lateness);
+        self.handle_pause(lateness);
+    }
+
+    /// Returns by how much pieces have overtaken each other in the last rounds. More than a round trip or a pause doesn't count.
+    pub(super) fn reordering(&self) -> Duration {
+        let recent =
+            self.past.iter().map(|round| round.reordering).fold(self.round.reordering, Duration::max);
+        recent.min(self.shortest().max(PAUSE_MAX))
+    }
+
     /// Handles that the line has held a piece for so long, while nothing came or later ones overtook it.
-    pub(super) fn handle_pause(&mut self, pause: Duration) {
+    fn handle_pause(&mut self, pause: Duration) {
         self.round.pause = self.round.pause.max(pause.min(PAUSE_MAX));
     }
 
