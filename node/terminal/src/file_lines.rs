@@ -18,6 +18,11 @@ impl FileLines {
         let FileReport { number, from, offer, by, .. } = file;
         let (name, is_mine) = (&offer.name, me.is_some_and(|me| file.is_sent_by(me)));
         let transfer = (*number, *by);
+        // The page has opened it, and shows how that goes.
+        if file.is_in_store && by.is_none() && matches!(file.state, FileState::Running | FileState::Complete)
+        {
+            return None;
+        }
         let line = match (file.state, by) {
             (FileState::Running, None) if file.lacks_source => {
                 self.0.insert(transfer, at);
@@ -26,7 +31,9 @@ impl FileLines {
             (FileState::Running, _) => {
                 let last = self.0.insert(transfer, at);
                 if last.is_none() && by.is_none() {
-                    return Some(sentence!("getting {name} from {from} (!cancel {number} stops it)"));
+                    return Some(sentence!(
+                        "getting {name}, which {from} has sent (!cancel {number} stops it)"
+                    ));
                 }
                 if let Some(last) = last.filter(|last| at < *last + LINE_EVERY) {
                     self.0.insert(transfer, last);
@@ -47,20 +54,23 @@ impl FileLines {
                     Chat::Group(group) => sentence!("{group}"),
                     Chat::User(user) => sentence!("{user}"),
                 };
-                sentence!(
-                    "{name} can be fetched by {to} while this node runs (!cancel {number} withdraws it)"
-                )
+                sentence!("{name} is offered to {to}; stay online until someone has it (!unsend deletes it)")
+            }
+            (FileState::Offered, _) if me == Some(*from) => {
+                sentence!("to save a copy of your {name}, type !accept {number}")
             }
             (FileState::Offered, _) => {
                 sentence!("to get {name} from {from}, type !accept {number}")
             }
+            (FileState::Complete, Some(by)) if me == Some(*by) => sentence!("your other computer has {name}"),
             (FileState::Complete, Some(by)) => sentence!("{by} has {name}"),
             (FileState::Complete, None) => {
                 let path = file.path.as_ref().map(|path| path.display().to_string());
                 sentence!("{name} is here: {path}", path = path.unwrap_or_default())
             }
-            (FileState::Cancelled, _) if is_mine || file.is_forgotten => {
-                sentence!("{name} is no longer offered")
+            (FileState::Cancelled, _) if file.is_forgotten => sentence!("{name} is no longer offered"),
+            (FileState::Cancelled, _) if is_mine => {
+                sentence!("{name} is no longer offered here; !unsend also takes it from those who have it")
             }
             (FileState::Cancelled, _) if file.done == offer.bytes => {
                 sentence!("the others no longer get {name} from you; a copy that you have saved stays")
@@ -151,7 +161,7 @@ mod tests {
         let mut line = |at, file: &FileReport| lines.line(at, Some(me), file).map(|it| it.to_string());
         assert_eq!(line(0, &file).unwrap(), "to get a.pdf from bob, type !accept 3");
         (file.state, file.done, file.bytes_per_s) = (FileState::Running, 45_000_000, Some(5_000_000));
-        assert_eq!(line(0, &file).unwrap(), "getting a.pdf from bob (!cancel 3 stops it)");
+        assert_eq!(line(0, &file).unwrap(), "getting a.pdf, which bob has sent (!cancel 3 stops it)");
         assert_eq!([1_000_000, 4_999_999].map(|at| line(at, &file)), [None, None]);
         assert_eq!(line(5_000_000, &file).unwrap(), "a.pdf: 45 % (5.0 MB/s, 11 s left)");
         let list = "files:\n  3: a.pdf (100.0 MB) from bob: 45 % (5.0 MB/s, 11 s left)";

@@ -286,7 +286,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["cancel"],
         brief: "stop a file",
         usage: "!cancel N",
-        about: "stop getting the file with this number, or stop offering it",
+        about: "stop getting or offering the file with this number, and drop its copy in the cache",
         example: "!cancel 3",
         is_for_visitors: true,
         parse: Some(|arguments| Ok(Command::CancelFile { number: arguments.file_number()? })),

@@ -99,9 +99,9 @@ function securityItems() {
 function storageItems() {
   const { own, opened, unopened } = scene.file_room;
   return [
-    table([['Files that you have sent', size(own)], ['Files that you have opened', size(opened)], ['Files fetched in advance', size(unopened)]]),
-    paragraph('Your own files stay as long as their messages. To make room, delete some of those.', 'soft'),
-    paragraph('Other people’s files make way by themselves. You can get them again from anyone who has them.', 'soft'),
+    table([['Files that you have sent from this page', size(own)], ['Files that you have seen or opened', size(opened)], ['Files fetched in advance', size(unopened)]]),
+    paragraph('Your own files stay until you delete their messages, which deletes them for everyone.', 'soft'),
+    paragraph('Decury deletes other people’s files when it needs the room. You can get them again from anyone who has them.', 'soft'),
   ];
 }
 

@@ -85,6 +85,8 @@ pub(crate) struct Files {
     shelves: Shelves,
     /// Whether an offer has gone since the last round of the shelves.
     has_freed_room: bool,
+    /// The number of records at the store's last failure to save them.
+    unsaved: u64,
     tasks: VecDeque<FileTask>,
 }
 
@@ -109,6 +111,7 @@ impl Files {
             unread: None,
             shelves: Shelves::default(),
             has_freed_room: false,
+            unsaved: 0,
             tasks: VecDeque::new(),
         }
     }
@@ -194,6 +197,14 @@ impl Files {
             }
         }
         self.pump(core);
+    }
+
+    /// Handles that the store cannot save so many records yet. On a full disk, it can save a deletion only once the file is gone.
+    pub(crate) fn handle_unsaved(&mut self, core: &mut Core, records: u64) {
+        if std::mem::replace(&mut self.unsaved, records) != records {
+            self.shelves.review();
+            self.shelves.advance(core);
+        }
     }
 
     /// Ends all that this node does for an offer by itself. Its copy goes, unless another offer needs that.

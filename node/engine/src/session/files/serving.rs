@@ -179,7 +179,7 @@ impl Files {
             file.modified_us = None;
             if is_own {
                 let why =
-                    "it cannot be read as it was offered, so it has probably moved or changed; send it again";
+                    "it cannot be read as it was offered; put it back if it has moved, or send it again";
                 self.fail(core, file, why.to_owned());
             } else {
                 self.record_state(core, &file);

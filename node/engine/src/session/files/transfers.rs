@@ -149,7 +149,7 @@ impl Files {
             (Stage::Arriving(incoming), _) => {
                 self.tasks.extend(incoming.poll_tasks(core.now, number));
                 if incoming.is_hopeless() {
-                    let why = format!("{} does not offer it any more", file.from);
+                    let why = format!("{} does not offer it at present; you can try again later", file.from);
                     return self.fail_transfer(core, number, why);
                 }
                 if incoming.lacks_source() && !transfer.paths.is_empty() && transfer.find_at <= core.now {

@@ -100,7 +100,10 @@ impl Session {
                 self.carrier.handle_stored(core);
                 self.renewal.handle_stored(core);
             }
-            StoreReply::Waiting(records) => core.journal.release(records),
+            StoreReply::Waiting(records) => {
+                core.journal.release(records);
+                self.files.handle_unsaved(core, records);
+            }
             StoreReply::History(answer) => self.history.handle_history(core, answer),
             StoreReply::Found(found) => self.history.handle_found(core, found),
             StoreReply::LookedUp(found) => self.responses.handle_found(core, found),

@@ -115,7 +115,7 @@ fn a_missing_changed_or_withdrawn_file_does_not_arrive() {
         }
         accept(&mut world, 1, &bob);
         let failed = wait_for(&mut world, 1, FileState::Failed);
-        assert!(failed.why.unwrap().contains("ann does not offer it any more"));
+        assert!(failed.why.unwrap().contains("ann does not offer it at present"));
         assert_eq!(bob.count(), 0);
     }
 }
@@ -153,7 +153,7 @@ fn edits_of_a_received_file_stay_private() {
     wait_for(&mut world, 2, FileState::Offered);
     accept(&mut world, 2, &cid);
     let failed = wait_for(&mut world, 2, FileState::Failed);
-    assert!(failed.why.unwrap().contains("ann does not offer it any more"));
+    assert!(failed.why.unwrap().contains("ann does not offer it at present"));
     assert_eq!(cid.part_size(), 0);
     let own = wait_for(&mut world, 0, FileState::Failed);
     assert!(own.why.unwrap().contains("send it again"));

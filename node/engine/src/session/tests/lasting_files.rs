@@ -14,7 +14,7 @@ use decury_test_support::{ScratchDir, is_same};
 use super::devices::second;
 use super::people::{ANN, BOB, CID, camp, come_back, enter, start, stop};
 use super::stories::{has_notice, offer, run};
-use super::world::{SessionWorld, group};
+use super::world::{SessionWorld, TestDisk, group};
 use super::{SECOND, timeline};
 use crate::session::FileFolders;
 use crate::session::context::Effect;
@@ -351,4 +351,16 @@ fn a_slow_link_gives_a_large_file_up_for_ten_minutes_unless_the_user_waits_for_i
         world.pass(SECOND);
     }
     assert_eq!(home.kept(), [9_000_001]);
+}
+
+#[test]
+fn a_deleted_photo_frees_a_disk_that_is_too_full_to_save_its_deletion() {
+    let mut world = camp();
+    let home = Home::of(&mut world, ANN, 1 << 20);
+    offer(&mut world, ANN, &home.upload(5_000));
+    world.nodes[ANN].disk = TestDisk::Full;
+    run(&mut world, ANN, "hello");
+    assert_eq!(home.kept(), [5_000]);
+    unsend(&mut world, ANN, 0);
+    assert_eq!(home.kept(), [0; 0]);
 }
