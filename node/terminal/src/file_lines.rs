@@ -176,8 +176,8 @@ mod tests {
         let me = "ann".parse().unwrap();
         let offer = FileOffer { name: "a.pdf".to_owned(), bytes: 1, hash: FileHash([0; 32]) };
         for (to, named) in [
-            (Chat::User("bob".parse().unwrap()), "by bob "),
-            (Chat::Group("bob".parse().unwrap()), "by #bob "),
+            (Chat::User("bob".parse().unwrap()), "to bob;"),
+            (Chat::Group("bob".parse().unwrap()), "to #bob;"),
         ] {
             let file = FileReport {
                 path: Some("a.pdf".into()),

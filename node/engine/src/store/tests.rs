@@ -293,6 +293,10 @@ fn all_that_was_kept_comes_back() {
             .zip(all)
             .map(|(at, (id, _))| (id, Times { written: None, sort_time: Some(at) }))
             .collect(),
+        recent: BTreeMap::from([
+            (Chat::Group(name("a")), (6..).zip(all).take(3).map(|(at, (id, _))| (at, id)).collect()),
+            (Chat::Group(name("b")), Vec::new()),
+        ]),
         highest: [("#a", 8), ("#b", 0), ("#gone", 9), ("@bob", 17), ("@cid", 15)]
             .map(|(chat, time)| (chat.to_owned().try_into().unwrap(), time))
             .into(),
