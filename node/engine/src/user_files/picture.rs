@@ -1,14 +1,15 @@
 //! The size of a picture that the user offers, so that a page has room for it before it arrives.
 
 use std::fs::File;
-use std::io::{BufReader, Seek as _};
+use std::io::{BufReader, Read as _, Seek as _, SeekFrom};
+use std::ops::RangeInclusive;
 
 use decury_model::Shape;
-use exif::{In, Tag};
+use exif::{In, Tag, Value};
 use imagesize::ImageType;
 
-/// The first of Exif's orientations that turn a picture by a quarter.
-const TURNED: u32 = 5;
+/// Exif's orientations that turn a picture by a quarter. There are no higher ones.
+const TURNED: RangeInclusive<u16> = 5..=8;
 
 /// Returns the shape in which a browser shows a file, if that is a picture.
 pub(super) fn shape(file: &File) -> Option<Shape> {
@@ -17,17 +18,39 @@ pub(super) fn shape(file: &File) -> Option<Shape> {
     let kind = imagesize::reader_type(&mut reader).ok()?;
     let size = kind.reader_size(&mut reader).ok()?;
     let (width, height) = (size.width.try_into().ok()?, size.height.try_into().ok()?);
-    // Cameras store a JPEG as their sensor has it.
-    if kind == ImageType::Jpeg && orientation(&mut reader) >= Some(TURNED) {
+    // Cameras store a picture as their sensor has it. Browsers ignore Exif in WebP, and `imagesize` has turned HEIF already.
+    let has_exif =
+        kind == ImageType::Jpeg || (kind == ImageType::Png && has_early_exif(&mut reader) == Some(true));
+    if has_exif && orientation(&mut reader).is_some_and(|it| TURNED.contains(&it)) {
         return Some(Shape { width: height, height: width, millis: 0 });
     }
     Some(Shape { width, height, millis: 0 })
 }
 
-fn orientation(reader: &mut BufReader<&File>) -> Option<u32> {
+/// Whether a PNG has Exif before its pixels. Browsers ignore any later one.
+fn has_early_exif(reader: &mut BufReader<&File>) -> Option<bool> {
+    const SIGNATURE: u64 = 8;
+    const CHECKSUM: i64 = 4;
+    reader.seek(SeekFrom::Start(SIGNATURE)).ok()?;
+    loop {
+        let (mut length, mut kind) = ([0; 4], [0; 4]);
+        reader.read_exact(&mut length).and_then(|()| reader.read_exact(&mut kind)).ok()?;
+        if [b"eXIf", b"IDAT"].contains(&&kind) {
+            return Some(&kind == b"eXIf");
+        }
+        reader.seek_relative(i64::from(u32::from_be_bytes(length)) + CHECKSUM).ok()?;
+    }
+}
+
+fn orientation(reader: &mut BufReader<&File>) -> Option<u16> {
     reader.rewind().ok()?;
-    let exif = exif::Reader::new().read_from_container(reader).ok()?;
-    exif.get_field(Tag::Orientation, In::PRIMARY)?.value.get_uint(0)
+    // A browser minds no damage in other fields.
+    let read = exif::Reader::new().continue_on_error(true).read_from_container(reader);
+    let exif = read.or_else(|error| error.distill_partial_result(drop)).ok()?;
+    match &exif.get_field(Tag::Orientation, In::PRIMARY)?.value {
+        Value::Short(values) if values.len() == 1 => Some(values[0]),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -53,6 +76,7 @@ mod tests {
     fn a_picture_has_the_size_in_which_it_is_shown() {
         assert_eq!(size(&jpeg(1)), Some((160, 90)));
         assert_eq!(size(&jpeg(6)), Some((90, 160)));
+        assert_eq!(size(&jpeg(9)), Some((160, 90)));
         assert_eq!(size(b"GIF89a\x03\0\x02\0\0\0\0"), Some((3, 2)));
     }
 
