@@ -8,7 +8,7 @@ import { PHONE } from './phone.js';
 import { button, says, sees, world, write } from './steps.js';
 import { FIREFOX } from './world.js';
 
-test('Firefox shows the conversation, writes, and sends a photo', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
+test('Firefox shows the conversation, writes, sends a photo, and plays what Chromium has recorded', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   const browser = await launch({ browser: 'firefox', executablePath: FIREFOX, timeout: 120_000, defaultViewport: { width: 1000, height: 700 } });
   t.after(() => browser.close());
@@ -35,6 +35,20 @@ test('Firefox shows the conversation, writes, and sends a photo', { skip: !FIREF
   await bob.says(/"name":"photo.jpg"/);
   await page.waitForSelector('.file img[src]');
   await page.$eval('.file img', (image) => image.decode());
+
+  const bobs = await world.page(bob);
+  await bobs.getByRole('button', { name: 'Record a voice message' }).click();
+  await bobs.getByRole('timer').getByText('0:01').waitFor();
+  await bobs.locator('#send-voice').click();
+  await page.waitForSelector('.sound audio[src]');
+  const seconds = await page.$eval('.sound audio', async ({ src }) => {
+    // This computer may have no loudspeaker.
+    const player = Object.assign(new Audio(src), { muted: true });
+    await player.play();
+    await new Promise((resolve) => player.addEventListener('ended', resolve));
+    return player.duration;
+  });
+  assert.ok(seconds > 0.5 && seconds < 30, `${seconds} s`);
   assert.deepEqual(errors, []);
 });
 

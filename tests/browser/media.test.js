@@ -47,7 +47,7 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
     for (const name of ['wide.webm', 'tone.mp3']) {
       await rowOf(screen, 'second.mp4').waitFor();
       await rowOf(screen, name).scrollIntoViewIfNeeded();
-      await playsAndSeeks(rowOf(screen, name).locator('[src^="blob:"]'));
+      await playsAndSeeks(rowOf(screen, name).locator(':is(video, audio)[src^="blob:"]'));
     }
     for (const name of ['first.mp4', 'second.mp4']) {
       const { height } = await rowOf(screen, name).boundingBox();

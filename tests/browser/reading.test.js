@@ -76,7 +76,8 @@ test('skipped messages can be marked as read', async () => {
   bob.types(numbered('line', 150));
   await ann.says(/"message".*"line 150"/);
   const page = await world.page(ann);
-  await button(page, 'Latest messages').click();
+  await says(page, 'line 1');
+  await page.locator('#log').evaluate((log) => log.scrollBy(0, 1500));
   await button(page, 'Mark as read').click();
   await title(page, '#lobby');
   await page.reload();

@@ -18,7 +18,6 @@ test('all that came while no page was open is unread, until a tab shows it', asy
   await second.waitForFunction(() => document.querySelector('#line').value === 'a draft');
   await button(first, 'bob 120 new').click();
   await button(first, 'Latest messages').click();
-  await button(first, 'Mark as read').click();
   await second.waitForFunction(() => document.title === '#lobby');
   // Another browser learns it from the node.
   await ann.says(/"event":"read".*"with":"bob"/);

@@ -17,7 +17,8 @@ export const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsS
 export const LIGHT_BROWSER = ['/usr/bin/chromium-headless-shell'].find(existsSync);
 /** With `LIVE=1`, the browser gets the page's scripts and styles from here, so that a change needs no new build. */
 const FILES = process.env.LIVE && join(PROJECT, 'node/web/src/page');
-const PATIENCE_MS = 30_000;
+/** A lower `PATIENCE_MS` lets a test fail sooner. */
+const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 30_000);
 
 /** Starts the browser that all tests share. `wrap` may return another program that runs it. */
 export function startBrowser(wrap = (path) => path) {
@@ -25,7 +26,8 @@ export function startBrowser(wrap = (path) => path) {
   // The tests may run as root, where Chromium has no sandbox of its own.
   // The name `elsewhere.test` makes this computer look like another one.
   // A service worker needs a trusted certificate, and those of the tests are self-signed.
-  const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', '--ignore-certificate-errors'];
+  const args = ['--no-sandbox', '--host-resolver-rules=MAP elsewhere.test 127.0.0.1', '--ignore-certificate-errors',
+    '--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream'];
   return chromium.launch({ executablePath: wrap(BROWSER), args });
 }
 

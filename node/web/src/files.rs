@@ -31,6 +31,8 @@ static FILES: &[(&str, &[u8])] = files![
     "erasing.js",
     "files.js",
     "forwarding.js",
+    "previews.js",
+    "voice.js",
     "groups.js",
     "header.js",
     "icon.png",

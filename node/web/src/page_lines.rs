@@ -8,6 +8,7 @@ use std::path::PathBuf;
 
 use decury_model::input::line_reader::InputText;
 use decury_model::input::typed::{Typed, text_for};
+use decury_model::messages::preview::Preview;
 use decury_model::timeline::Request;
 use decury_model::{
     CAPTION_MAX, Chat, Command, DeviceCode, ErrorCode, FileNote, MessageRef, Names, PassPhrase,
@@ -51,6 +52,8 @@ struct PageInput {
     #[serde(default)]
     caption: String,
     shape: Option<Shape>,
+    #[serde(default)]
+    preview: String,
     upkeep: Option<PageUpkeep>,
     /// The number of a file to get for the page itself.
     fetch: Option<u32>,
@@ -162,7 +165,8 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         }
         (None, Some(path), Some(chat)) => {
             let lines: Vec<_> = input.caption.lines().map(sanitise).collect();
-            let note = FileNote { reply_to, caption: lines.join("\n"), shape: input.shape };
+            let (shape, preview) = (input.shape, Preview::parse(&input.preview));
+            let note = FileNote { reply_to, caption: lines.join("\n"), shape, preview };
             if note.caption.len() > CAPTION_MAX {
                 return Ok((
                     refuse(ErrorCode::TooLong, "a caption has at most 8192 bytes; file not sent"),

@@ -133,13 +133,14 @@ pub(super) fn stored_text(bytes: &[u8]) {
     assert!(!shown.safe().contains(is_unsafe), "a terminal would obey {:?}", shown.safe());
     if let Some(offer) = shown.offer() {
         assert!(!offer.name.contains(['/', '\\', '\n']) && !offer.name.starts_with('.'), "{:?}", offer.name);
-        let note = FileNote { reply_to: shown.reply_to(), caption: shown.caption(), shape: shown.shape() };
-        let again = Text::new(offer.encode(&note));
-        assert_eq!(again.offer(), Some(offer));
-        assert_eq!(
-            FileNote { reply_to: again.reply_to(), caption: again.caption(), shape: again.shape() },
-            note
-        );
+        let note = |text: &Text| FileNote {
+            reply_to: text.reply_to(),
+            caption: text.caption(),
+            shape: text.shape(),
+            preview: text.picture(),
+        };
+        let again = Text::new(offer.encode(&note(&shown)));
+        assert_eq!((again.offer(), note(&again)), (Some(offer), note(&shown)));
     }
 }
 

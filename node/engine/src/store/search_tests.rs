@@ -102,7 +102,7 @@ fn random_payload(rng: &mut Rng, chat: Chat, target: MessageId) -> Bytes {
     let amend = |change| extra(Extra::Amendment(Amendment { target, version, change }));
     let words = random_words(rng, 5);
     let offer = FileOffer { name: "train.jpg".to_owned(), bytes: 9, hash: FileHash([b'a'; 32]) };
-    let note = FileNote { reply_to: None, caption: words.clone(), shape: None };
+    let note = FileNote { caption: words.clone(), ..FileNote::default() };
     match rng.below(14) {
         0 | 1 => amend(Change::Edit(words.into())),
         2 => amend(Change::Unsend),

@@ -12,6 +12,7 @@ use decury::base::id::MessageId;
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::base::sanitise::sanitise;
+use crate::messages::preview::Preview;
 
 /// The folder in a data directory in which files arrive from a browser or a pipe.
 pub const UPLOADS: &str = "uploads";
@@ -90,6 +91,8 @@ pub struct FileNote {
     pub caption: String,
     /// The room that the file needs on a screen, which is known this way before the file arrives.
     pub shape: Option<Shape>,
+    /// A small picture of it. It travels only with a shape.
+    pub preview: Option<Preview>,
 }
 
 impl FileNote {
@@ -98,15 +101,18 @@ impl FileNote {
             return String::new();
         }
         let id = self.reply_to.map(|id| id.to_string()).unwrap_or_default();
-        let shape = self.shape.map(|Shape { width, height, millis }| format!("{width},{height},{millis}\\"));
+        let preview = self.preview.as_ref().map(|it| format!(",{}", it.as_str())).unwrap_or_default();
+        let shape =
+            self.shape.map(|Shape { width, height, millis }| format!("{width},{height},{millis}{preview}\\"));
         format!("{NOTE}{id} {}/{}", self.caption, shape.unwrap_or_default())
     }
 
     fn decode(path: &str) -> Option<FileNote> {
         let (note, rest) = path.strip_prefix(NOTE)?.rsplit_once('/')?;
         let (id, caption) = note.split_once(' ')?;
-        let shape = rest.split_once('\\').and_then(|(shape, _name)| Shape::decode(shape));
-        Some(FileNote { reply_to: id.parse().ok(), caption: caption.to_owned(), shape })
+        let fields = rest.split_once('\\').map_or("", |(fields, _name)| fields);
+        let (shape, preview) = (Shape::decode(fields), fields.split(',').nth(3).and_then(Preview::parse));
+        Some(FileNote { reply_to: id.parse().ok(), caption: caption.to_owned(), shape, preview })
     }
 }
 
@@ -223,10 +229,12 @@ mod tests {
 
         /// Earlier releases find the name with the same function.
         #[test]
-        fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool, numbers: Option<[u32; 3]>) {
+        fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool, numbers: Option<[u32; 3]>, bytes in 0..7_000_usize) {
             let shape = numbers.map(|[width, height, millis]| Shape { width, height, millis });
             let offer = FileOffer { name: "cat.png".to_owned(), bytes: 5, hash: FileHash([7; 32]) };
-            let note = FileNote { reply_to: is_reply.then(|| "0123456789abcdef.7-99".parse().unwrap()), caption, shape };
+            let preview = shape.and(Preview::parse(&crate::messages::preview::tests::jpeg(160, 90, bytes)));
+            let reply_to = is_reply.then(|| "0123456789abcdef.7-99".parse().unwrap());
+            let note = FileNote { reply_to, caption, shape, preview };
             assert_eq!(FileOffer::decode(&offer.encode(&note)), Some((offer, note)));
         }
     }
@@ -235,7 +243,7 @@ mod tests {
     fn an_unreadable_shape_is_absurd_and_leaves_the_caption_whole() {
         let note = FileNote::decode("\x1e a/b\\c/99999999999,-1,5,new\\cat.png").unwrap();
         assert_eq!(note.shape, Some(Shape { width: u32::MAX, height: u32::MAX, millis: 5 }));
-        assert_eq!(note.caption, "a/b\\c");
+        assert_eq!((&*note.caption, note.preview), ("a/b\\c", None));
     }
 
     #[test]

@@ -9,6 +9,7 @@ pub mod markup;
 pub(crate) mod message_ref;
 pub(crate) mod notification;
 pub(crate) mod origin;
+pub mod preview;
 pub mod rows;
 pub(crate) mod text;
 pub mod times;

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::as_text;
 use crate::base::chat::Chat;
 use crate::base::short_text::Title;
+use crate::messages::preview::{self, Preview};
 
 /// The highest count of unread messages. It stands for all higher ones.
 pub const UNREAD_MAX: usize = 1_000;
@@ -182,12 +183,20 @@ pub struct Quote {
     /// Its author and the beginning of its text, on one line and without markup, unless it is not stored or its author is blocked.
     #[cfg_attr(test, ts(type = "[string, string] | null"))]
     pub said: Option<(UserName, String)>,
+    /// The small picture of its file.
+    #[serde(
+        rename = "has_preview",
+        serialize_with = "preview::as_flag",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, ts(rename = "has_preview", as = "Option<bool>", optional))]
+    pub preview: Option<Preview>,
 }
 
 impl Quote {
     /// Returns the quote of a message that is not stored.
     pub fn missing(id: MessageId) -> Quote {
-        Quote { key: Key::Message(id), said: None }
+        Quote { key: Key::Message(id), said: None, preview: None }
     }
 }
 

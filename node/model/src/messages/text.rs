@@ -16,6 +16,7 @@ use super::rows::Quote;
 use crate::base::sanitise::is_unsafe;
 use crate::base::short_text::{DisplayName, Emoji};
 use crate::groups::invitation_line::InvitationLine;
+use crate::messages::preview::Preview;
 
 /// The number of characters in an excerpt.
 const EXCERPT_CHARS: usize = 40;
@@ -30,7 +31,7 @@ const EXCERPT_BYTES: usize = 1_024;
 pub struct Text {
     bytes: Bytes,
     reply_to: Option<MessageId>,
-    offer: Option<Box<(FileOffer, Option<Shape>)>>,
+    offer: Option<Box<(FileOffer, Option<Shape>, Option<Preview>)>>,
     revision: Option<Box<Revision>>,
     /// The time of writing by the author's clock, in microseconds since 1970, if it is known.
     pub written_at: Option<u64>,
@@ -53,7 +54,7 @@ struct Revision {
 impl Text {
     /// Creates a text from arbitrary bytes. The offer of a file becomes a line about the file, and then its caption.
     pub fn new(bytes: Bytes) -> Text {
-        let Some((offer, FileNote { reply_to, caption, shape })) = FileOffer::decode(&bytes) else {
+        let Some((offer, FileNote { reply_to, caption, shape, preview })) = FileOffer::decode(&bytes) else {
             return Text::plain(bytes);
         };
         let mut words = format!("file: {}", offer.title());
@@ -61,7 +62,7 @@ impl Text {
             words += "\n";
             words += &caption;
         }
-        Text { offer: Some(Box::new((offer, shape))), reply_to, ..Text::plain(words.into()) }
+        Text { offer: Some(Box::new((offer, shape, preview))), reply_to, ..Text::plain(words.into()) }
     }
 
     /// Creates a text that offers no file, whatever it looks like.
@@ -121,12 +122,17 @@ impl Text {
 
     /// Returns the file that this message offers, if any.
     pub fn offer(&self) -> Option<&FileOffer> {
-        self.offer.as_deref().map(|(offer, _)| offer)
+        self.offer.as_deref().map(|(offer, ..)| offer)
     }
 
     /// Returns the shape of that file, if the offer has it.
     pub fn shape(&self) -> Option<Shape> {
-        self.offer.as_deref().and_then(|(_, shape)| *shape)
+        self.offer.as_deref().and_then(|(_, shape, _)| *shape)
+    }
+
+    /// Returns the small picture of that file, if the offer has one.
+    pub fn picture(&self) -> Option<Preview> {
+        self.offer.as_deref().and_then(|(.., preview)| preview.clone())
     }
 
     /// Returns what the author has written with a file, in a form that is safe to show.

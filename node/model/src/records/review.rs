@@ -47,7 +47,7 @@ impl HistoryEntry {
         let (start, rest) = text.split_at(border_before(&text, QUOTE_BYTES));
         let plain = if markup::applies_to(&self.text) { without_markup(start) } else { start.to_owned() };
         let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
-        Quote { key: Key::Message(self.id), said: Some((self.from, said)) }
+        Quote { key: Key::Message(self.id), said: Some((self.from, said)), preview: self.text.picture() }
     }
 
     /// Returns what an amendment needs to know of the message.
@@ -124,6 +124,7 @@ impl Text {
         // These are the endings that the page shows.
         match name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).as_deref() {
             Some("png" | "jpg" | "jpeg" | "gif" | "webp" | "avif") => "Photo".into(),
+            Some("webm" | "m4a") if is_sound && name.starts_with("voice-") => "Voice message".into(),
             Some("mp4" | "m4v" | "mov" | "webm") if !is_sound => "Video".into(),
             _ => sanitise(name),
         }

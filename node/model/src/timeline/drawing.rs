@@ -14,6 +14,7 @@ use super::{
     Content, Conversation, Delivery, FOLLOWED, File, Flag, Group, GroupInvitation, Item, Membership, Message,
     NearbyGroup, Person, Route, Scene, Transfer, Window, by_time, lines, mark_crossed, presence,
 };
+use crate::Alerts;
 use crate::base::key_tags;
 use crate::messages::markup::{self, Style, StyledPart};
 use crate::messages::rows::{Key, Receipt, Unread};
@@ -143,6 +144,9 @@ impl Drawing<'_> {
                 latest,
                 latest_at,
                 alerts: self.present.alerts.of(chat),
+                // Without any notifications, the counts are the only sign of news.
+                is_muted: self.present.alerts.of(chat) == Alerts::Off
+                    && self.present.alerts.usual() != Alerts::Off,
                 group: chat.group().and_then(|name| self.group(name)),
                 title: chat.group().and_then(|name| self.present.screen_names.title(name)).map(str::to_owned),
                 continues_in: self.continuation(chat),
@@ -402,6 +406,7 @@ impl Drawing<'_> {
             name: offer.name.clone(),
             bytes: offer.bytes,
             shape: text.shape(),
+            preview: text.picture(),
             caption_parts: parts(&caption),
             caption,
             number: here.map(|file| file.number),
@@ -409,6 +414,7 @@ impl Drawing<'_> {
                 .filter(|file| is_host && !file.is_elsewhere())
                 .and_then(|file| Some(file.path.as_ref()?.display().to_string())),
             is_in_store: here.is_some_and(|file| file.is_in_store),
+            modified_us: here.filter(|_| is_host).and_then(|file| file.modified_us),
             transfers: states.values().map(transfer).collect(),
         }
     }

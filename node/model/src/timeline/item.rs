@@ -6,6 +6,7 @@ use decury::base::id::UserName;
 use serde::Serialize;
 
 use crate::messages::markup::Style;
+use crate::messages::preview::{self, Preview};
 use crate::messages::rows::{Key, Quote, Receipt};
 use crate::{Chat, Emoji, FileState, Shape};
 
@@ -142,6 +143,14 @@ pub struct File {
     pub bytes: u64,
     /// Its width, height and duration, as its author claims them.
     pub shape: Option<Shape>,
+    /// A small picture of it.
+    #[serde(
+        rename = "has_preview",
+        serialize_with = "preview::as_flag",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[cfg_attr(test, ts(rename = "has_preview", as = "Option<bool>", optional))]
+    pub preview: Option<Preview>,
     /// What its author has written with it, if anything.
     pub caption: String,
     /// The pieces to show in the caption's place, if it has markup.
@@ -153,6 +162,8 @@ pub struct File {
     pub path: Option<String>,
     /// Whether that is the copy in the data directory, and no place that the user has chosen.
     pub is_in_store: bool,
+    /// When it was written to the user's place. A file that is saved again differs in this, however quickly that went.
+    pub modified_us: Option<u64>,
     /// Its state here, and then at each user who gets it from here.
     pub transfers: Vec<Transfer>,
 }

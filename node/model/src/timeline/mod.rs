@@ -112,6 +112,8 @@ struct Screen {
     marker: Option<Key>,
     /// The last message of the scene, if it is unread.
     unread: Option<(Chat, MessageId)>,
+    /// The messages whose previews the next update brings.
+    previews: BTreeSet<Key>,
 }
 
 impl Timeline {
@@ -144,6 +146,10 @@ impl Timeline {
                 {
                     self.seen.add(chat, unread, |_| true);
                 }
+            }
+            Request::Previews(keys) => {
+                let room = VISIBLE_MAX.saturating_sub(screen.previews.len());
+                screen.previews.extend(keys.into_iter().take(room));
             }
             Request::Close => _ = self.screens.remove(&id),
         }
@@ -393,8 +399,12 @@ impl Timeline {
         for (&id, screen) in screens.iter_mut().filter(|(_, screen)| screen.wants_update) {
             let Some(scene) = screen.draw(&drawing) else { continue };
             screen.arrivals = *refreshed_arrivals;
-            if scene != screen.scene {
-                updates.push_back((id, screen.scene.diff(&scene)));
+            let asked = std::mem::take(&mut screen.previews).into_iter();
+            let previews = Vec::from_iter(asked.filter_map(|key| Some((key, scene.preview(key)?))));
+            if scene != screen.scene || !previews.is_empty() {
+                let mut update = screen.scene.diff(&scene);
+                update.previews = Some(previews).filter(|previews| !previews.is_empty());
+                updates.push_back((id, update));
                 screen.scene = scene;
                 screen.wants_update = false;
                 screen.unconfirmed_since = Some(now);

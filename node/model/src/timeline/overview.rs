@@ -25,6 +25,8 @@ pub struct Conversation {
     pub latest_at: Option<u64>,
     /// The messages that notify the user.
     pub alerts: Alerts,
+    /// Whether the user has silenced this one, so that its messages count in no sum.
+    pub is_muted: bool,
     /// The state of a group.
     pub group: Option<Group>,
     /// What to call a group, also a former one, unless its handle will do.

@@ -1,8 +1,8 @@
 //! The unread messages that a screen has shown to the user.
 //!
 //! The store has one read mark for each conversation, in the order of arrival. A user may see messages in another order: a late
-//! one stands far above, and a jump skips many. So the mark moves only as far as all messages were seen, and this remembers
-//! the others. After a restart they count as unread again, which is the harmless error.
+//! one stands far above, and a search leads into the middle. So the mark moves only as far as all messages were seen, and this
+//! remembers the others until it gets there. That is soon, since a jump to the end and writing mark all as read.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::diff::{self, Diff};
 use super::item::Item;
 use super::overview::{Conversation, NearbyGroup, Person, Standing};
+use crate::messages::preview::Preview;
 use crate::messages::rows::{Key, Position};
 use crate::records::files::FileRoom;
 use crate::{Alerts, Chat};
@@ -29,6 +30,8 @@ pub enum Request {
     Look(Option<Vec<Key>>),
     /// All messages of the open conversation count as read.
     ReadAll,
+    /// The next update brings the previews of these messages, as far as the open window has or quotes them.
+    Previews(Vec<Key>),
     /// The screen is gone.
     Close,
 }
@@ -87,6 +90,10 @@ pub struct Update {
     notices: Vec<Diff<Standing>>,
     window: Option<Window>,
     items: Vec<Diff<Item>>,
+    /// The previews that the screen has asked for, as JPEG in base64url.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(as = "Option<Vec<(Key, String)>>", optional))]
+    pub(super) previews: Option<Vec<(Key, Preview)>>,
 }
 
 impl Scene {
@@ -103,7 +110,18 @@ impl Scene {
             notices: diff::between(&self.notices, &new.notices, |it| it.number),
             window: new.window,
             items: diff::between(&self.items, &new.items, |it| it.key),
+            previews: None,
         }
+    }
+
+    /// Returns the preview of a message that is among the items, or that one of them quotes.
+    pub(super) fn preview(&self, key: Key) -> Option<Preview> {
+        self.items.iter().find_map(|item| {
+            let message = item.message()?;
+            let own = message.file.as_ref().filter(|_| item.key == key).map(|file| &file.preview);
+            let quoted = message.quote.as_ref().filter(|quote| quote.key == key).map(|quote| &quote.preview);
+            own.or(quoted)?.clone()
+        })
     }
 
     /// Applies the next update.

@@ -5,6 +5,7 @@ use decury_model::input::suggest::meant;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::messages::rows::Key;
 use decury_model::timeline::Membership;
+use decury_model::timeline::Request;
 use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response, sentence};
 
 use super::log::Log;
@@ -205,6 +206,12 @@ impl App {
         }
     }
 
+    /// Goes to the end of the conversation. All that the user skips counts as read.
+    pub(super) fn jump_to_end(&mut self) {
+        self.state.viewport.follow();
+        self.outputs.push_back(Output::Timeline(Request::ReadAll));
+    }
+
     /// Sends or runs the draft. With `is_text` it is a message, whatever it looks like.
     pub(super) fn enter(&mut self, is_text: bool) {
         let (draft, chat, is_pasted) = (self.draft.text(), self.state.open, self.draft.is_pasted);
@@ -267,7 +274,7 @@ impl App {
                     self.submit(command);
                 }
                 if is_message {
-                    self.state.viewport.follow();
+                    self.jump_to_end();
                 }
                 if let Some(hint) = hint {
                     self.say(hint);

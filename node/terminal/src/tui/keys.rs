@@ -217,7 +217,7 @@ impl App {
             self.set_purpose(None);
         } else if self.flash.take().is_none() && !std::mem::take(&mut self.shows_order) {
             match self.state.viewport.anchor {
-                Some(_) => self.state.viewport.follow(),
+                Some(_) => self.jump_to_end(),
                 None => self.notices.hide(&self.state),
             }
         }

@@ -328,9 +328,12 @@ pub(super) fn is_link(span: &Span<'_>) -> bool {
 /// Returns the links in each row of an item.
 fn links_in(item: &Item, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
     // The address for each byte that is shown of the links.
-    let mut urls = item.message().into_iter().flat_map(styled).filter(is_link).flat_map(|link| {
-        let bytes = link.content.graphemes(true).map(|it| cell(it).len()).sum();
-        std::iter::repeat_n(Arc::<str>::from(link.content), bytes)
+    let parts = item.message().into_iter().flat_map(|message| &message.parts);
+    let mut urls = parts.flat_map(|(text, styles)| {
+        let prefix = styles.iter().find_map(|style| style.url_prefix());
+        let url = prefix.map(|prefix| Arc::<str>::from(format!("{prefix}{text}")));
+        url.into_iter()
+            .flat_map(|url| std::iter::repeat_n(url, text.graphemes(true).map(|it| cell(it).len()).sum()))
     });
     let mut links = vec![Vec::new(); rows.len()];
     for (row, links) in rows.iter().zip(&mut links) {

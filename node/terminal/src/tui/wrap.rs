@@ -117,7 +117,7 @@ pub(super) fn styled(message: &Message) -> Vec<Span<'_>> {
             markup::Style::Italic => span.italic(),
             markup::Style::Code | markup::Style::Block => span.reversed(),
             markup::Style::Language => span.dim(),
-            markup::Style::Link => span.underlined(),
+            markup::Style::Link | markup::Style::Www | markup::Style::Email => span.underlined(),
             markup::Style::Colour([red, green, blue]) => span.fg(Color::Rgb(red, green, blue)),
             markup::Style::Size(_) => span,
         })

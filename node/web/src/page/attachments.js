@@ -4,22 +4,23 @@ import { keepUpload } from './copies.js';
 import { $, make, update } from './dom.js';
 import { icon } from './icons.js';
 import { newId } from './link.js';
-import { kindByName, measure, typeOf } from './media.js';
+import { duration, isVoice, kindByName, measure, typeOf } from './media.js';
 import { recall, remember } from './memory.js';
 import { notice } from './notices.js';
 import { COPY_MAX, withFiles } from './outbox-store.js';
 import { postFile } from './outbox.js';
 import { withoutMetadata } from './photo.js';
+import { previewBlob } from './previews.js';
 import { isFormer, me } from './scene.js';
 import { UNREADABLE } from './transfer.js';
 import { canWrite, changed, view } from './view.js';
 import { isolated } from './words.js';
 
-/** @import { Shape } from 'timeline' */
+/** @import { Looks } from './media.js' */
 /** @import { Entry, How } from './outbox.js' */
 /** @import { Item } from './sheet.js' */
 
-/** @typedef {{ id: string, file: File, original: File, shape?: Shape }} Attachment `file` is the original without its metadata. */
+/** @typedef {Looks & { id: string, file: File, original: File }} Attachment `file` is the original without its metadata. */
 
 /** @type {Map<string, Attachment[]>} By conversation. */
 const attached = new Map();
@@ -62,17 +63,20 @@ export function setAttachments(chat, all) {
 /** @param {string} chat */
 export const attachmentsOf = (chat) => attached.get(chat) ?? [];
 
-/** @param {File[]} files */
-export function attach(files) {
+/**
+ * @param {File[]} files
+ * @param {Looks} [looks] Those of a forwarded file. This browser may be unable to decode it.
+ */
+export function attach(files, looks) {
   const { chat } = view;
   if (!chat || !canWrite()) return notice({ text: 'Choose a conversation first. Nothing was sent.' });
   for (const original of files) {
     prepare(async () => {
       const about = { kind: 'file', user: original.name };
       try {
-        await add(chat, await withoutMetadata(original), original);
+        await add(chat, await withoutMetadata(original), original, looks);
       } catch (error) {
-        const asItIs = () => prepare(() => add(chat, original, original));
+        const asItIs = () => prepare(() => add(chat, original, original, looks));
         if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
         else notice({ ...about, text: `${isolated(original.name)} was not attached: the browser cannot check it for a GPS position.`, choices: [['Attach the original', asItIs]] });
       }
@@ -81,11 +85,12 @@ export function attach(files) {
   $('#line').focus();
 }
 
-/** @type {(chat: string, file: File, original: File) => Promise<void>} */
-async function add(chat, file, original) {
-  const shape = await measure(file);
-  setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original, shape }]);
-  const isVideo = kindByName(file.name) === 'video' || file.type.startsWith('video/');
+/** @type {(chat: string, file: File, original: File, known?: Looks) => Promise<void>} */
+export async function add(chat, file, original, known) {
+  const isComplete = known?.preview || isVoice({ name: file.name, ...known });
+  const looks = isComplete ? known : await measure(file);
+  setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original, ...looks }]);
+  const isVideo = (kindByName(file.name) === 'video' || file.type.startsWith('video/')) && !isVoice({ name: file.name, ...looks });
   if (!isVideo || recall('knowsAboutVideos')) return;
   remember('knowsAboutVideos', true);
   notice({ kind: 'video', stays: true, text: 'Unlike a photo, a video keeps its location, if the camera has recorded one.' });
@@ -96,18 +101,24 @@ async function add(chat, file, original) {
  * @type {(chat: string, how: How) => void}
  */
 export function sendAttachments(chat, how) {
+  sendFiles(chat, attachmentsOf(chat), how);
+  setAttachments(chat, []);
+}
+
+/** @type {(chat: string, all: Attachment[], how: How) => void} */
+export function sendFiles(chat, all, how) {
   /** @type {Attachment[]} */
   const sent = [];
-  for (const [index, attachment] of attachmentsOf(chat).entries()) {
-    posted.set(postFile(chat, attachment.file, { ...(index ? {} : how), shape: attachment.shape }), { ...attachment, sent });
+  for (const [index, attachment] of all.entries()) {
+    const { file, shape, preview } = attachment;
+    posted.set(postFile(chat, file, { ...(index ? {} : how), shape, preview }), { ...attachment, sent });
   }
-  setAttachments(chat, []);
 }
 
 /** @param {Entry} entry A file that the node has refused. It returns to its draft. */
 export function fileRefused(entry) {
   const known = posted.get(entry);
-  if (known) setAttachments(entry.chat, [...attachmentsOf(entry.chat), { id: known.id, file: known.file, original: known.original, shape: known.shape }]);
+  if (known) setAttachments(entry.chat, [...attachmentsOf(entry.chat), { id: known.id, file: known.file, original: known.original, shape: known.shape, preview: known.preview }]);
 }
 
 export function drawAttachments() {
@@ -121,10 +132,11 @@ export function drawAttachments() {
 }
 
 /** @type {(chat: string, attachment: Attachment) => Item} */
-const thumbnail = (chat, { id, file }) => [id, () => {
-  const type = kindByName(file.name) === 'image' && typeOf(file.name);
-  const name = make('bdi', {}, file.name);
-  const image = type && make('img', { src: URL.createObjectURL(new Blob([file], { type })), alt: file.name, title: file.name });
+const thumbnail = (chat, { id, file, shape, preview }) => [id, () => {
+  const words = shape && isVoice({ name: file.name, shape }) ? `Voice message, ${duration(shape.millis)}` : file.name;
+  const picture = preview ? previewBlob(preview) : kindByName(file.name) === 'image' && new Blob([file], { type: typeOf(file.name) });
+  const name = make('bdi', {}, words);
+  const image = picture && make('img', { src: URL.createObjectURL(picture), alt: file.name, title: file.name });
   if (image) {
     image.addEventListener('error', () => image.replaceWith(name));
     image.onload = image.onerror = () => URL.revokeObjectURL(image.src);
@@ -133,7 +145,7 @@ const thumbnail = (chat, { id, file }) => [id, () => {
     setAttachments(chat, attachmentsOf(chat).filter((other) => other.id !== id));
     $('#line').focus();
   };
-  return make('li', {}, image || name, make('button', { class: 'icon', 'aria-label': `Remove ${file.name}`, onclick: remove }, icon('close')));
+  return make('li', {}, image || name, make('button', { class: 'icon', 'aria-label': `Remove ${words}`, onclick: remove }, icon('close')));
 }];
 
 /**
@@ -148,7 +160,7 @@ export function fileSent(entry, number) {
   if (file === original) return;
   sent.push(photo);
   const sendOriginals = () => {
-    for (const each of sent.splice(0)) postFile(entry.chat, each.original, { shape: each.shape });
+    for (const each of sent.splice(0)) postFile(entry.chat, each.original, { shape: each.shape, preview: each.preview });
   };
   if (sent.length === 1) notice({ kind: 'position', title: isolated(original.name), text: 'was sent without its GPS position, if any, and other hidden details.', choices: [['Send the original', sendOriginals]] });
   else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions, if any, and other hidden details.', choices: [['Send the originals', sendOriginals]] });

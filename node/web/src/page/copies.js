@@ -3,8 +3,9 @@
 import { $, make } from './dom.js';
 import { download } from './download.js';
 import { ask } from './link.js';
-import { hasPictures, isSmall, kindOf, load, typeOf, unload } from './media.js';
+import { hasPictures, isSmall, isVoice, kindOf, load, typeOf, unload } from './media.js';
 import { isPlaying } from './player.js';
+import { dropPreviews } from './previews.js';
 import { me } from './scene.js';
 import { report } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
@@ -44,6 +45,7 @@ export const copies = new Map();
 const uploads = new Map();
 /** @type {Copy | undefined} The one large recording that is in memory. */
 let large;
+let elements = 0;
 
 /**
  * Returns the kind of a message's frame. It has that before the file is here, so nothing moves when it comes.
@@ -189,7 +191,7 @@ export function elementOf(copy) {
   if (copy.element) return copy.element;
   const { name } = copy.file;
   const kind = copy.isSound ? 'audio' : kindOf(copy.file);
-  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': name, controls: '', playsinline: '', preload: 'metadata' });
+  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': isVoice(copy.file) ? 'Voice message' : name, controls: '', playsinline: '', preload: 'metadata' });
   /** @param {boolean} isBroken */
   const end = (isBroken) => {
     if (copy.element !== element) return;
@@ -204,6 +206,8 @@ export function elementOf(copy) {
     if (await hasPictures(await content)) end(true);
     else if (copy.element === element) becomeSound(copy, !element.paused);
   };
+  // A row stays, and must notice that its element is a new one.
+  element.dataset.serial = `${++elements}`;
   copy.element = element;
   const content = copy.content ??= read(copy, typeOf(name));
   copy.content.then((blob) => {
@@ -249,6 +253,7 @@ function release(copy) {
  * @param {string} [key] One message, or else all of them. Those that stay are read again.
  */
 export function dropCopies(chat, key) {
+  dropPreviews(chat, key);
   for (const [its, copy] of copies) {
     if (key ? its !== key : copy.chat !== chat) continue;
     copies.delete(its);

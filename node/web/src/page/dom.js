@@ -35,5 +35,7 @@ export function update(parent, wanted) {
   }
 }
 
-/** Returns the style that gives a person a colour, always the same. */
-export const hue = (name) => `--hue: ${[...name].reduce((sum, letter) => sum * 31 + letter.codePointAt(0), 0) % 360}`;
+/** Sets the text of an element. Writing the same again would end a selection in it. */
+export function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}

@@ -1,6 +1,6 @@
 // What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
-import { $, make } from './dom.js';
+import { $, make, setText } from './dom.js';
 import { plain } from './markup.js';
 import { fileInWords } from './media.js';
 import { recall, remember } from './memory.js';
@@ -130,7 +130,7 @@ export function drawDraft() {
   }
   const isClosed = isFormer(chat);
   $('#closed').hidden = !isClosed;
-  $('#closed').textContent = whyClosed(chat);
+  setText($('#closed'), whyClosed(chat));
   $('#write').hidden = isClosed || (!chat && !view.reason);
   line.placeholder = chat ? 'Message' : 'Choose a conversation first';
   line.setAttribute('aria-label', chat ? `Message ${titled(chat)}` : 'Command');

@@ -75,4 +75,3 @@ function closeFromOutside({ target }) {
 }
 document.addEventListener('pointerdown', closeFromOutside);
 document.addEventListener('focusin', closeFromOutside);
-addEventListener('popstate', closePicker);

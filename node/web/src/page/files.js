@@ -3,7 +3,6 @@
 import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, replaceOwn, save, shownAs, want } from './copies.js';
 import { make } from './dom.js';
 import { icon } from './icons.js';
-import { isConnected } from './link.js';
 import { duration, isSmall, kindOf } from './media.js';
 import { named } from './names.js';
 import { me } from './scene.js';
@@ -101,8 +100,7 @@ function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author, foll
   if (author) return `No one in reach has it. ${isolated(author)} may be away, or have deleted it`;
   if (follows) return `${isolated(follows)} gets it first, and passes it on`;
   const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
-  // Without the node, the last speed is no longer true.
-  if (!speed || !isConnected()) return percent;
+  if (!speed) return percent;
   const seconds = Math.ceil((bytes - done) / speed);
   return `${percent}, ${size(speed)}/s, ${timeInWords(seconds)} left`;
 }
@@ -125,7 +123,7 @@ function mediaParts(copy) {
   if (needsClick && !copy.element) return [playButton(copy, () => play(copy))];
   const element = elementOf(copy);
   const create = () => (element instanceof HTMLImageElement ? make('button', { class: 'picture', onclick: () => showPhoto(copy.key) }, element) : element);
-  return [['media', create], copy.reading && progressBar(file.name, copy.reading.done, file.bytes)];
+  return [[`media ${element.dataset.serial}`, create], copy.reading && progressBar(file.name, copy.reading.done, file.bytes)];
 }
 
 /** @type {(copy: Copy, onclick: () => unknown) => Item} */

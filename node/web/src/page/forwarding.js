@@ -6,6 +6,7 @@ import { $, make } from './dom.js';
 import { draftOf, setContext, setDraft } from './drafts.js';
 import { faceOf, titleOf } from './names.js';
 import { close, notice } from './notices.js';
+import { previewText } from './previews.js';
 import { isFormer } from './scene.js';
 import { afterClosing, closeSheet, showSheet } from './sheet.js';
 import { byTime, otherPeople } from './sidebar.js';
@@ -49,7 +50,7 @@ function choose(from, { key, text, file }, content) {
     setDraft(chat, [draftOf(chat).text, file ? file.caption : text].filter(Boolean).join('\n'));
     // Another person's text must not run as a command.
     draftOf(chat).isForwarded = true;
-    if (file && content) attach([new File([content], file.name)]);
+    if (file && content) attach([new File([content], file.name)], { shape: file.shape ?? undefined, preview: previewText(key) });
   };
   /** @param {string} chat */
   const target = (chat) => make('button', { class: 'entry', onclick: afterClosing(() => to(chat)) }, faceOf(chat), make('bdi', {}, titleOf(chat)));

@@ -2,7 +2,7 @@
 
 import { isDoubtful, openQuestions } from './advice.js';
 import { showDetails } from './details.js';
-import { $, make, update } from './dom.js';
+import { $, make, setText, update } from './dom.js';
 import { askForNewGroup, askToJoin } from './groups.js';
 import { invite } from './invite.js';
 import { isConnected } from './link.js';
@@ -20,18 +20,16 @@ export function drawHeader() {
   const { chat } = view;
   let all = 0;
   let elsewhere = 0;
-  for (const conversation of scene.conversations) {
-    // Without any notifications, the title is the only sign of news.
-    const isMuted = conversation.alerts === 'off' && scene.alerts !== 'off';
-    if (!isMuted) all += conversation.unread.count;
+  for (const conversation of scene.conversations.filter(({ is_muted: isMuted }) => !isMuted)) {
+    all += conversation.unread.count;
     if (conversation.chat !== chat) elsewhere += conversation.unread.count;
   }
   document.title = `${all ? `(${counted(all)}) ` : ''}${chat ? titled(chat) : 'Decury'}`;
   $('header').hidden = false;
   update($('#elsewhere'), badge(elsewhere));
   update($('#face'), chat ? [[chat + titleOf(chat), () => faceOf(chat)]] : []);
-  $('#title').textContent = chat ? titleOf(chat) : 'Decury';
-  $('#subtitle').textContent = chat && readersOf(chat);
+  setText($('#title'), chat ? titleOf(chat) : 'Decury');
+  setText($('#subtitle'), chat && readersOf(chat));
   $('#details').hidden = !chat;
   $('#questions').hidden = !chat || !openQuestions(chat).length;
   $('#invite').hidden = !isGroup(chat) || isFormer(chat) || Boolean(me.host);
@@ -102,4 +100,4 @@ $('#settings').onclick = showSettings;
 $('#invite').onclick = () => invite(view.chat);
 $('#details').onclick = () => showDetails(view.chat);
 $('#questions').onclick = () => showDetails(view.chat);
-$('#heading').onclick = () => view.chat && showDetails(view.chat);
+$('#heading').onclick = () => view.chat && getSelection()?.isCollapsed && showDetails(view.chat);

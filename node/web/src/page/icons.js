@@ -20,6 +20,8 @@ const PATHS = {
   file: 'M14 3H6v18h12V7zM14 3v4h4',
   attach: 'M12 5v14M5 12h14',
   send: 'M12 19V5M6 11l6-6l6 6',
+  microphone: 'M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21',
+  muted: 'M6 17v-6a6 6 0 0 1 12 0v6M4 17h16M10 20.5h4M4 4l16 16',
   play: 'M8 5v14l11-7z',
   waiting: `${RING}M12 7v5l3 2`,
   sent: 'M5 13l4 4L19 7',

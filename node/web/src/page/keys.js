@@ -9,7 +9,8 @@ import { visibleKeys } from './reading.js';
 import { findMessage, me, messages } from './scene.js';
 import { beginSearch, endSearch } from './search.js';
 import { byTime } from './sidebar.js';
-import { canWrite, draw, open, pick, view } from './view.js';
+import { canWrite, draw, open, pick, toEnd, view } from './view.js';
+import { isRecording, keepRecording } from './voice.js';
 
 const STEPS = { ArrowUp: -1, ArrowDown: 1 };
 const PAGES = { PageUp: -0.9, PageDown: 0.9 };
@@ -36,6 +37,7 @@ function action({ key, altKey, shiftKey, target }) {
     if (key === 'Enter' && !shiftKey && !touch.matches) return () => $('#send').click();
     return step < 0 && !line.value && $('#context').hidden ? editLast : null;
   }
+  if (key === 'End' && log.clientHeight && !shiftKey && !isField(target)) return toEnd;
   if (step && log.clientHeight) return () => stepInLog(step);
   const picked = findMessage(view.picked);
   if (key === 'Enter' && target === log && picked && !picked.flags.includes('withdrawn')) return () => setContext({ answers: picked });
@@ -48,6 +50,7 @@ function escape() {
     closePicker();
     line.focus();
   } else if (document.activeElement === search) leaveSearch();
+  else if (isRecording()) keepRecording();
   else if (!$('#context').hidden) setContext({});
   else if (view.picked) pick(null);
   else if (search.value) leaveSearch();

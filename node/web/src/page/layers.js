@@ -1,17 +1,38 @@
-// What Back closes before it leaves the page: a dialog, and on a phone the conversation that covers the list.
+// What Back closes before it leaves the page: a dialog or its section, a menu, a search, and on a phone the
+// conversation that covers the list.
 //
 // Each layer has an entry in the browser's history. One that is closed otherwise leaves its entry to the next layer.
 
 import { $ } from './dom.js';
-import { narrow, showList, view } from './view.js';
+import { closePicker } from './emoji.js';
+import { endSearch, scope, soughtWords } from './search.js';
+import { draw, narrow, pick, showList, view } from './view.js';
 
 const { hash } = location;
 let depth = Number(history.state);
 
 const coversList = () => narrow.matches && Boolean(view.chat || view.reason) && !document.body.matches('.list, .outside');
 
+function leaveSearch() {
+  endSearch();
+  draw();
+}
+
+/** Returns what closes each open layer, the topmost first. */
+function openLayers() {
+  const dialog = $('dialog[open]');
+  return [
+    dialog?.id === 'sheet' && !$('#sheet-back').hidden && (() => $('#sheet-back').click()),
+    dialog && (() => dialog.close()),
+    !$('#picker').hidden && closePicker,
+    Boolean(view.picked) && (() => pick(null)),
+    coversList() && showList,
+    (Boolean(scope) || soughtWords().length > 0) && leaveSearch,
+  ].filter(Boolean);
+}
+
 function addEntries() {
-  const layers = Number(coversList()) + Number(Boolean($('dialog[open]')));
+  const layers = openLayers().length;
   while (depth < layers) history.pushState(++depth, '');
 }
 
@@ -38,13 +59,14 @@ for (const dialog of document.querySelectorAll('dialog')) {
   $('.cancel', dialog).onclick = () => dialog.close();
   new MutationObserver(addEntries).observe(dialog, { attributeFilter: ['open'] });
 }
+for (const part of ['#picker', '#sheet-back']) new MutationObserver(addEntries).observe($(part), { attributeFilter: ['hidden'] });
 $('#back').onclick = showList;
 addEventListener('draw', addEntries);
 addEventListener('popstate', () => {
   const isBack = Number(history.state) < depth && location.hash === hash;
   depth = Number(history.state);
   if (!isBack) return;
-  if ($('dialog[open]')) $('dialog[open]').close();
-  else if (coversList()) showList();
+  const [closeTop] = openLayers();
+  if (closeTop) closeTop();
   else history.back();
 });

@@ -1,7 +1,7 @@
 // The conversation: its items in days and blocks, and the user's place among them.
 
 import { isPhoto } from './copies.js';
-import { $, make, update } from './dom.js';
+import { $, make, setText, update } from './dom.js';
 import { welcome } from './header.js';
 import { isConnected } from './link.js';
 import { albumRow, messageRow, waitingRow } from './message.js';
@@ -145,7 +145,7 @@ function drawHeld() {
   update($('#held'), group?.held.map(([, words], index) => [
     `${index} ${group.order}`,
     () => make('details', {}, make('summary', {}, make('span', {}), make('u', {}, 'Why?')), `In this group, ${RULES[group.order]}.`),
-    (/** @type {Element} */ element) => $('span', element).replaceChildren(`${words}.`),
+    (/** @type {Element} */ element) => setText($('span', element), `${words}.`),
   ]) ?? []);
 }
 

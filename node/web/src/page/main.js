@@ -20,6 +20,7 @@ import { drawOrder } from './order.js';
 import { openOutbox } from './outbox.js';
 import './pasting.js';
 import { drawPlayer } from './player.js';
+import { drawPreviews, takePreviews } from './previews.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, knockedHere, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
 import { keepCodeForInstalledPage, scannedGroup } from './secrets.js';
@@ -28,6 +29,7 @@ import { drawSheet, report } from './sheet.js';
 import { byTime, drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
 import { drawViewer } from './viewer.js';
+import { drawRecording } from './voice.js';
 import { showDigits, showWelcome } from './welcome.js';
 import { answered, refused, understood } from './writing.js';
 
@@ -43,6 +45,8 @@ let failures = 0;
 let lostAt = 0;
 /** What the page has last said about them. */
 let advised = '';
+/** Whether the node has said that it ends. The page then need not wonder. */
+let hasEnded = false;
 
 /** @type {Record<string, (event: any) => void>} */
 const INSIDE = {
@@ -71,6 +75,7 @@ const INSIDE = {
     const wasIn = groupOf(view.chat)?.members.length;
     const title = titled(view.chat);
     apply(update);
+    takePreviews(update.previews ?? []);
     if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${title}`, text: CHOOSE });
     // Someone may have knocked before this page was opened.
     scene.notices.forEach(noteKnock);
@@ -84,6 +89,7 @@ const INSIDE = {
   },
   bye() {
     dispatchEvent(new Event('bye'));
+    hasEnded = !me.host;
     if (me.host) showAdvice({ text: absenceInWords() });
     else if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
   },
@@ -133,6 +139,7 @@ function changedElsewhere(name) {
 function connected() {
   failures = 0;
   advised = '';
+  hasEnded = false;
   close(({ kind }) => kind === 'link');
 }
 
@@ -141,7 +148,7 @@ function closed(end, reason) {
   changed();
   if (!failures) lostAt = Date.now();
   // A short break shows only in the header.
-  if (!end && (++failures < 2 || isAwaitingNode)) return;
+  if (!end && (++failures < 2 || isAwaitingNode || (hasEnded && !reason))) return;
   if (!end) return showAdvice(connectionAdvice(reason));
   advised = '';
   closeAll();
@@ -191,10 +198,12 @@ addEventListener('draw', () => {
   drawHeader();
   drawDraft();
   drawAttachments();
+  drawRecording();
   drawViewer();
   // The log comes last, because it gets the room that is left.
   drawLog();
   drawPlayer();
+  drawPreviews();
 });
 for (const name of ['focus', 'blur', 'resize', 'visibilitychange']) addEventListener(name, draw);
 for (const dialog of document.querySelectorAll('dialog')) dialog.addEventListener('close', changed);

@@ -4,6 +4,9 @@ import { make } from './dom.js';
 
 /** @typedef {[start: number, end: number, styles: string[]]} Part */
 
+/** @type {(content: Node | string, href: string) => HTMLElement} */
+const link = (content, href) => make('a', { href, dir: 'ltr', target: '_blank', rel: 'noreferrer noopener' }, content);
+
 /** @type {Record<string, (content: Node | string, value: string, text: string) => HTMLElement>} */
 const STYLES = {
   b: (content) => make('b', {}, content),
@@ -11,7 +14,9 @@ const STYLES = {
   code: (content) => make('code', { dir: 'ltr' }, content),
   block: (content) => make('code', { class: 'block', dir: 'ltr' }, content),
   language: (content) => make('small', { class: 'language' }, content),
-  link: (content, _, href) => make('a', { href, dir: 'ltr', target: '_blank', rel: 'noreferrer noopener' }, content),
+  link: (content, _, text) => link(content, text),
+  www: (content, _, text) => link(content, `https://${text}`),
+  email: (content, _, text) => make('a', { href: `mailto:${text}`, dir: 'ltr' }, content),
   color: (content, value) => make('span', { style: `color:#${value}` }, content),
   size: (content, value) => make('span', { style: `font-size:${Math.max(8, Math.min(40, Number(value)))}px` }, content),
 };

@@ -2,9 +2,11 @@
 
 import { make } from './dom.js';
 import { plain } from './markup.js';
+import { makePreview } from './previews.js';
 
 /** @import { File, Shape } from 'timeline' */
 /** @typedef {'image' | 'video' | 'audio'} Kind */
+/** @typedef {{ shape?: Shape, preview?: string }} Looks What an offer says about its picture. */
 
 /** The browser gets no type but these, by a file's ending. SVG and playlists can run or load something. */
 const TYPES = new Map(Object.entries({
@@ -29,6 +31,10 @@ const MILLIS_MAX = 48 * 3600e3;
 const FRAME = { width: 320, height: 400, widthMin: 180, heightMin: 96 };
 /** A phone may never load a video that no one plays. */
 const MEASURING_MS = 3000;
+/** A larger photo would take too long to decode. */
+const DECODED_MAX = 64e6;
+/** Many videos begin with a black frame. In seconds. */
+const PREVIEW_AT = 1;
 /** Safari paints a video's first picture only after a seek. In seconds. */
 const FIRST_PICTURE = 0.001;
 /** MP4 lists its tracks at its beginning or its end, and WebM at its beginning. */
@@ -42,9 +48,13 @@ export const typeOf = (name) => TYPES.get(name.match(/\.(\w+)$/)?.[1].toLowerCas
 /** @param {string} name */
 export const kindByName = (name) => /** @type {Kind | undefined} */ (typeOf(name)?.split('/')[0]);
 
+/** @param {Pick<File, 'name'> & Partial<File>} file The width alone would make one of a video that its author's browser can't show. */
+export const isVoice = ({ name, shape }) => /^voice-.*\.(webm|m4a)$/i.test(name) && shape?.width === 0;
+
 /** @param {Pick<File, 'name'> & Partial<File>} file Returns what stands for it where there is room for one line. */
 export function fileInWords({ name, shape, caption, caption_parts: parts = [] }) {
   if (caption) return plain({ text: caption, parts });
+  if (isVoice({ name, shape })) return 'Voice message';
   if (kindByName(name) === 'image') return 'Photo';
   return kindByName(name) === 'video' && shape?.width !== 0 ? 'Video' : name;
 }
@@ -65,10 +75,13 @@ function isAbsurd({ width, height, millis }) {
  * @type {(file: Pick<File, 'name' | 'bytes'> & Partial<File>) => Kind | undefined}
  */
 export function kindOf({ name, bytes, shape }) {
-  const kind = kindByName(name);
+  const kind = isVoice({ name, shape }) ? 'audio' : kindByName(name);
   if (!kind || bytes > SIZES[kind].shown || (shape && isAbsurd(shape))) return undefined;
   return kind;
 }
+
+/** @param {File} file Whether its frame shows a preview, even if the file itself is a plain download. */
+export const hasPreview = ({ has_preview: isThere, name, shape }) => Boolean(isThere && shape?.width && !isAbsurd(shape)) && /image|video/.test(kindByName(name) ?? '');
 
 /** @param {File} file */
 export function isSmall(file) {
@@ -92,28 +105,37 @@ export function duration(millis) {
 }
 
 /**
- * Asks the browser for the shape of a file that the user sends. It has turned the picture upright by then.
+ * Asks the browser for the shape and the preview of a file that the user sends. It has turned the picture upright by then.
  * @param {globalThis.File} file
- * @returns {Promise<Shape | undefined>}
+ * @returns {Promise<Looks>}
  */
 export async function measure(file) {
-  const kind = kindOf({ name: file.name, bytes: file.size });
-  if (!kind) return undefined;
+  const kind = kindByName(file.name);
+  if (!kind || (kind === 'image' && file.size > DECODED_MAX)) return {};
   const src = URL.createObjectURL(new Blob([file], { type: typeOf(file.name) }));
-  const element = kind === 'image' ? make('img', { src }) : make(kind, { preload: 'metadata', src });
-  const isLoaded = await new Promise((resolve) => {
-    element.onload = element.onloadedmetadata = () => resolve(true);
+  const element = kind === 'image' ? make('img', { src }) : make(kind, { preload: 'metadata', playsinline: '', src });
+  const failure = new Promise((resolve) => {
     element.onerror = () => resolve(false);
     setTimeout(() => resolve(false), MEASURING_MS);
   });
-  const shape = {
-    width: element.naturalWidth ?? element.videoWidth ?? 0,
-    height: element.naturalHeight ?? element.videoHeight ?? 0,
-    // A recording that was streamed has no duration, and the node takes only 32 bits.
-    millis: Number.isFinite(element.duration) ? Math.min(Math.round(1000 * element.duration), MILLIS_MAX + 1) : 0,
-  };
-  unload(element);
-  return isLoaded ? shape : undefined;
+  /** @type {(event: string) => Promise<boolean>} */
+  const happens = (event) => Promise.race([failure, new Promise((resolve) => element.addEventListener(event, () => resolve(true)))]);
+  try {
+    if (!await happens(kind === 'image' ? 'load' : 'loadedmetadata')) return {};
+    const shape = {
+      width: element.naturalWidth ?? element.videoWidth ?? 0,
+      height: element.naturalHeight ?? element.videoHeight ?? 0,
+      // A recording that was streamed has no duration, and the node takes only 32 bits.
+      millis: Number.isFinite(element.duration) ? Math.min(Math.round(1000 * element.duration), MILLIS_MAX + 1) : 0,
+    };
+    // Small photos come by themselves, and their previews would only fill the history.
+    if (!shape.width || isAbsurd(shape) || (kind === 'image' && file.size <= SIZES.image.small)) return { shape };
+    if (kind === 'video') element.currentTime = Math.min(PREVIEW_AT, element.duration / 2);
+    const isDrawn = kind === 'video' ? happens('seeked') : Promise.race([failure, element.decode().then(() => true, () => false)]);
+    return { shape, preview: await isDrawn ? makePreview(element, shape) : undefined };
+  } finally {
+    unload(element);
+  }
 }
 
 /** @type {WeakMap<Element, { url: string, time: number }>} What each video plays, and where it has stopped. */

@@ -1,18 +1,19 @@
 // The row of one message, or of several photos.
 
 import { shownAs } from './copies.js';
-import { $, hue, make, update } from './dom.js';
+import { $, make, setText, update } from './dom.js';
 import { setContext } from './drafts.js';
 import { fileParts, progressBar, savedAt } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { isConnected } from './link.js';
 import { markup } from './markup.js';
-import { frameStyle } from './media.js';
-import { avatar, nameOf, named, visitorMark } from './names.js';
+import { duration, frameStyle, hasPreview, isVoice } from './media.js';
+import { avatar, hue, nameOf, named, visitorMark } from './names.js';
 import { discard, resend } from './outbox.js';
+import { previewOf } from './previews.js';
 import { choicesFor, reactionsTo, shortcutsFor } from './responses.js';
-import { groupOf, isFormer, isGroup, me, personOf } from './scene.js';
+import { findMessage, groupOf, isFormer, isGroup, me, personOf } from './scene.js';
 import { action, paragraph } from './sheet.js';
 import { timeOfDay } from './times.js';
 import { open, pick, seek, view } from './view.js';
@@ -21,7 +22,7 @@ import { direction, isolated, listed } from './words.js';
 /** @import { Delivery, File, Flag, Quote, Receipt } from 'timeline' */
 /** @import { Entry } from './outbox.js' */
 /** @import { KeyedMessage } from './scene.js' */
-/** @import { Item } from './sheet.js' */
+/** @import { Item, MaybeItem } from './sheet.js' */
 
 /** @type {Record<Delivery, { glyph: string, words: string }>} */
 const MARKS = {
@@ -50,6 +51,10 @@ const REMARKS = {
   not_uniform: 'Members who were cut off may lack it.',
 };
 
+/** A flag, a keycap, or pictures with their skin tones, which may be joined into one. A bare © is text. */
+const EMOJI = /\p{RI}{2}|[#*\d]\ufe0f?\u20e3|(?:\p{Emoji_Presentation}|\p{Emoji}(?=\ufe0f|\p{EMod}))(?:\p{EMod}|\ufe0f|[\u{e0020}-\u{e007f}]|\u200d\p{Extended_Pictographic})*/gu;
+const LARGE_EMOJI_MAX = 3;
+
 /**
  * @typedef {object} Place
  * @property {boolean} first Whether a message begins a block.
@@ -60,33 +65,68 @@ const REMARKS = {
 /** @type {(glyph: string, title: string) => Element} */
 const mark = (glyph, title) => make('span', { class: glyph, role: 'img', title, 'aria-label': title }, icon(glyph));
 
-/** @type {(message: KeyedMessage, place: Place) => Item} */
+/** @param {string} text */
+const isOnlyEmoji = (text) => text.length < 100 && (text.match(EMOJI)?.length ?? Infinity) <= LARGE_EMOJI_MAX && !text.replace(EMOJI, '').trim();
+
+/**
+ * A row is brought up to date part by part. So what plays in it goes on, a selection stays, and a screen reader does not read it again.
+ * @type {(message: KeyedMessage, place: Place) => Item}
+ */
 export function messageRow(message, place) {
-  const { key, at, author, text, quote, reactions, flags, delivery, file } = message;
+  const { key, at, author, text, reactions, flags, delivery, file } = message;
   const kind = shownAs(message);
+  const isPreviewed = Boolean(file && kind !== 'audio' && hasPreview(file));
   const states = {
-    ...place,
+    first: place.first,
+    past: place.past,
+    tile: Boolean(place.tile),
     own: author === me.user,
     picked: key === view.picked,
     sending: !at,
     mention: flags.includes('mention'),
     unsent: flags.includes('withdrawn'),
     marked: flags.some((flag) => WARNINGS[flag]) || delivery === 'failed',
-    photo: kind === 'image' || kind === 'video',
+    photo: kind === 'image' || kind === 'video' || isPreviewed,
     video: kind === 'video',
     sound: kind === 'audio',
+    previewed: isPreviewed,
     captioned: Boolean(file?.caption) && !place.tile,
+    emoji: isOnlyEmoji(text),
   };
-  const classes = Object.entries(states).filter(([, isSo]) => isSo).map(([name]) => name);
-  const names = [author, quote?.said?.[0] ?? '', ...reactions.flatMap(([, users]) => users)].map(nameOf);
-  const looks = JSON.stringify([view.chat, isFormer(view.chat), key, classes, text, quote, reactions, flags, names, visitorMark(author), new Date().getTimezoneOffset()]);
-  // The row outlasts any progress, so that a screen reader does not read it again.
-  return [looks, () => row(message, classes), (element) => {
-    const words = deliveryInWords(message);
-    update($('.mark', element), delivery && !states.unsent ? [[words, () => mark(MARKS[delivery].glyph, words)]] : []);
-    if (states.picked) $('.spread', element).textContent = words;
-    if (file) update($('.file', element), fileParts(message, file));
-  }];
+  const refresh = (/** @type {Element} */ element) => {
+    for (const [name, isSo] of Object.entries(states)) element.classList.toggle(name, isSo);
+    const reacted = JSON.stringify([reactions, reactions.flatMap(([, users]) => users).map(nameOf)]);
+    const choosable = JSON.stringify([isFormer(view.chat), flags, text]);
+    update(element, [
+      place.first && needsName(author) && [`author ${nameOf(author)} ${hue(author)}`, () => authorButton(author)],
+      ['body', () => make('div', { class: 'body', style: file && !place.tile ? frameStyle(file) : '' }), (/** @type {Element} */ body) => update(body, [
+        ['bubble', () => make('div', { class: 'bubble' }), (/** @type {Element} */ bubble) => drawBubble(bubble, message, place)],
+        at && [`shortcuts ${choosable}`, () => shortcutsFor(message)],
+      ])],
+      reactions.length > 0 && [`reactions ${reacted}`, () => reactionsTo(message)],
+      states.picked && [`about ${choosable} ${reacted}`, () => about(message), (/** @type {Element} */ menu) => setText($('.spread', menu), deliveryInWords(message))],
+    ]);
+  };
+  return [JSON.stringify([view.chat, key, Boolean(at), states.unsent]), () => row(key, Boolean(at)), refresh];
+}
+
+/** @type {(bubble: Element, message: KeyedMessage, place: Place) => void} */
+function drawBubble(bubble, message, { first, tile }) {
+  const { at, author, text, parts, quote, flags, delivery, file, invitation } = message;
+  const isDeleted = flags.includes('withdrawn');
+  const warnings = isDeleted ? [] : flags.map((flag) => WARNINGS[flag]);
+  const label = listed([...warnings, flags.includes('edited') && 'edited', at && timeOfDay(new Date(at / 1000))]);
+  const words = deliveryInWords(message);
+  bubble.classList.toggle('stacked', Boolean((first && needsName(author)) || quote || file || invitation));
+  update(bubble, [
+    first && [`name ${nameOf(author)} ${visitorMark(author)} ${hue(author)}`, () => authorName(author)],
+    !tile && quote && [`quote ${JSON.stringify(quote)} ${nameOf(quote.said?.[0] ?? '')}`, () => quotation(quote)],
+    ...(file ? [frame(message, file)] : body(message).map((part, index) => [JSON.stringify([index, text, parts, invitation, invitation && nameOf(author)]), part])),
+    !tile && file?.caption && ['caption', () => caption(file)],
+    [`meta ${label}`, () => make('small', { class: 'meta' }, label, make('span', { class: 'mark', 'aria-live': 'off' })), (/** @type {Element} */ meta) => {
+      update($('.mark', meta), delivery && !isDeleted ? [[words, () => mark(MARKS[delivery].glyph, words)]] : []);
+    }],
+  ]);
 }
 
 /**
@@ -106,7 +146,7 @@ export function albumRow(photos) {
     file && caption(file),
   );
   const tiles = photos.map(([photo, { past }]) => messageRow(photo, { first: false, past, tile: true }));
-  const looks = JSON.stringify(['album', view.chat, key, first, quote, nameOf(author), visitorMark(author)]);
+  const looks = JSON.stringify(['album', view.chat, key, first, quote, nameOf(author), visitorMark(author), hue(author)]);
   return [looks, create, (element) => update($('.tiles', element), tiles)];
 }
 
@@ -146,14 +186,8 @@ function deliveryInWords({ at, delivery, receipts, clock, flags }) {
   return each || (wereAllThere ? 'Everyone here has it' : '');
 }
 
-/** @type {(message: KeyedMessage, classes: string[]) => Element} */
-function row(message, classes) {
-  const { key, at, author, quote, flags, file } = message;
-  const isFirst = classes.includes('first');
-  const isTile = classes.includes('tile');
-  const time = at && timeOfDay(new Date(at / 1000));
-  const warnings = flags.includes('withdrawn') ? [] : flags.map((flag) => WARNINGS[flag]);
-  const label = listed([...warnings, flags.includes('edited') && 'edited', time]);
+/** @type {(key: string, at: boolean) => Element} `at` says whether the message is stored. */
+function row(key, at) {
   /** @type {(event: MouseEvent, selector: string) => boolean} */
   const isOn = (event, selector) => event.composedPath().some((target) => target instanceof Element && target.matches(selector));
   /** @param {MouseEvent} event Selecting text is no choice of a message. */
@@ -171,50 +205,46 @@ function row(message, classes) {
   };
   /** @param {MouseEvent} event In the bubble, it selects a word. */
   const ondblclick = (event) => {
-    if (!at || isOn(event, '.bubble, button, .about') || flags.includes('withdrawn') || isFormer(view.chat)) return;
+    const message = findMessage(key);
+    if (!message || isOn(event, '.bubble, button, .about') || message.flags.includes('withdrawn') || isFormer(view.chat)) return;
     pick(null);
     setContext({ answers: message });
   };
-  const bubble = make(
-    'div',
-    { class: (isFirst && needsName(author)) || quote || file || message.invitation ? 'bubble stacked' : 'bubble' },
-    isFirst && authorName(author),
-    !isTile && quote && quotation(quote),
-    ...body(message),
-    !isTile && file && caption(file),
-    make('small', { class: 'meta' }, label, make('span', { class: 'mark', 'aria-live': 'off' })),
-  );
-  return make(
-    'div',
-    { class: `msg ${classes.join(' ')}`, 'data-key': at && key, onclick, oncontextmenu, ondblclick },
-    isFirst && authorButton(author),
-    make('div', { class: 'body', style: file && !isTile ? frameStyle(file) : '' }, bubble, at && shortcutsFor(message)),
-    reactionsTo(message),
-    classes.includes('picked') && about(message),
-  );
+  return make('div', { class: 'msg', 'data-key': at ? key : null, onclick, oncontextmenu, ondblclick });
 }
 
 /** @param {Quote} quote */
-function quotation({ key, said }) {
+function quotation({ key, said, has_preview: isPreviewed }) {
   if (!said) return make('q', {}, 'An earlier message');
   const [author, text] = said;
-  const words = make('q', {}, make('b', { dir: 'auto' }, nameOf(author)), make('span', { class: 'unseen' }, ': '), make('bdi', { dir: direction(text) }, text));
-  return make('button', { class: 'quote', title: 'Show this message', onclick: () => seek(key, 'center') }, words);
+  const words = [make('b', { dir: 'auto' }, nameOf(author)), make('span', { class: 'unseen' }, ': '), make('bdi', { dir: direction(text) }, text)];
+  const box = make('q', { class: isPreviewed ? 'previewed' : null }, isPreviewed && previewOf(key), ...words);
+  return make('button', { class: 'quote', title: 'Show this message', onclick: () => seek(key, 'center') }, box);
 }
 
-/** @param {KeyedMessage} message */
+/**
+ * Returns what makes the parts of a message without a file.
+ * @type {(message: KeyedMessage) => (() => Element)[]}
+ */
 function body(message) {
-  const { author, text, flags, file, invitation } = message;
-  if (flags.includes('withdrawn')) return [make('div', { class: 'text' }, 'This message was deleted.')];
-  if (invitation) {
-    const words = `${author === me.user ? 'You have sent an invitation' : `${named(author)} invites you`} to ${isolated(invitation.name)}.`;
-    const mayJoin = author !== me.user && !me.host && !invitation.is_spent;
-    return [make('div', { class: 'text' }, words), mayJoin && make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, 'Join')];
-  }
-  if (!file) return [make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
-  const [title] = text.split('\n', 1);
-  const name = make('span', {}, make('bdi', {}, file.name), make('small', {}, title.slice(title.lastIndexOf(' ('))));
-  return [make('div', { class: 'frame' }, make('div', { class: 'text about-file' }, icon('file'), name), make('div', { class: 'file', 'aria-live': 'off' }))];
+  const { author, text, flags, invitation } = message;
+  if (flags.includes('withdrawn')) return [() => make('div', { class: 'text' }, 'This message was deleted.')];
+  if (!invitation) return [() => make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
+  const words = `${author === me.user ? 'You have sent an invitation' : `${named(author)} invites you`} to ${isolated(invitation.name)}.`;
+  const mayJoin = author !== me.user && !me.host && !invitation.is_spent;
+  const join = () => make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, 'Join');
+  return [() => make('div', { class: 'text' }, words), ...(mayJoin ? [join] : [])];
+}
+
+/** @type {(message: KeyedMessage, file: File) => MaybeItem} */
+function frame(message, file) {
+  const create = () => {
+    const [firstLine] = message.text.split('\n', 1);
+    const [name, detail] = isVoice(file) ? ['Voice message', duration(file.shape?.millis ?? 0)] : [file.name, firstLine.slice(firstLine.lastIndexOf('('))];
+    const title = make('div', { class: 'text about-file' }, icon('file'), make('span', {}, make('bdi', {}, name), make('small', {}, ` ${detail}`)));
+    return make('div', { class: 'frame' }, hasPreview(file) && previewOf(message.key), title, make('div', { class: 'file', 'aria-live': 'off' }));
+  };
+  return ['frame', create, (element) => update($('.file', element), fileParts(message, file))];
 }
 
 /** @param {File} file */
@@ -234,7 +264,8 @@ function about(message) {
  * Returns the row of a line or a file that the node does not have yet.
  * @type {(entry: Entry) => Item}
  */
-export function waitingRow({ id, text, how, file, state }) {
+export function waitingRow({ id, text: typed, how, file, state }) {
+  const text = file && isVoice({ name: typed, shape: how.shape }) ? 'Voice message' : typed;
   const isUnsure = state === 'unsure';
   const isStuck = isUnsure || !isConnected();
   const why = isUnsure ? 'Decury may not have sent this; perhaps it has restarted.' : 'Waiting for the connection';

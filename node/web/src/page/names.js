@@ -1,8 +1,9 @@
 // What people and conversations are called, and their avatars.
 
-import { hue, make } from './dom.js';
+import { make } from './dom.js';
 import { recall } from './memory.js';
-import { conversationOf, isFormer, isGroup, personOf, scene } from './scene.js';
+import { awayFrom, conversationOf, groupOf, isFormer, isGroup, personOf, scene } from './scene.js';
+import { view } from './view.js';
 import { isolated } from './words.js';
 
 /** @param {string} user */
@@ -35,7 +36,21 @@ export const titleOf = (chat) => (isGroup(chat) ? groupTitle(chat) ?? `# ${chat.
 export const titled = (chat) => isolated(isGroup(chat) ? groupTitle(chat) ?? chat : titleOf(chat));
 
 /** @param {string} chat */
-export const faceOf = (chat) => avatar(chat.replace(/^@/, ''), titleOf(chat));
+export const faceOf = (chat) => avatar(chat.replace(/^@/, ''), titleOf(chat), '');
+
+/** @param {string} key */
+const ownHue = (key) => [...key].reduce((sum, letter) => (sum * 31 + (letter.codePointAt(0) ?? 0)) % 360, 0);
+
+/**
+ * Returns the style that gives a person a colour. Those of a group's members are as far apart as they can be.
+ * @type {(key: string, chat?: string) => string}
+ */
+export function hue(key, chat = view.chat) {
+  const group = groupOf(chat);
+  const members = group ? [...group.members, ...awayFrom(group)].sort() : [];
+  const place = members.indexOf(key);
+  return `--hue: ${place < 0 ? ownHue(key) : Math.round(ownHue(chat) + (360 * place) / members.length) % 360}`;
+}
 
 /**
  * Says whose visitor a user is, if anyone's.
@@ -50,9 +65,10 @@ export function visitorMark(user) {
  * Returns a coloured circle with the first letter of a name.
  * @param {string} key A login name, or `#GROUP`. It decides the colour.
  * @param {string} [name]
+ * @param {string} [chat] The conversation in which it stands.
  * @returns {HTMLElement}
  */
-export function avatar(key, name = nameOf(key)) {
+export function avatar(key, name = nameOf(key), chat = view.chat) {
   const letter = name.match(/[\p{L}\p{N}\p{Extended_Pictographic}]\p{M}{0,2}/u)?.[0] ?? '?';
-  return make('span', { class: 'avatar', style: hue(key), 'aria-hidden': 'true', 'data-letter': letter.toUpperCase() });
+  return make('span', { class: 'avatar', style: hue(key, chat), 'aria-hidden': 'true', 'data-letter': letter.toUpperCase() });
 }

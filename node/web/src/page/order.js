@@ -1,9 +1,9 @@
 // How the order came about: what the author of a message had read, and a diagram of the latest messages.
 
-import { $, hue, make, shape, update } from './dom.js';
+import { $, make, shape, update } from './dom.js';
 import { plain } from './markup.js';
 import { recall, remember } from './memory.js';
-import { nameOf, named } from './names.js';
+import { hue, nameOf, named } from './names.js';
 import { groupOf, isGroup, messages as storedMessages } from './scene.js';
 import { draw, pick, view } from './view.js';
 import { excerpt, isolated } from './words.js';

@@ -11,7 +11,7 @@ import { upload } from './transfer.js';
 /** @import { Item, Shape } from 'timeline' */
 /** @import { Failure, NodeEvent } from './link.js' */
 
-/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string, shape?: Shape }} How */
+/** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string, shape?: Shape, preview?: string }} How */
 /** @typedef {'text' | 'change' | 'command'} Meaning */
 
 /**

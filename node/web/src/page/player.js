@@ -11,6 +11,8 @@ let player;
 /** @param {Element | undefined} element */
 export const isPlaying = (element) => element === player && player?.paused === false;
 
+export const stopPlayer = () => player?.pause();
+
 /** @param {HTMLElement} element */
 function isInSight(element) {
   const [own, log] = [element, $('#log')].map((each) => each.getBoundingClientRect());
@@ -26,7 +28,7 @@ export function drawPlayer() {
   const name = player?.getAttribute('aria-label') ?? '';
   close(({ kind, user }) => kind === 'playing' && (!isUnseen || user !== name));
   if (isUnseen && ![...$('#notices').children].some(({ kind }) => kind === 'playing')) {
-    notice({ kind: 'playing', user: name, standing: true, title: isolated(name), text: 'is playing.', choices: [['Stop', () => player?.pause()]] });
+    notice({ kind: 'playing', user: name, standing: true, title: isolated(name), text: 'is playing.', choices: [['Stop', stopPlayer]] });
   }
 }
 

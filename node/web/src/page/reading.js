@@ -15,7 +15,9 @@ const rows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.msg[
 const unread = () => conversationOf(view.chat)?.unread ?? { count: 0, first: null };
 
 export function drawReading() {
-  const isLooking = Boolean(shown()) && !view.reveal && box.clientHeight > 0 && isAttended() && !$('dialog[open]');
+  // During a jump, the rows of the former window pass by.
+  const hasLanded = Boolean(position?.around) || shown()?.window.has_end;
+  const isLooking = hasLanded && Boolean(shown()) && !view.reveal && box.clientHeight > 0 && isAttended() && !$('dialog[open]');
   drawJumps();
   markRead(isLooking ? keysOf(visibleRows().filter((row) => !row.matches('.own'))) : null);
 }

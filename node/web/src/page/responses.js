@@ -20,7 +20,7 @@ import { pick, view } from './view.js';
  */
 function react(chat, { key, reactions }, emoji) {
   const isSet = reactions.some(([other, users]) => other === emoji && users.includes(me.user));
-  // The row is drawn anew, which would drop the focus.
+  // The button is drawn anew, which would drop the focus.
   $('#log').focus({ preventScroll: true });
   return command(`!react ${key} ${isSet ? '-' : emoji}`, chat);
 }

@@ -1,6 +1,6 @@
 // The subscription to the node's timeline: the scene, and the part of a conversation that it shows.
 
-import { isConnected, request } from './link.js';
+import { isConnected, linkEvents, request } from './link.js';
 
 /** @import { Diff, Group, Item, Message, Position, Scene, Update, Window } from 'timeline' */
 /** @typedef {Message & Pick<Item, 'key' | 'at'>} KeyedMessage */
@@ -53,6 +53,21 @@ export function apply(update) {
   base = scene;
   if (scene.window) windows.set(scene.window.position.chat, { window: scene.window, items: scene.items });
 }
+
+/** @type {(item: Item) => Item} */
+function atRest(item) {
+  if (item.content.kind !== 'message' || !item.content.value.file) return item;
+  const { file } = item.content.value;
+  const transfers = file.transfers.map((transfer) => ({ ...transfer, bytes_per_s: null, waits_for: null, follows: null }));
+  return { ...item, content: { kind: 'message', value: { ...item.content.value, file: { ...file, transfers } } } };
+}
+
+// Without the node, no one's presence and no speed is known any more.
+linkEvents.addEventListener('lost', () => {
+  if (!hasScene()) return;
+  scene = { ...scene, nearby: [], people: scene.people.map((person) => ({ ...person, route: null, rtt_us: null, is_nearby: false })) };
+  for (const shownPart of windows.values()) shownPart.items = shownPart.items.map(atRest);
+});
 
 /** @param {number} ms The time until the page confirms an update, and so asks for the next one. */
 export function confirmAfter(ms) {

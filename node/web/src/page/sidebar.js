@@ -1,9 +1,10 @@
 // The list: the conversations by time, and then the people and groups with which one could begin.
 
 import { attachmentsOf } from './attachments.js';
-import { $, make, update } from './dom.js';
+import { $, make, setText, update } from './dom.js';
 import { draftOf } from './drafts.js';
 import { entry, speaker } from './entries.js';
+import { icon } from './icons.js';
 import { canInvite, inviteButton } from './invite.js';
 import { isConnected } from './link.js';
 import { fileInWords } from './media.js';
@@ -53,11 +54,11 @@ export function drawSidebar() {
   }
   update($('#conversations'), entries);
   const name = nameOf(me.user);
-  update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
+  update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user, name, ''), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
   $('#begin').hidden = Boolean(me.host || scope) || words.length > 0;
   // A visitor has read this at the door, and finds it in the details.
   $('#protection').hidden = Boolean(me.host) || !isReadable(location);
-  $('#protection').textContent = $('#protection').hidden ? '' : readersOfOwner(me.isLocal);
+  setText($('#protection'), $('#protection').hidden ? '' : readersOfOwner(me.isLocal));
 }
 
 /** @param {string} chat */
@@ -106,7 +107,9 @@ function conversationEntry(conversation) {
     words.dataset.latest = text;
     words.dir = isRightToLeft(text) ? 'rtl' : 'ltr';
     $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
-    update($('.end > span', element), badge(unread));
+    element.classList.toggle('muted', conversation.is_muted);
+    const sign = () => make('span', { role: 'img', 'aria-label': 'Muted', title: 'Muted' }, icon('muted'));
+    update($('.end > span', element), [conversation.is_muted && ['muted', sign], ...badge(unread)]);
   }];
 }
 

@@ -2,7 +2,7 @@
 
 import { $ } from './dom.js';
 import { remember } from './memory.js';
-import { conversationOf, look } from './scene.js';
+import { conversationOf, look, markAllRead } from './scene.js';
 
 /**
  * Why no conversation is open.
@@ -85,8 +85,10 @@ export function showList() {
 /** Whether the user sees the line, and so where a text or a file would go. */
 export const canWrite = () => $('#line').offsetParent !== null;
 
+/** Jumps to the latest message. All that the user skips counts as read. */
 export function toEnd() {
   view.reveal = null;
+  markAllRead();
   look(view.chat);
   draw();
 }

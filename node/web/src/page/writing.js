@@ -42,7 +42,8 @@ function submit(chat) {
   }
   if (hasFiles || text.trim()) draft.answers = undefined;
   setDraft(chat, '');
-  if (chat === view.chat) toEnd();
+  // A command, which may be meant for another conversation, reads nothing here.
+  if (chat === view.chat && (hasFiles || /^\s*[^\s!/]/.test(text))) toEnd();
   $('#line').focus();
 }
 

@@ -9,7 +9,7 @@ use crate::process::program;
 /// The variable that names a directory with the programs of each release, by commit.
 pub(super) const PROGRAMS: &str = "RELEASED_PROGRAMS";
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Build {
     V0_1,
     V0_2,

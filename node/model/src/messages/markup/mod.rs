@@ -34,10 +34,26 @@ pub enum Style {
     Language,
     /// An address in the web, which is the part's text.
     Link,
+    /// The same without its scheme, as in `www.example.org`.
+    Www,
+    /// An email address.
+    Email,
     /// A colour as red, green and blue.
     Colour([u8; 3]),
     /// A size in pixels. A terminal has only one.
     Size(u8),
+}
+
+impl Style {
+    /// Returns what goes in front of the part's text to make it a URL, if the style is that of an address.
+    pub fn url_prefix(self) -> Option<&'static str> {
+        match self {
+            Style::Link => Some(""),
+            Style::Www => Some("https://"),
+            Style::Email => Some("mailto:"),
+            _ => None,
+        }
+    }
 }
 
 /// The style's name on the page's socket.
@@ -50,6 +66,8 @@ impl fmt::Display for Style {
             Style::Block => f.write_str("block"),
             Style::Language => f.write_str("language"),
             Style::Link => f.write_str("link"),
+            Style::Www => f.write_str("www"),
+            Style::Email => f.write_str("email"),
             Style::Colour([red, green, blue]) => write!(f, "color={red:02x}{green:02x}{blue:02x}"),
             Style::Size(pixels) => write!(f, "size={pixels}"),
         }
@@ -136,7 +154,7 @@ fn escape_code(style: Style) -> Option<String> {
         Style::Code | Style::Block => Some("7".to_owned()),
         Style::Colour([red, green, blue]) => Some(format!("38;2;{red};{green};{blue}")),
         // Terminals find links by themselves.
-        Style::Link | Style::Size(_) => None,
+        Style::Link | Style::Www | Style::Email | Style::Size(_) => None,
     }
 }
 

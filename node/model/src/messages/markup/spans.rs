@@ -62,7 +62,8 @@ impl SpanFinder<'_> {
                 self.spans.extend(spans);
                 return end;
             }
-            b'h' | b'H' => return self.link(at).unwrap_or(at + 1),
+            b'h' | b'H' | b'w' | b'W' => return self.link(at).unwrap_or(at + 1),
+            b'@' => return self.email(at).unwrap_or(at + 1),
             b'[' => match self.tag(at) {
                 Some(end) => return end,
                 None => self.brackets += 1,
@@ -81,15 +82,36 @@ impl SpanFinder<'_> {
 
     fn link(&mut self, at: usize) -> Option<usize> {
         let (before, rest) = self.text.split_at(at);
-        links::scheme_len(rest).filter(|_| self.links < LINKS_MAX)?;
-        self.links += 1;
-        let mut link = &rest[..links::link_len(before.chars().next_back(), rest)?];
+        let before = before.chars().next_back();
+        let style = match links::scheme_len(rest) {
+            Some(_) => Style::Link,
+            None if links::begins_with_www(before, rest) => Style::Www,
+            None => return None,
+        };
+        self.attempt_link()?;
+        let mut link = &rest[..links::link_len(before, rest)?];
         if link.ends_with('_') && self.open.iter().any(|open| open.closer == "_") {
             link = &link[..links::link_len(None, &link[..link.len() - 1])?];
         }
         let range = at..at + link.len();
-        self.spans.push(MarkedSpan { whole: range.clone(), inner: range, style: Style::Link });
+        self.spans.push(MarkedSpan { whole: range.clone(), inner: range, style });
         Some(at + link.len())
+    }
+
+    /// Reads the `@` of an email address, whose name has been passed already.
+    fn email(&mut self, at: usize) -> Option<usize> {
+        self.text[..at].ends_with(|c: char| c.is_ascii_alphanumeric()).then_some(())?;
+        self.attempt_link()?;
+        let last_end = self.spans.last().map_or(0, |span| span.whole.end);
+        let from = self.open.last().map_or(0, |open| open.delimiter.end).max(last_end);
+        let range = links::email(self.text, from, at)?;
+        self.spans.push(MarkedSpan { whole: range.clone(), inner: range.clone(), style: Style::Email });
+        Some(range.end)
+    }
+
+    fn attempt_link(&mut self) -> Option<()> {
+        self.links += 1;
+        (self.links <= LINKS_MAX).then_some(())
     }
 
     /// Reads a run of asterisks or underscores.

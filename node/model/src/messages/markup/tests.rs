@@ -111,3 +111,31 @@ proptest! {
         prop_assert_eq!(letters(&kept), letters(&text));
     }
 }
+
+#[test]
+fn what_looks_like_an_address_opens_what_it_says() {
+    let urls = |text: &str| {
+        let url = |part: StyledPart| {
+            Some(format!("{}{}", part.styles.iter().find_map(|it| it.url_prefix())?, &text[part.range]))
+        };
+        parts(text).into_iter().filter_map(url).collect::<Vec<_>>().join(" ")
+    };
+    for (text, expected) in [
+        ("see www.example.org.", "https://www.example.org"),
+        ("(WWW.example.org/a_b?c=1)", "https://WWW.example.org/a_b?c=1"),
+        ("请看www.example.org。", "https://www.example.org"),
+        ("http://www.example.org/@ann", "http://www.example.org/@ann"),
+        (
+            "to ann.o'neil+camp@mail.example.org, or _bob_x@example.org_",
+            "mailto:ann.o'neil+camp@mail.example.org mailto:bob_x@example.org",
+        ),
+        ("'ann@example.org'. <bob@bücher.de>: hi", "mailto:ann@example.org mailto:bob@bücher.de"),
+        ("请写信给ann@example.org。", "mailto:ann@example.org"),
+        ("www.bank.com@evil.com", "mailto:www.bank.com@evil.com"),
+        ("awww.nice.one, www.ok, /var/www.old.d", ""),
+        ("ann?bcc=eve@example.org, josé.m@example.org, @ann@example.org", ""),
+        ("git@example.org:decury left-pad@1.3.0 ann@home `ann@example.org`", ""),
+    ] {
+        assert_eq!(urls(text), expected, "{text}");
+    }
+}

@@ -38,6 +38,7 @@ struct Stage {
     position: Option<rows::Position>,
     visible: Option<Vec<Key>>,
     wants_update: bool,
+    times_read_all: usize,
     counts: BTreeMap<UserName, u64>,
     /// The lines that the node has not answered.
     lines: Vec<InputLine>,
@@ -138,6 +139,7 @@ impl Stage {
             stored: BTreeMap::new(),
             position: None,
             visible: None,
+            times_read_all: 0,
             wants_update: false,
             counts: BTreeMap::new(),
             lines: Vec::new(),
@@ -180,6 +182,7 @@ impl Stage {
         let all = &mut self.scene.conversations;
         if all.iter().all(|it| it.chat != chat) {
             all.push(Conversation {
+                is_muted: false,
                 title: None,
                 continues_in: None,
                 chat,
@@ -276,6 +279,7 @@ impl Stage {
             match output {
                 Output::Line(line) => self.lines.push(line),
                 Output::Timeline(Request::Next) => self.wants_update = true,
+                Output::Timeline(Request::ReadAll) => self.times_read_all += 1,
                 Output::Timeline(Request::Look(keys)) => self.visible = keys,
                 Output::Timeline(Request::Open(position)) => {
                     if self.position.map(|it| it.chat) != position.map(|it| it.chat) {

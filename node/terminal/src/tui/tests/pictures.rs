@@ -24,8 +24,10 @@ fn file(state: FileState, done: u64) -> Option<File> {
         why: None,
     }];
     Some(File {
+        preview: None,
         shape: None,
         is_in_store: false,
+        modified_us: None,
         name: "tide table.pdf".to_owned(),
         bytes: 240_000,
         caption: String::new(),
@@ -45,8 +47,11 @@ fn camp() -> Stage {
     stage.items()[0].at = Some(NOW - 86_400_000_000);
     stage.stores(camp, "cleo", "file: tide table.pdf (240.0 kB)").file = file(FileState::Offered, 0);
     let reply = stage.stores(camp, "dev", "wow, 海がきれい");
-    reply.quote =
-        Some(Quote { key, said: Some((user("bob"), "Here is where we were last year".to_owned())) });
+    reply.quote = Some(Quote {
+        key,
+        said: Some((user("bob"), "Here is where we were last year".to_owned())),
+        preview: None,
+    });
     reply.reactions.push(("👍".parse().unwrap(), vec![user("ann"), user("bob")]));
     let own = stage.stores(camp, "ann", "dev, can you bring the stove?");
     own.delivery = Some(Delivery::Delivered);

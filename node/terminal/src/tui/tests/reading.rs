@@ -80,6 +80,19 @@ fn a_conversation_opens_at_its_first_unread_message() {
 }
 
 #[test]
+fn a_jump_to_the_end_and_writing_mark_all_as_read() {
+    let mut stage = Stage::after(200);
+    stage.key(KeyCode::PageUp);
+    stage.types("!who\r");
+    stage.key(KeyCode::PageUp);
+    assert_eq!(stage.times_read_all, 0);
+    stage.key(KeyCode::Escape);
+    assert_eq!(stage.times_read_all, 1);
+    stage.types("hello\r");
+    assert_eq!(stage.times_read_all, 2);
+}
+
+#[test]
 fn a_terminal_behind_a_browser_reads_nothing_until_a_key_is_pressed() {
     let mut stage = Stage::after(3);
     stage.app.start_behind_browser();

@@ -8,6 +8,7 @@ mod erasing;
 mod household;
 mod identities;
 mod people;
+mod previews;
 mod replicas;
 mod sync;
 
