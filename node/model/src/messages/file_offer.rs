@@ -153,7 +153,7 @@ pub fn file_name(name: &str) -> String {
     let last = name.rsplit(['/', '\\']).next().unwrap_or_default();
     let is_safe = |c: &char| !matches!(c, '\0' | ':' | '*' | '?' | '"' | '<' | '>' | '|' | '\t');
     let name: String = sanitise(last).chars().filter(is_safe).collect();
-    match name.trim_start_matches(['.', '-', ' ']).trim_end() {
+    match name.trim_start_matches(|c: char| matches!(c, '.' | '-') || c.is_whitespace()).trim_end() {
         "" => "file".to_owned(),
         name => {
             // The beginning says what the file is, and the ending has its type.
@@ -237,6 +237,11 @@ mod tests {
             let note = FileNote { reply_to, caption, shape, preview };
             assert_eq!(FileOffer::decode(&offer.encode(&note)), Some((offer, note)));
         }
+    }
+
+    #[test]
+    fn a_name_that_begins_with_many_blanks_is_not_cut_down_to_nothing() {
+        assert_eq!(file_name(&format!("{}x", "\u{202f}".repeat(NAME_MAX))), "x");
     }
 
     #[test]
