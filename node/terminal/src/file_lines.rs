@@ -10,7 +10,11 @@ const LINE_EVERY: u64 = 5_000_000;
 
 /// Remembers when each transfer had its last line.
 #[derive(Debug, Default)]
-pub(super) struct FileLines(BTreeMap<(u32, Option<UserName>), u64>);
+pub(super) struct FileLines {
+    shown_at: BTreeMap<(u32, Option<UserName>), u64>,
+    /// The member for whom each download was last said to wait.
+    followed: BTreeMap<u32, UserName>,
+}
 
 impl FileLines {
     /// Returns the line about a file at this time, if there is anything new to say. `me` is this node's user.
@@ -25,22 +29,23 @@ impl FileLines {
         }
         let line = match (file.state, by) {
             (FileState::Running, None) if file.lacks_source => {
-                self.0.insert(transfer, at);
+                self.shown_at.insert(transfer, at);
                 return Some(sentence!("{name}: {why}; it continues by itself", why = waiting_for(from)));
             }
             (FileState::Running, _) => {
-                let last = self.0.insert(transfer, at);
+                let last = self.shown_at.insert(transfer, at);
                 if last.is_none() && by.is_none() {
                     return Some(sentence!(
                         "getting {name}, which {from} has sent (!cancel {number} stops it)"
                     ));
                 }
                 if let Some(last) = last.filter(|last| at < *last + LINE_EVERY) {
-                    self.0.insert(transfer, last);
+                    self.shown_at.insert(transfer, last);
                     return None;
                 }
-                if let Some(member) = &file.follows {
-                    return Some(sentence!("{name}: {why}", why = following(member)));
+                if let Some(member) = file.follows {
+                    let is_news = self.followed.insert(*number, member) != Some(member);
+                    return is_news.then(|| sentence!("{name}: {why}", why = following(&member)));
                 }
                 let who = by.map_or(Sentence::default(), |by| sentence!(" for {by}"));
                 return Some(sentence!(
@@ -88,7 +93,8 @@ impl FileLines {
                 sentence!("cannot get {name}: {why}", why = file.why.as_deref().unwrap_or("unknown reason"))
             }
         };
-        self.0.remove(&transfer);
+        self.shown_at.remove(&transfer);
+        self.followed.remove(number);
         Some(line)
     }
 }
@@ -169,6 +175,17 @@ mod tests {
         assert_eq!(line(6_000_000, &file), None);
         (file.state, file.path) = (FileState::Complete, Some("a (2).pdf".into()));
         assert_eq!(line(7_000_000, &file).unwrap(), "a.pdf is here: a (2).pdf");
+    }
+
+    #[test]
+    fn a_wait_for_a_member_is_told_once() {
+        let [me, bob] = ["ann", "bob"].map(|name| name.parse().unwrap());
+        let offer = FileOffer { name: "a.pdf".to_owned(), bytes: 1, hash: FileHash([0; 32]) };
+        let waiting = FileReport::new(1, bob, Chat::User(me), offer);
+        let waiting = FileReport { state: FileState::Running, follows: Some(bob), ..waiting };
+        let mut lines = FileLines::default();
+        let told = (0..9).filter_map(|turn| lines.line(turn * LINE_EVERY, Some(me), &waiting));
+        assert_eq!(told.filter(|line| line.to_string().contains("gets it first")).count(), 1);
     }
 
     #[test]

@@ -174,6 +174,10 @@ impl Crowd {
         self.fetchers.keys().copied()
     }
 
+    pub(super) fn is_anyone_fetching(&self, now: Instant) -> bool {
+        self.fetchers.values().any(|fetcher| fetcher.source.is_some() && now < fetcher.heard_at + HEARD_FOR)
+    }
+
     /// Applies the rules for the node `me`, whose download uses the source `present`, or else waits.
     pub(super) fn choose(
         &mut self,

@@ -105,6 +105,11 @@ impl IncomingFile {
         if let Route::Waiting(rival, _) = self.route { Some(rival) } else { None }
     }
 
+    /// Whether another member is fetching the file too.
+    pub(super) fn has_company(&self, now: Instant) -> bool {
+        self.crowd.is_anyone_fetching(now)
+    }
+
     /// Whether it could go faster, but leaves the line to a rival or to other files.
     pub(super) fn is_held_back(&self) -> bool {
         self.rival().is_some() || (self.is_behind && self.source().is_some())

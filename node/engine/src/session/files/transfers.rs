@@ -169,7 +169,8 @@ impl Files {
         if speed.is_some() || file.lacks_source != incoming.lacks_source() || file.follows != follows {
             file.follows = follows;
             file.done = incoming.download.done();
-            file.bytes_per_s = speed;
+            // The rest will come from whoever ends first, so this rate would promise far too long a wait.
+            file.bytes_per_s = speed.filter(|_| !incoming.has_company(core.now));
             file.lacks_source = incoming.lacks_source();
             core.emit(SessionEvent::File { re: None, file: Box::new(file.clone()) });
         }
