@@ -7,6 +7,7 @@ pub mod base;
 pub mod groups;
 pub mod input;
 pub mod json_mode;
+pub mod language;
 pub mod messages;
 pub mod notice;
 pub mod payload;
@@ -36,6 +37,7 @@ pub use groups::invitation::{
 pub use groups::invitation_line::InvitationLine;
 pub use groups::invitation_line::check_invitation_line;
 pub use groups::subscription::{Subscription, Ticket};
+pub use language::Language;
 pub use messages::alerts::{AlertRules, Alerts, BadAlerts};
 pub use messages::amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use messages::file_offer::{
@@ -56,11 +58,11 @@ pub use notice::{Lifetime, Notice, NoticeChoice, Severity};
 pub use people::login::Login;
 pub use people::name_pattern::{BadPattern, Pattern};
 pub use people::person::{Names, Person};
-pub use people::screen_names::ScreenNames;
+pub use people::screen_names::{ReadersNames, ScreenNames};
 pub use records::arrival::Arrival;
 pub use records::journal_record::{HistoryPart, JournalRecord, Restored};
 pub use records::review::Review;
-pub use sentence::{Argument, Naming, Sentence};
+pub use sentence::{Argument, Naming, Sentence, translatable};
 pub use session::api::{DoorRequest, Encryption, GroupSummary, MemberSummary, SessionEvent, UserSummary};
 pub use session::command::{
     Command, DeviceCommand, FaultChange, InputLine, Management, PeopleCommand, Response,

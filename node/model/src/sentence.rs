@@ -1,16 +1,15 @@
 //! What the node says to its user. A sentence stays data until a front end draws it, and names enter last.
 //!
 //! Line mode, the terminal UI and the page each call people and groups differently, and those names change. So a sentence has
-//! the people and groups themselves, and no one ever has to find a name in finished English.
+//! the people and groups themselves, and no one ever has to find a name in finished English. It also keeps its template, which
+//! is the key to its translations: pages in two languages may show the same one.
 
 use std::borrow::Cow;
 use std::fmt;
 
 use decury::base::id::{GroupName, UserName};
 
-use crate::base::chat::Chat;
-use crate::people::person::Names;
-use crate::people::screen_names::{ScreenNames, isolated};
+use crate::language::{Language, isolated};
 
 /// Makes a [`Sentence`] as `format!` makes a string, from named [`Argument`]s.
 ///
@@ -25,12 +24,40 @@ use crate::people::screen_names::{ScreenNames, isolated};
 macro_rules! sentence {
     ($words:tt $(, $name:ident = $value:expr)* $(,)?) => {{
         $(let $name = $value;)*
-        $crate::Sentence::fill($words, &$crate::captures!($words))
+        $crate::Sentence::fill($words, None, &$crate::captures!($words))
     }};
 }
 
-/// What a front end calls people and groups.
+/// The same for words that depend on `{count}`. It takes the singular and the plural, or one template if English has no more.
+#[macro_export]
+macro_rules! plural {
+    ($words:tt $(, $name:ident = $value:expr)* $(,)?) => {
+        $crate::plural!($words, $words $(, $name = $value)*)
+    };
+    ($one:tt, $other:tt $(, $name:ident = $value:expr)* $(,)?) => {{
+        $(let $name = $value;)*
+        $crate::Sentence::fill($one, Some($other), &$crate::captures!($other))
+    }};
+}
+
+/// The same for words that no page shows, or that are a command's help. They are in no catalogue.
+#[macro_export]
+macro_rules! english {
+    ($($sentence:tt)*) => { $crate::sentence!($($sentence)*) };
+}
+
+/// Puts a literal into the catalogues, although it travels as a string. [`Sentence::words`] finds it there.
+pub const fn translatable(words: &'static str) -> &'static str {
+    words
+}
+
+/// What a front end calls people and groups, and in which language.
 pub trait Naming {
+    /// Returns the reader's language.
+    fn language(&self) -> Language {
+        Language::ENGLISH
+    }
+
     /// Returns a person's name.
     fn person(&self, user: UserName) -> String;
 
@@ -43,58 +70,104 @@ pub trait Naming {
     fn group(&self, group: GroupName) -> String;
 }
 
-impl Naming for Names {
-    fn person(&self, user: UserName) -> String {
-        self.of(user)
-    }
-
-    fn person_in_full(&self, user: UserName) -> String {
-        self.shown().get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
-    }
-
-    fn group(&self, group: GroupName) -> String {
-        format!("#{group}")
-    }
-}
-
-impl Naming for ScreenNames {
-    fn person(&self, user: UserName) -> String {
-        self.of(user)
-    }
-
-    fn group(&self, group: GroupName) -> String {
-        self.title(group).map_or_else(|| format!("#{group}"), str::to_owned)
-    }
-}
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
-    /// The node's own words.
+    /// English words with fields, their plural if `{count}` decides, and what stands in the fields.
+    Template(&'static str, Option<&'static str>, Vec<(&'static str, Vec<Part>)>),
+    /// Finished words. They are translated if a catalogue has exactly these.
     Words(Cow<'static, str>),
-    /// A user's text, a path, a number or a handle. It is shown as it is.
+    /// A user's text, a path or a handle. It is shown as it is.
     Text(String),
+    Number(u64),
     Person(UserName),
     PersonInFull(UserName),
     Group(GroupName),
+    Capitalised(Vec<Part>),
+}
+
+/// A piece of a finished sentence.
+enum Piece {
+    /// The node's own words.
+    Words(String),
+    Text(String),
 }
 
 impl Part {
-    fn worded(&self, names: &dyn Naming) -> String {
-        match self {
-            Part::Words(words) => words.to_string(),
+    /// Adds the pieces for this reader. In a field like `{user:#}`, people and groups are their handles.
+    fn word(&self, names: &dyn Naming, is_handle: bool, pieces: &mut Vec<Piece>) {
+        let text = match self {
+            Part::Template(one, other, arguments) => {
+                return fill((one, *other), arguments, names, is_handle, pieces);
+            }
+            Part::Words(words) => return pieces.push(Piece::Words(names.language().text(words).to_owned())),
+            Part::Capitalised(parts) => {
+                let mut inner = pieces_of(parts, names);
+                if let Some(Piece::Words(words)) = inner.first_mut() {
+                    capitalise(words);
+                }
+                return pieces.extend(inner);
+            }
             Part::Text(text) => text.clone(),
+            Part::Number(number) => number.to_string(),
+            Part::Person(user) | Part::PersonInFull(user) if is_handle => user.to_string(),
+            Part::Group(group) if is_handle => group.to_string(),
             Part::Person(user) => names.person(*user),
             Part::PersonInFull(user) => names.person_in_full(*user),
             Part::Group(group) => names.group(*group),
-        }
+        };
+        pieces.push(Piece::Text(text));
     }
 
-    fn into_handle(self) -> Part {
+    fn rewrite(&mut self, change: &dyn Fn(&str) -> String) {
         match self {
-            Part::Person(user) | Part::PersonInFull(user) => Part::Text(user.to_string()),
-            Part::Group(group) => Part::Text(group.to_string()),
-            Part::Words(_) | Part::Text(_) => self,
+            Part::Template(.., arguments) => {
+                arguments.iter_mut().flat_map(|(_, parts)| parts).for_each(|part| part.rewrite(change));
+            }
+            Part::Capitalised(parts) => parts.iter_mut().for_each(|part| part.rewrite(change)),
+            Part::Words(words) => *words = change(words).into(),
+            Part::Text(text) => *text = change(text),
+            Part::Number(_) | Part::Person(_) | Part::PersonInFull(_) | Part::Group(_) => {}
         }
+    }
+}
+
+fn pieces_of<'a>(parts: impl IntoIterator<Item = &'a Part>, names: &dyn Naming) -> Vec<Piece> {
+    let mut pieces = Vec::new();
+    parts.into_iter().for_each(|part| part.word(names, false, &mut pieces));
+    pieces.retain(|piece| !matches!(piece, Piece::Words(words) if words.is_empty()));
+    pieces
+}
+
+/// Adds the pieces of a template in the reader's language.
+fn fill(
+    (one, other): (&str, Option<&str>),
+    arguments: &[(&str, Vec<Part>)],
+    names: &dyn Naming,
+    is_handle: bool,
+    pieces: &mut Vec<Piece>,
+) {
+    let argument = |name| arguments.iter().find(|(its, _)| *its == name).map_or(&[][..], |(_, parts)| parts);
+    let mut words = match (other, argument("count")) {
+        (Some(other), &[Part::Number(count)]) => names.language().counted([one, other], count),
+        _ => names.language().text(one),
+    };
+    while let Some((before, rest)) = words.split_once('{')
+        && let Some((field, after)) = rest.split_once('}')
+    {
+        pieces.push(Piece::Words(before.to_owned()));
+        let handle = field.strip_suffix(":#");
+        for part in argument(handle.unwrap_or(field)) {
+            part.word(names, is_handle || handle.is_some(), pieces);
+        }
+        words = after;
+    }
+    pieces.push(Piece::Words(words.to_owned()));
+}
+
+fn capitalise(words: &mut String) {
+    // A Spanish question begins with its mark.
+    if let Some((at, first)) = words.char_indices().find(|(_, sign)| !matches!(sign, '¿' | '¡')) {
+        words.replace_range(at..at + first.len_utf8(), &first.to_uppercase().to_string());
     }
 }
 
@@ -107,29 +180,34 @@ pub struct Sentence {
 }
 
 impl Sentence {
-    /// Does the work of [`sentence!`].
+    // Translators: this stands between the names in a list.
+    /// Joins names.
+    pub const COMMA: &str = translatable(", ");
+    // Translators: this stands between two clauses of a sentence.
+    /// Joins clauses.
+    pub const SEMICOLON: &str = translatable("; ");
+    // Translators: this stands between two sentences.
+    /// Joins sentences.
+    pub const FULL_STOP: &str = translatable(". ");
+
+    /// Does the work of [`sentence!`] and [`plural!`].
     #[doc(hidden)]
-    pub fn fill(mut words: &'static str, arguments: &[(&str, &dyn Argument)]) -> Sentence {
-        let mut fact = Vec::new();
-        while let Some((before, rest)) = words.split_once('{')
-            && let Some((field, after)) = rest.split_once('}')
-        {
-            fact.push(Part::Words(before.into()));
-            let handle = field.strip_suffix(":#");
-            let argument = arguments.iter().find(|(name, _)| *name == handle.unwrap_or(field));
-            debug_assert!(argument.is_some(), "no argument for {field}");
-            for part in argument.into_iter().flat_map(|(_, value)| value.to_sentence().into_parts()) {
-                fact.push(if handle.is_some() { part.into_handle() } else { part });
-            }
-            words = after;
-        }
-        fact.push(Part::Words(words.into()));
-        fact.retain(|part| !matches!(part, Part::Words(words) if words.is_empty()));
-        Sentence { fact, advice: Vec::new() }
+    pub fn fill(
+        one: &'static str,
+        other: Option<&'static str>,
+        arguments: &[(&'static str, &dyn Argument)],
+    ) -> Sentence {
+        let arguments = arguments.iter().map(|(name, value)| (*name, value.to_sentence().into_parts()));
+        Sentence::of(Part::Template(one, other, arguments.collect()))
     }
 
     fn of(part: Part) -> Sentence {
         Sentence { fact: vec![part], advice: Vec::new() }
+    }
+
+    /// Takes finished words, such as the system's error. They stay English unless they are [`translatable`].
+    pub fn words(words: impl ToString) -> Sentence {
+        Sentence::of(Part::Words(words.to_string().into()))
     }
 
     /// Names a person as [`Naming::person_in_full`] does.
@@ -143,24 +221,29 @@ impl Sentence {
         Sentence { fact: items.join(&Part::Words(separator.into())), advice: Vec::new() }
     }
 
-    /// Joins a fact and advice. Advice that begins with a capital is a sentence of its own, and any other follows a semicolon.
-    pub fn advising(fact: impl Into<Sentence>, advice: impl Into<Sentence>) -> Sentence {
-        let (fact, mut advice) = (fact.into().into_parts(), advice.into().into_parts());
-        let punctuation = match (fact.last(), advice.first()) {
-            (Some(Part::Words(end)), _) if end.ends_with('?') => " ",
-            (_, Some(Part::Words(start))) if start.starts_with(char::is_uppercase) => ". ",
-            _ => "; ",
+    /// Joins a fact and advice. Advice whose English begins with a capital is a sentence of its own, and any other follows a
+    /// semicolon. Translations keep that, since some scripts have no capitals.
+    pub fn advising(fact: Sentence, advice: Sentence) -> Sentence {
+        let punctuation = match advice.pieces(&Language::ENGLISH).first() {
+            _ if fact.ends_with(&['?']) => " ",
+            Some(Piece::Words(start)) if start.starts_with(char::is_uppercase) => Sentence::FULL_STOP,
+            _ => Sentence::SEMICOLON,
         };
-        advice.insert(0, Part::Words(punctuation.into()));
-        Sentence { fact, advice }
+        let advice = [Part::Words(punctuation.into())].into_iter().chain(advice.into_parts()).collect();
+        Sentence { fact: fact.into_parts(), advice }
     }
 
     fn into_parts(self) -> Vec<Part> {
         self.fact.into_iter().chain(self.advice).collect()
     }
 
-    fn parts(&self) -> impl Iterator<Item = &Part> {
-        self.fact.iter().chain(&self.advice)
+    fn pieces(&self, names: &dyn Naming) -> Vec<Piece> {
+        pieces_of(self.fact.iter().chain(&self.advice), names)
+    }
+
+    /// Whether its English ends with one of these signs.
+    fn ends_with(&self, signs: &[char]) -> bool {
+        matches!(self.pieces(&Language::ENGLISH).last(), Some(Piece::Words(end)) if end.ends_with(signs))
     }
 
     /// Returns the sentence without the advice, for a person who has typed nothing.
@@ -171,70 +254,69 @@ impl Sentence {
 
     /// Gives the sentence a capital, unless it begins with a name or a user's text.
     #[must_use]
-    pub fn capitalised(mut self) -> Sentence {
-        if let Some(Part::Words(words)) = self.fact.first_mut()
-            && let Some(first) = words.to_mut().get_mut(..1)
-        {
-            first.make_ascii_uppercase();
-        }
-        self
+    pub fn capitalised(self) -> Sentence {
+        Sentence { fact: vec![Part::Capitalised(self.fact)], advice: self.advice }
     }
 
     /// Ends the sentence with a full stop, unless it is a question.
     #[must_use]
     pub fn with_full_stop(self) -> Sentence {
-        match self.parts().last() {
-            Some(Part::Words(end)) if end.ends_with(['?', ':']) => self,
-            _ => sentence!("{sentence}.", sentence = self),
+        if self.ends_with(&['?', ':']) {
+            return self;
         }
+        // Translators: this ends a sentence.
+        Sentence::list([self, sentence!(".")], "")
     }
 
     /// Hides a path that the reader must not see.
     pub fn hide(&mut self, path: &str) {
-        for part in self.fact.iter_mut().chain(&mut self.advice) {
-            match part {
-                Part::Words(words) => *words = words.replace(path, "...").into(),
-                Part::Text(text) => *text = text.replace(path, "..."),
-                Part::Person(_) | Part::PersonInFull(_) | Part::Group(_) => {}
-            }
-        }
+        self.fact
+            .iter_mut()
+            .chain(&mut self.advice)
+            .for_each(|part| part.rewrite(&|text| text.replace(path, "...")));
     }
 
-    /// Returns the text with these names.
+    /// Returns it as one fact, with each of its arguments changed.
+    #[must_use]
+    pub fn rewritten(self, change: impl Fn(&str) -> String) -> Sentence {
+        let mut fact = self.into_parts();
+        fact.iter_mut().for_each(|part| part.rewrite(&change));
+        Sentence { fact, advice: Vec::new() }
+    }
+
+    /// Returns the text with these names, in their reader's language.
     pub fn worded(&self, names: &dyn Naming) -> String {
-        self.parts().map(|part| part.worded(names)).collect()
+        self.pieces(names).into_iter().map(|(Piece::Words(text) | Piece::Text(text))| text).collect()
     }
 
     /// The same for a browser or the desktop, where a name must not change the direction of the words around it.
     pub fn isolated(&self, names: &dyn Naming) -> String {
-        let mut text = String::new();
-        for part in self.parts() {
-            match part {
-                Part::Words(words) => text += words,
-                _ => text += &isolated(&part.worded(names)),
-            }
-        }
-        text
-    }
-}
-
-/// Words that name no person and no group.
-impl From<String> for Sentence {
-    fn from(words: String) -> Sentence {
-        Sentence::of(Part::Words(words.into()))
-    }
-}
-
-impl From<&str> for Sentence {
-    fn from(words: &str) -> Sentence {
-        words.to_owned().into()
+        let isolated = |piece| match piece {
+            Piece::Words(words) => words,
+            Piece::Text(text) => isolated(&text).into_owned(),
+        };
+        self.pieces(names).into_iter().map(isolated).collect()
     }
 }
 
 /// Calls people and groups by their handles.
+impl Naming for Language {
+    fn language(&self) -> Language {
+        *self
+    }
+
+    fn person(&self, user: UserName) -> String {
+        user.to_string()
+    }
+
+    fn group(&self, group: GroupName) -> String {
+        format!("#{group}")
+    }
+}
+
 impl fmt::Display for Sentence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.worded(&Names::default()))
+        f.write_str(&self.worded(&Language::ENGLISH))
     }
 }
 
@@ -262,15 +344,6 @@ impl Argument for GroupName {
     }
 }
 
-impl Argument for Chat {
-    fn to_sentence(&self) -> Sentence {
-        match self {
-            Chat::Group(group) => group.to_sentence(),
-            Chat::User(user) => sentence!("@{user}"),
-        }
-    }
-}
-
 impl<T: Argument + ?Sized> Argument for &T {
     fn to_sentence(&self) -> Sentence {
         T::to_sentence(self)
@@ -287,12 +360,32 @@ macro_rules! shown_as_text {
     )*};
 }
 
-shown_as_text!(str, String, Cow<'_, str>, crate::DisplayName, crate::Title, crate::Obstacle);
-shown_as_text!(u8, u32, u64, usize, std::net::SocketAddr, decury::order::Order, decury::base::id::MessageId);
+shown_as_text!(str, String, Cow<'_, str>);
+shown_as_text!(std::net::SocketAddr, std::net::IpAddr, std::path::Display<'_>);
+shown_as_text!(decury::gossip::HostName, decury::order::Order, decury::base::id::MessageId);
+
+macro_rules! shown_as_number {
+    ($($kind:ty),*) => {$(
+        impl Argument for $kind {
+            fn to_sentence(&self) -> Sentence {
+                Sentence::of(Part::Number(*self as u64))
+            }
+        }
+    )*};
+}
+
+shown_as_number!(u8, u16, u32, u64, usize);
+
+impl Argument for std::io::Error {
+    fn to_sentence(&self) -> Sentence {
+        Sentence::words(self)
+    }
+}
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ScreenNames;
 
     #[test]
     fn the_fact_lacks_the_advice_and_commands_keep_their_handles() {

@@ -8,6 +8,7 @@ use decury::base::id::UserName;
 use decury_engine::store::STORE_FILE;
 use decury_files::platform::sync_content;
 use decury_files::private_file;
+use decury_model::translatable;
 use flate2::read::GzDecoder;
 use tar::{Archive, Entries, Entry};
 use thiserror::Error;
@@ -27,23 +28,23 @@ const STORE_HEAD: &[u8] = b"SQLite format 3\0";
 /// What makes a file no sound backup.
 #[derive(Debug, PartialEq, Eq, Error)]
 pub(crate) enum Damage {
-    #[error("it does not begin like one")]
+    #[error("{}", translatable("it does not begin like one"))]
     NoArchive,
-    #[error("it is another archive, or one of a newer version")]
+    #[error("{}", translatable("it is another archive, or one of a newer version"))]
     OtherArchive,
-    #[error("it names no user")]
+    #[error("{}", translatable("it names no user"))]
     NoUser,
-    #[error("it is cut short, or has been changed")]
+    #[error("{}", translatable("it is cut short, or has been changed"))]
     Changed,
     #[error("the name or the attributes of a file in it take more than {} KiB", HEADERS_MAX / 1024)]
     LongHeaders,
-    #[error("other data follows its last file")]
+    #[error("{}", translatable("other data follows its last file"))]
     Trailer,
-    #[error("it has a foreign file")]
+    #[error("{}", translatable("it has a foreign file"))]
     ForeignFile,
-    #[error("two of its files have the same name")]
+    #[error("{}", translatable("two of its files have the same name"))]
     SameName,
-    #[error("it has no store")]
+    #[error("{}", translatable("it has no store"))]
     NoStore,
     #[error("its store is damaged: {0}")]
     Store(String),

@@ -25,7 +25,7 @@ use decury_files::data_dir::{self, DataDir, DataError};
 use decury_files::owner;
 use decury_files::pipe;
 use decury_files::platform::{rename_to_new, sync_content, sync_name};
-use decury_model::{BACKUP_MAX, RESTORE_BY_COMMAND};
+use decury_model::{Argument, BACKUP_MAX, RESTORE_BY_COMMAND, Sentence, sentence};
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use tempfile::NamedTempFile;
 use thiserror::Error;
@@ -70,11 +70,11 @@ pub struct RestoreArgs {
 
 #[derive(Debug, Error)]
 pub(crate) enum BackupError {
-    #[error("--data :memory: has no data to save or restore")]
+    #[error("{}", self.to_sentence())]
     Memory,
     #[error("{0} has no data yet: {1} does not exist")]
     Missing(UserName, PathBuf),
-    #[error("{0} exists already; choose another name")]
+    #[error("{}", self.to_sentence())]
     Exists(PathBuf),
     #[error("a backup is no text for a terminal; name a file, or use a pipe. A file that is called - is ./-")]
     Terminal,
@@ -82,23 +82,21 @@ pub(crate) enum BackupError {
         "cannot keep the content of the pipe in {0} while it is checked: {1}; TMPDIR names another place"
     )]
     Spool(PathBuf, io::Error),
-    #[error("cannot write {0}: {1}")]
+    #[error("{}", self.to_sentence())]
     Write(PathBuf, io::Error),
-    #[error("cannot read {0}: {1}")]
+    #[error("{}", self.to_sentence())]
     Read(PathBuf, io::Error),
-    #[error("{0} is damaged, or no backup of decury ({1}); nothing was changed")]
+    #[error("{}", self.to_sentence())]
     Damaged(PathBuf, Damage),
-    #[error("{0} is from a newer version of decury; nothing was changed. Restore it with that version")]
+    #[error("{}", self.to_sentence())]
     Newer(PathBuf),
-    #[error(
-        "the disk of {1} has no room for the files in {0}; nothing was changed. Make room, and try again"
-    )]
+    #[error("{}", self.to_sentence())]
     NoRoom(PathBuf, PathBuf),
-    #[error("{0} holds more than 8 GiB, which only the command decury restore takes; nothing was changed")]
+    #[error("{}", self.to_sentence())]
     TooLarge(PathBuf),
-    #[error("this is a backup of another user, {0}; nothing was changed")]
+    #[error("{}", self.to_sentence())]
     NotYours(UserName),
-    #[error("wrong pass phrase for {0}, or it is damaged; nothing was changed")]
+    #[error("{}", self.to_sentence())]
     WrongPassPhrase(PathBuf),
     #[error("this is a backup of {0}; restore it without --name")]
     OtherUser(UserName),
@@ -116,6 +114,46 @@ pub(crate) enum BackupError {
     PassPhrase(#[from] PassPhraseError),
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
+}
+
+/// These are the errors that a page can meet.
+impl Argument for BackupError {
+    fn to_sentence(&self) -> Sentence {
+        match self {
+            Self::Memory => sentence!("--data :memory: has no data to save or restore"),
+            Self::Exists(file) => {
+                sentence!("{file} exists already; choose another name", file = file.display())
+            }
+            Self::Write(file, why) => sentence!("cannot write {file}: {why}", file = file.display()),
+            Self::Read(file, why) => sentence!("cannot read {file}: {why}", file = file.display()),
+            Self::Damaged(file, why) => sentence!(
+                "{file} is damaged, or no backup of decury ({why}); nothing was changed",
+                file = file.display(),
+                why = Sentence::words(why)
+            ),
+            Self::Newer(file) => sentence!(
+                "{file} is from a newer version of decury; nothing was changed. Restore it with that version",
+                file = file.display()
+            ),
+            Self::NoRoom(file, place) => sentence!(
+                "the disk of {place} has no room for the files in {file}; nothing was changed. Make room, and try again",
+                file = file.display(),
+                place = place.display()
+            ),
+            Self::TooLarge(file) => sentence!(
+                "{file} holds more than 8 GiB, which only the command decury restore takes; nothing was changed",
+                file = file.display()
+            ),
+            Self::NotYours(user) => {
+                sentence!("this is a backup of another user, {user:#}; nothing was changed")
+            }
+            Self::WrongPassPhrase(file) => sentence!(
+                "wrong pass phrase for {file}, or it is damaged; nothing was changed",
+                file = file.display()
+            ),
+            other => Sentence::words(other),
+        }
+    }
 }
 
 impl BackupError {

@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Read as _, Write};
 
 use decury::base::id::UserName;
 use decury_files::small_text;
-use decury_model::{BadShortText, DisplayName};
+use decury_model::{Argument, BadShortText, DisplayName, Sentence, sentence};
 
 /// Longest answer to the question for a name, in bytes.
 const ANSWER_MAX: u64 = 4096;
@@ -34,20 +34,20 @@ impl OwnName {
         let is_name = text.split(' ').all(is_word)
             && text.split(' ').any(|word| word.len() > 1)
             && text.parse::<DisplayName>().is_ok();
+        let is_reserved = text.parse::<DisplayName>() == Err(BadShortText::Reserved);
         match UserName::unmarked_from(text) {
-            Err(_) if text.parse::<DisplayName>() == Err(BadShortText::Reserved) => OwnName::of_person(text),
-            Err(bad) if text.is_ascii() && !is_name => Err(bad.explain(text)),
-            _ => OwnName::of_person(text),
+            Err(bad) if text.is_ascii() && !is_name && !is_reserved => Err(bad.explain(text)),
+            _ => OwnName::of_person(text).map_err(|bad| bad.to_string()),
         }
     }
 
     /// Parses what a person has answered.
-    pub(crate) fn of_person(text: &str) -> Result<OwnName, String> {
+    pub(crate) fn of_person(text: &str) -> Result<OwnName, Sentence> {
         if let Ok(login) = UserName::unmarked_from(text) {
             return Ok(OwnName { login, display: text.parse().ok().filter(|_| text != login.as_str()) });
         }
-        let display: DisplayName = text.parse().map_err(|bad: BadShortText| bad.to_string())?;
-        let login = display.login().ok_or("choose another name")?;
+        let display: DisplayName = text.parse().map_err(|bad: BadShortText| bad.to_sentence())?;
+        let login = display.login().ok_or(sentence!("choose another name"))?;
         Ok(OwnName { login, display: Some(display) })
     }
 }
@@ -72,7 +72,7 @@ pub fn ask_name(
             None if answer.starts_with(['!', '/']) => {
                 Err("commands come later; first type your name".to_owned())
             }
-            None => OwnName::of_person(answer),
+            None => OwnName::of_person(answer).map_err(|bad| bad.to_string()),
         };
         match name {
             Ok(name) => return Ok(Some(name)),

@@ -11,7 +11,7 @@ use decury_engine::store::Store;
 use decury_engine::user_files::UserFiles;
 use decury_model::base::line_number::LOCAL_CLIENTS;
 use decury_model::timeline::ScreenId;
-use decury_model::{Command, SessionEvent};
+use decury_model::{Command, SessionEvent, sentence};
 use decury_terminal::tui::threads::FullScreen;
 use decury_web::Connector;
 
@@ -207,17 +207,20 @@ impl MainLoop {
     }
 
     fn update_screens(&mut self, user: &impl User) {
+        let language = || user.pages().map(Connector::language).unwrap_or_default();
         while let Some(notification) = self.session.poll_notification() {
             let is_shown_here = user.pages().is_some_and(|pages| pages.notify(&notification));
             if !is_shown_here {
-                user.notify_desktop(&notification.title, &notification.body);
+                let (title, body) = notification.worded(language());
+                user.notify_desktop(&title, &body);
             }
         }
         // A page finds the question in its scene, and has its own words for it.
         if let Some(question) = self.session.poll_question()
             && !user.pages().is_some_and(Connector::notifies_here)
         {
-            user.notify_desktop(&question, "Open Decury to answer.");
+            let advice = sentence!("Open Decury to answer.");
+            user.notify_desktop(&question.isolated(&language()), &advice.worded(&language()));
         }
         while let Some((screen, update)) = self.session.poll_update() {
             if screen == TERMINAL

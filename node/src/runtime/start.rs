@@ -15,7 +15,9 @@ use decury_engine::session::Session;
 use decury_engine::store::data_dir::check_parts;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
 use decury_engine::user_files::{UserFiles, clear_uploads};
-use decury_model::{AlertRules, Alerts, Command, Invitation, PeopleCommand, Program, Restored};
+use decury_model::{
+    AlertRules, Alerts, Argument as _, Command, Invitation, PeopleCommand, Program, Restored,
+};
 use decury_tracker::tcp::Streams;
 use decury_web::{Certificate, Guest, Guests, PagePlace, Pages};
 
@@ -102,7 +104,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         && (args.background.is_some() || is_stderr_journal())
     {
         // No one reads the events of such a node, and there is only this one warning.
-        print_status(&excess.to_string());
+        print_status(&excess.to_sentence().to_string());
     }
     let mut folders = data.file_folders();
     clear_uploads(&folders.uploads);

@@ -18,7 +18,10 @@ use decury_cli::status::print_status;
 use decury_files::data_dir::DataDir;
 use decury_model::UPLOADS;
 use decury_model::payload::device::Welcome;
-use decury_model::{DeviceCode, ErrorCode, PassPhrase, Program, SessionEvent, Upkeep, UpkeepNotice};
+use decury_model::{
+    Argument, DeviceCode, ErrorCode, PassPhrase, Program, Sentence, SessionEvent, Upkeep, UpkeepNotice,
+    sentence,
+};
 use decury_tracker::protocol::token::TrackerToken;
 use thiserror::Error;
 
@@ -81,7 +84,7 @@ enum LoginError {
     File(#[from] io::Error),
 }
 
-type Refusal = (ErrorCode, String);
+type Refusal = (ErrorCode, Sentence);
 
 impl Caretaker {
     pub(super) fn new(args: &NodeArgs, name: UserName, directory: Option<&Path>, waker: Waker) -> Caretaker {
@@ -125,9 +128,12 @@ impl Caretaker {
 
     fn check_restart(&self) -> Result<(), Refusal> {
         let command = self.later.as_ref().ok_or_else(only_decury)?.in_place(self.is_in_background);
-        command
-            .map(drop)
-            .map_err(|why| (ErrorCode::NotAllowed, format!("nothing was changed, because {why}")))
+        command.map(drop).map_err(|why| {
+            (
+                ErrorCode::NotAllowed,
+                sentence!("nothing was changed, because {why}", why = Sentence::words(why)),
+            )
+        })
     }
 
     fn restore(
@@ -151,15 +157,18 @@ impl Caretaker {
     fn pair(&mut self, re: Option<u64>, code: Box<DeviceCode>) -> Result<Option<UpkeepNotice>, Refusal> {
         self.check_restart()?;
         if code.name != self.name {
-            let text =
-                format!("this code adds a computer of {}, and this one belongs to {}", code.name, self.name);
+            let text = sentence!(
+                "this code adds a computer of {other:#}, and this one belongs to {me:#}",
+                other = code.name,
+                me = self.name
+            );
             return Err((ErrorCode::NotAllowed, text));
         }
         let bind = self.bind;
         let (progress, _) = self.spawn(move |report| {
             match new_device::ask(bind, &code, |it| report(Progress::Interim(UpkeepNotice::Digits(it)))) {
                 Ok(welcome) => Progress::Ready(Replacement::Key(code, Box::new(welcome))),
-                Err(error) => Progress::Failed((ErrorCode::Unreachable, error.to_string())),
+                Err(error) => Progress::Failed((ErrorCode::Unreachable, Sentence::words(error))),
             }
         })?;
         self.job = Some(Job { re, progress, writer: None });
@@ -172,8 +181,9 @@ impl Caretaker {
         work: impl FnOnce(&Path, &dyn Fn(Progress)) -> Result<Progress, BackupError> + Send + 'static,
     ) -> Result<Option<UpkeepNotice>, Refusal> {
         let directory =
-            self.directory.clone().ok_or((ErrorCode::NotAllowed, BackupError::Memory.to_string()))?;
-        let failed = |error: BackupError| Progress::Failed((ErrorCode::StoreUnavailable, error.to_string()));
+            self.directory.clone().ok_or((ErrorCode::NotAllowed, BackupError::Memory.to_sentence()))?;
+        let failed =
+            |error: BackupError| Progress::Failed((ErrorCode::StoreUnavailable, error.to_sentence()));
         let (progress, thread) = self.spawn(move |report| work(&directory, report).unwrap_or_else(failed))?;
         self.job = Some(Job { re, progress, writer: Some(thread) });
         Ok(None)
@@ -185,8 +195,8 @@ impl Caretaker {
         work: impl FnOnce(&dyn Fn(Progress)) -> Progress + Send + 'static,
     ) -> Result<(Receiver<Progress>, JoinHandle<()>), Refusal> {
         if self.job.as_ref().is_some_and(|job| job.writer.is_some()) || self.replacement.is_some() {
-            let text = "another backup is being written or restored; try again afterwards";
-            return Err((ErrorCode::Busy, text.to_owned()));
+            let text = sentence!("another backup is being written or restored; try again afterwards");
+            return Err((ErrorCode::Busy, text));
         }
         let ((sender, progress), waker) = (unbounded(), self.waker.clone());
         let report = move |progress| {
@@ -195,7 +205,10 @@ impl Caretaker {
         };
         let thread =
             std::thread::Builder::new().name("upkeep".to_owned()).spawn(move || report(work(&report)));
-        Ok((progress, thread.map_err(|error| (ErrorCode::Busy, format!("cannot start a thread: {error}")))?))
+        Ok((
+            progress,
+            thread.map_err(|error| (ErrorCode::Busy, sentence!("cannot start a thread: {error}")))?,
+        ))
     }
 
     /// Returns the next news of a task.
@@ -223,8 +236,12 @@ impl Caretaker {
             }
             Ok(autostart.command().is_some_and(|command| !names_other_data(&command, directory)))
         };
-        let is_on = apply()
-            .map_err(|error| (ErrorCode::NotAllowed, format!("cannot change the start at login: {error}")))?;
+        let is_on = apply().map_err(|error| {
+            (
+                ErrorCode::NotAllowed,
+                sentence!("cannot change the start at login: {why}", why = Sentence::words(error)),
+            )
+        })?;
         Ok(UpkeepNotice::StartsAtLogin(is_on))
     }
 
@@ -280,12 +297,12 @@ impl Restart {
 }
 
 fn only_decury() -> Refusal {
-    (ErrorCode::NotAllowed, "only the program decury can do this, and only with a data directory".to_owned())
+    (ErrorCode::NotAllowed, sentence!("only the program decury can do this, and only with a data directory"))
 }
 
 fn answer(re: Option<u64>, outcome: Result<UpkeepNotice, Refusal>) -> SessionEvent {
     match outcome {
         Ok(notice) => SessionEvent::Notice { re, notice: notice.into() },
-        Err((code, text)) => SessionEvent::Error { re, code, id: None, text: text.into() },
+        Err((code, text)) => SessionEvent::Error { re, code, id: None, text },
     }
 }

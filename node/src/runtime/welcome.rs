@@ -16,7 +16,7 @@ use decury_engine::store::data_dir::default_path;
 use decury_files::data_dir::{self, DataDir};
 use decury_files::private_file;
 use decury_model::payload::device::Welcome;
-use decury_model::{AlertRules, Alerts, DeviceCode};
+use decury_model::{AlertRules, Alerts, Argument, DeviceCode, Sentence};
 use decury_tracker::tcp::Streams;
 use decury_web::welcome::{Asker, Beginning, WelcomeServer};
 
@@ -40,7 +40,7 @@ const CONNECTIONS_MAX: usize = 64;
 /// What the thread that works on a wish reports.
 enum Progress {
     Digits(String),
-    Done(Result<FirstUser, String>),
+    Done(Result<FirstUser, Sentence>),
 }
 
 /// A user who can begin, with what has still to be stored.
@@ -117,7 +117,7 @@ fn serve(args: &mut NodeArgs, directory: &Path) -> Result<bool, RunError> {
             match progress {
                 Progress::Digits(digits) => server.show_digits(*asker, &digits),
                 Progress::Done(user) => {
-                    let settle = |user| settle(user, args, bound, &secret).map_err(|error| error.to_string());
+                    let settle = |user| settle(user, args, bound, &secret).map_err(Sentence::words);
                     server.conclude(*asker, user.and_then(settle));
                     until = now + if args.name.is_some() { ANSWER_WITHIN } else { UNATTENDED_FOR };
                 }
@@ -158,7 +158,7 @@ fn begin(wish: Beginning, args: &NodeArgs, waker: Waker) -> io::Result<Receiver<
             Beginning::Restore { upload, pass_phrase } => {
                 match on_screen::unpack(&upload, &pass_phrase, None, data.as_deref()) {
                     Ok((name, unpacked)) => Ok(FirstUser::Restored(name, unpacked)),
-                    Err(error) => Err(error.to_string()),
+                    Err(error) => Err(error.to_sentence()),
                 }
             }
         };
@@ -168,9 +168,9 @@ fn begin(wish: Beginning, args: &NodeArgs, waker: Waker) -> io::Result<Receiver<
     Ok(receiver)
 }
 
-fn pair(bind: SocketAddr, code: &str, show: impl Fn(String)) -> Result<FirstUser, String> {
-    let code: DeviceCode = code.parse().map_err(|_| DeviceCode::ADVICE)?;
-    let welcome = new_device::ask(bind, &code, show).map_err(|error| error.to_string())?;
+fn pair(bind: SocketAddr, code: &str, show: impl Fn(String)) -> Result<FirstUser, Sentence> {
+    let code: DeviceCode = code.parse().map_err(|_| Sentence::words(DeviceCode::ADVICE))?;
+    let welcome = new_device::ask(bind, &code, show).map_err(Sentence::words)?;
     Ok(FirstUser::Paired(Box::new(code), Box::new(welcome)))
 }
 

@@ -84,7 +84,7 @@ pub(super) fn held_listed(
     let mut listed = Vec::new();
     for run in waiting.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)) {
         listed.push(lines::held(run));
-        listed.extend(numbers(&run[0], state, model).map(Sentence::from));
+        listed.extend(numbers(&run[0], state, model).map(Sentence::words));
     }
     Sentence::list(listed, "\n")
 }

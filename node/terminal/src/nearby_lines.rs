@@ -26,7 +26,7 @@ impl NearbyLines {
         let now = (users.iter().copied().collect(), groups.iter().map(|group| group.name).collect());
         let before = self.0.replace(now);
         if before.is_none() && users.is_empty() {
-            return Some(NO_ONE_NEARBY.into());
+            return Some(Sentence::words(NO_ONE_NEARBY));
         }
         let (had_users, had_groups) = before.unwrap_or_default();
         let is_member = |user: &UserName| model.groups().any(|(_, group)| group.members.contains(user));

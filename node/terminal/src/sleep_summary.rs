@@ -70,7 +70,7 @@ impl AbsenceSummary {
             clauses.insert(1, sentence!("reconnected with {users}", users = Sentence::list(together, ", ")));
         }
         if self.lacks_tracker {
-            clauses.push("the tracker does not answer".into());
+            clauses.push(Sentence::words("the tracker does not answer"));
         }
         Some(Sentence::list(clauses, "; "))
     }

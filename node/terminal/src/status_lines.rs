@@ -198,16 +198,22 @@ impl StatusLines {
             }
             SessionEvent::Left { group, .. } => sentence!("you have left {group}"),
             SessionEvent::Current { group: None, .. } => {
-                "no current group; use !j GROUP to join one, or !w GROUP to switch".into()
+                Sentence::words("no current group; use !j GROUP to join one, or !w GROUP to switch")
             }
-            SessionEvent::Files { files, .. } => file_lines::listed(model.me(), model.names(), files).into(),
-            SessionEvent::Groups { groups, .. } => groups_listed(groups).into(),
-            SessionEvent::Users { users, more_after, .. } => self.users(model, users, *more_after).into(),
+            SessionEvent::Files { files, .. } => {
+                Sentence::words(file_lines::listed(model.me(), model.names(), files))
+            }
+            SessionEvent::Groups { groups, .. } => Sentence::words(groups_listed(groups)),
+            SessionEvent::Users { users, more_after, .. } => {
+                Sentence::words(self.users(model, users, *more_after))
+            }
             SessionEvent::Members { group, members, away, .. } => {
-                self.members(model, *group, members, away).into()
+                Sentence::words(self.members(model, *group, members, away))
             }
             SessionEvent::Held { group, waiting, state, .. } => held_listed(*group, waiting, state, model),
-            SessionEvent::Info { members, at_host, .. } => spread_listed(members, at_host, model).into(),
+            SessionEvent::Info { members, at_host, .. } => {
+                Sentence::words(spread_listed(members, at_host, model))
+            }
             SessionEvent::Invite { group, text, .. } => {
                 self.with_code(text, sentence!("{words}\n{text}", words = self.invitation(*group, text)))
             }
@@ -215,13 +221,13 @@ impl StatusLines {
                 sentence!("{place}: no earlier messages", place = place(*chat))
             }
             SessionEvent::Found { messages, .. } if messages.is_empty() => {
-                "no stored message contains that".into()
+                Sentence::words("no stored message contains that")
             }
             SessionEvent::Figures { figures, traffic, .. } => {
-                format!("{}\n{}", figures::table(figures), figures::traffic(*traffic)).into()
+                Sentence::words(format!("{}\n{}", figures::table(figures), figures::traffic(*traffic))).into()
             }
-            SessionEvent::Faults { rules, .. } => faults_listed(rules).into(),
-            SessionEvent::Help { text, .. } => text.as_str().into(),
+            SessionEvent::Faults { rules, .. } => Sentence::words(faults_listed(rules)),
+            SessionEvent::Help { text, .. } => Sentence::words(text.as_str()),
             SessionEvent::Notice { notice, .. } => notice_line(notice, model)?,
             // An error names the input line, unless a user has just typed that.
             SessionEvent::Error { re: Some(re), text, .. } if !self.settings.interactive => {
@@ -229,7 +235,7 @@ impl StatusLines {
             }
             SessionEvent::Error { text, .. } => text.clone(),
             SessionEvent::Bye { figures, why } => {
-                model.me().map(|_| self.farewell(figures, why.as_deref()))?.into()
+                Sentence::words(model.me().map(|_| self.farewell(figures, why.as_deref()))?)
             }
             // A refusal ends the program, which reports it itself.
             SessionEvent::Refused { .. } => return None,
@@ -260,7 +266,7 @@ impl StatusLines {
                 )
             }
             SessionEvent::Entrance { group: None, url: None, .. } => {
-                "the link to your page no longer works".into()
+                Sentence::words("the link to your page no longer works")
             }
             SessionEvent::Entrance { group, url: Some(url), .. } => {
                 self.with_code(url, entrance(*group, url))
@@ -422,7 +428,7 @@ pub(super) fn entrance(group: Option<GroupName>, url: &str) -> Sentence {
         Some(group) => {
             (sentence!("to ask to join {group}"), "this computer can read all that its visitors write")
         }
-        None => ("to talk as you".into(), "whoever has this address acts as you, until !link off"),
+        None => (Sentence::words("to talk as you"), "whoever has this address acts as you, until !link off"),
     };
     let network = if url.starts_with("https:") {
         "\nthe connection is encrypted. If the browser warns of the certificate, go on: that stops listeners, but no attacker \

@@ -4,15 +4,17 @@
 //! history.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
 use decury_model::base::wake::LoopWaker;
 use decury_model::groups::conversation::Conversation;
 use decury_model::timeline::{Request, ScreenId, Update};
-use decury_model::{DoorRequest, InputLine, Invitation, Notification, Restored, ScreenNames, SessionEvent};
+use decury_model::{
+    DoorRequest, InputLine, Invitation, Language, Notification, Restored, ScreenNames, SessionEvent,
+};
 
 use super::routing::{self, PageEvent};
 use super::snapshot::Snapshot;
@@ -54,6 +56,8 @@ pub(super) struct Flags {
     /// Whether any page shows notifications, and whether one does on this computer.
     pub(super) notifies: AtomicBool,
     pub(super) notifies_here: AtomicBool,
+    /// The language of the last page on this computer.
+    pub(super) language: Mutex<Language>,
     /// Whether the session must end.
     must_end: AtomicBool,
     has_ended: AtomicBool,
@@ -153,6 +157,11 @@ impl Connector {
     /// Whether a page shows notifications on this computer, in the place of the desktop.
     pub fn notifies_here(&self) -> bool {
         self.flags.notifies_here.load(Ordering::Acquire)
+    }
+
+    /// Returns the language for the desktop's notifications.
+    pub fn language(&self) -> Language {
+        self.flags.language.lock().map_or(Language::ENGLISH, |language| *language)
     }
 
     /// Passes a notification on to the pages. Returns whether one of them shows it on this computer.

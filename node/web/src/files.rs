@@ -2,6 +2,8 @@
 
 use std::sync::LazyLock;
 
+use decury_model::Language;
+
 use super::site::Site;
 
 macro_rules! files {
@@ -31,8 +33,6 @@ static FILES: &[(&str, &[u8])] = files![
     "erasing.js",
     "files.js",
     "forwarding.js",
-    "previews.js",
-    "voice.js",
     "groups.js",
     "header.js",
     "icon.png",
@@ -42,6 +42,7 @@ static FILES: &[(&str, &[u8])] = files![
     "installation.js",
     "invite.js",
     "keys.js",
+    "language.js",
     "layers.js",
     "link.js",
     "log.js",
@@ -72,6 +73,7 @@ static FILES: &[(&str, &[u8])] = files![
     "photo-xmp.js",
     "photo.js",
     "player.js",
+    "previews.js",
     "privacy.js",
     "reading.js",
     "responses.js",
@@ -88,13 +90,15 @@ static FILES: &[(&str, &[u8])] = files![
     "transfer.js",
     "view.js",
     "viewer.js",
+    "voice.js",
     "welcome.js",
     "words.js",
     "writing.js",
     "zoom.js",
 ];
 
-pub(super) static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(FILES));
+pub(super) static SITE: LazyLock<Site> =
+    LazyLock::new(|| Site::new(FILES, Language::all().chain(Language::of(Language::PSEUDO))));
 
 #[cfg(test)]
 mod tests {
@@ -110,6 +114,17 @@ mod tests {
             for word in risky.iter().map(String::as_str).chain(others) {
                 assert!(!text.contains(word), "{name}: {word}");
             }
+        }
+    }
+
+    #[test]
+    fn no_language_makes_the_compressed_page_much_larger() {
+        for language in Language::all() {
+            let code = FILES.iter().map(|(name, _)| *name).filter(|name| crate::site::is_code(name));
+            let size = |name| SITE.find(&format!("/{name}"), language).unwrap().1.compressed().len();
+            let bytes: usize = code.chain([""]).map(size).sum();
+            // With headers and packets, the first load on a thin link is half as much again, and must stay under 180 kB.
+            assert!(bytes < 120_000, "{language:?} has {bytes} bytes");
         }
     }
 

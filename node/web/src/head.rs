@@ -1,5 +1,7 @@
 //! The headers of a browser's request.
 
+use decury_model::Language;
+
 const CONTINUE: &str = "100-continue";
 
 /// A request up to the end of its headers.
@@ -24,6 +26,19 @@ impl Head<'_> {
     fn elements(&self, name: &str) -> impl Iterator<Item = &str> {
         let elements = self.values(name).into_iter().flat_map(|list| list.split(','));
         elements.map(str::trim).filter(|element| !element.is_empty())
+    }
+
+    /// Returns the language that the address names with `lang=`. An unknown one is English.
+    pub(super) fn named_language(&self) -> Option<Language> {
+        let (_, query) = self.request.path?.split_once('?')?;
+        let tag =
+            query.split('&').find_map(|pair| pair.strip_prefix("lang=")).filter(|tag| !tag.is_empty())?;
+        Some(Language::of(tag).unwrap_or_default())
+    }
+
+    /// Returns that one, or else the browser's.
+    pub(super) fn language(&self) -> Language {
+        self.named_language().unwrap_or_else(|| Language::preferred(self.elements("accept-language")))
     }
 
     /// Whether the client has the version with this tag. Weak and strong tags count alike.

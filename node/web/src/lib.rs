@@ -2,7 +2,7 @@
 //!
 //! A thread of its own serves it, so no browser can delay the protocol. The thread runs `server`, a state machine
 //! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, with the page's own files
-//! from `site` and those of users by `transfer`. `page_socket` speaks
+//! from `site`, which `texts` translates, and those of users by `transfer`. `page_socket` speaks
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
@@ -30,9 +30,11 @@ mod response;
 mod routing;
 mod self_signed;
 mod server;
+mod shrinking;
 mod site;
 mod small_server;
 mod snapshot;
+pub mod texts;
 mod thread;
 mod tls;
 mod transfer;
@@ -49,7 +51,7 @@ use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_model::base::wake::LoopWaker;
 use decury_model::groups::conversation::Conversation;
-use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent};
+use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent, english};
 use decury_tracker::tcp::Streams;
 
 use access::Access;
@@ -232,13 +234,8 @@ impl Pages {
             && self.running.is_none()
             && let Err(error) = self.serve()
         {
-            let text = format!("cannot serve the page: {error}");
-            return Some(SessionEvent::Error {
-                re,
-                code: ErrorCode::WebUnavailable,
-                id: None,
-                text: text.into(),
-            });
+            let text = english!("cannot serve the page: {error}");
+            return Some(SessionEvent::Error { re, code: ErrorCode::WebUnavailable, id: None, text });
         }
         match (&self.running, event) {
             // Pages see these in their scenes. So many events would make a slow page reconnect.

@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 
 use decury_files::explain;
 use decury_files::private_file;
-use decury_model::file_name;
+use decury_model::{file_name, translatable};
 use serde::Deserialize;
 use serde_json::json;
 
 /// Bytes that a page reads or uploads at a time.
 pub(super) const PART_MAX: usize = 256 * 1024;
-pub(super) const ABSENT: &str = "this file is not here";
+pub(super) const ABSENT: &str = translatable("this file is not here");
 /// Uploaded files that a page has not offered.
 const UPLOADS_MAX: usize = 100;
 
@@ -141,7 +141,7 @@ impl PageUploads {
         let name = name.to_string_lossy();
         let path = self
             .place(&name, &name)
-            .ok_or_else(|| io::Error::other("too many exports wait; try again in an hour"))?;
+            .ok_or_else(|| io::Error::other(translatable("too many exports wait; try again in an hour")))?;
         delete(&path);
         path.parent().map_or(Ok(()), private_file::create_dir_all).map(|()| path)
     }
@@ -205,9 +205,9 @@ fn with_advice(error: io::Error) -> io::Error {
     if !matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) {
         return error;
     }
-    io::Error::other(
+    io::Error::other(translatable(
         "the disk is full; delete messages with large files, or free some room on Decury's computer",
-    )
+    ))
 }
 
 /// Appends to a file. Returns its new length.
@@ -220,7 +220,7 @@ fn append(path: &Path, at: u64, bytes: &[u8]) -> io::Result<u64> {
         OpenOptions::new().append(true).open(path)?
     };
     if file.metadata()?.len() != at {
-        return Err(io::Error::other("a part of the file is missing"));
+        return Err(io::Error::other(translatable("a part of the file is missing")));
     }
     file.write_all(bytes)?;
     Ok(at + bytes.len() as u64)
@@ -234,7 +234,11 @@ fn delete(path: &Path) {
 
 fn size(path: &Path) -> io::Result<u64> {
     let found = fs::metadata(path)?;
-    if found.is_file() { Ok(found.len()) } else { Err(io::Error::other("it is no file any more")) }
+    if found.is_file() {
+        Ok(found.len())
+    } else {
+        Err(io::Error::other(translatable("it is no file any more")))
+    }
 }
 
 fn read(path: &Path, at: u64, len: u64) -> io::Result<FilePart> {
@@ -292,7 +296,7 @@ mod tests {
         let first = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":0}}\nhello ");
         assert_eq!(answer(first), "{\"at\":6}\n");
         let twice = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":5}}\nx");
-        assert!(answer(twice).contains("a part of the file is missing"));
+        assert!(answer(twice).contains(translatable("a part of the file is missing")));
         assert!(!scratch.join("1/1").exists());
         let first = uploads.handle(b"{\"upload\":{\"name\":\"../a.txt\",\"at\":0}}\nhello ");
         assert_eq!(answer(first), "{\"at\":6}\n");

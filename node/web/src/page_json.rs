@@ -14,8 +14,8 @@ use decury_model::records::journal_record::{ErasedOn, FoundMessage, HistoryEntry
 use decury_model::session::mentions::Me;
 use decury_model::timeline::Update;
 use decury_model::{
-    Arrival, Change, Chat, DeviceNotice, Lifetime, Notice, NoticeChoice, PeopleNotice, Sentence,
-    SessionEvent, Text, UpkeepNotice,
+    Arrival, Change, Chat, DeviceNotice, Language, Lifetime, Notice, NoticeChoice, PeopleNotice, Sentence,
+    SessionEvent, Text, UpkeepNotice, sentence,
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -42,30 +42,37 @@ pub(super) fn ready(
     with_fields(plain(snapshot, at, event), about.as_object().cloned().unwrap_or_default())
 }
 
-/// Returns the line for an event.
-pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent) -> Vec<u8> {
+/// Returns the line for an event. The fields that JSON mode has too stay English.
+pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent, language: Language) -> Vec<u8> {
+    let names = &snapshot.screen_names.for_reader(language);
     let mut line = plain(snapshot, at, event);
-    let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text);
+    let past = |past: &HistoryEntry| about_message(snapshot, past.id, past.from, &past.text, language);
     let fields = match event {
         SessionEvent::Message(arrival) => past(&arrival.message),
         SessionEvent::History { messages, .. } => return with_messages(line, messages.iter().map(past)),
         SessionEvent::Found { messages, .. } => {
             let with_excerpt = |found: &FoundMessage| {
                 let mut fields = past(&found.message);
-                fields.insert("excerpt".to_owned(), json!(found.excerpt));
+                let excerpt = match (found.message.text.stand_in(), &found.excerpt[..]) {
+                    (Some(words), [(shown, false)]) if words.to_string() == *shown => {
+                        json!([(words.worded(names), false)])
+                    }
+                    _ => json!(found.excerpt),
+                };
+                fields.insert("excerpt".to_owned(), excerpt);
                 fields
             };
             return with_messages(line, messages.iter().map(with_excerpt));
         }
         SessionEvent::Amended { id, from, change: Change::Edit(text), .. } => {
-            about_message(snapshot, *id, *from, &Text::plain(text.clone()))
+            about_message(snapshot, *id, *from, &Text::plain(text.clone()), language)
         }
         SessionEvent::Notice { notice, .. } => {
-            line = with_choices(line, &notice.choices(&snapshot.screen_names));
-            about_notice(snapshot, notice)
+            line = with_choices(line, &notice.choices(names));
+            about_notice(snapshot, notice, language)
         }
         SessionEvent::Error { text, .. } => {
-            let shown = |sentence: Sentence| json!(sentence.capitalised().isolated(&snapshot.screen_names));
+            let shown = |sentence: Sentence| json!(sentence.capitalised().isolated(names));
             PageFields::from_iter([
                 ("page_text".to_owned(), shown(text.fact())),
                 ("typed_text".to_owned(), shown(text.clone())),
@@ -109,9 +116,13 @@ pub(super) fn understood_once(at: u64, re: u64, meaning: &str, first: LineNumber
 }
 
 /// Returns the answer to a repeated line that the ledger may have forgotten.
-pub(super) fn unsure(at: u64, re: u64) -> Vec<u8> {
-    let text = "Decury has restarted or was out of reach for long, so this may not have been done; check, and try again";
-    line_of(&json!({ "event": "error", "at": at, "re": re, "code": "unsure", "text": text }))
+pub(super) fn unsure(at: u64, re: u64, language: Language) -> Vec<u8> {
+    let text = sentence!(
+        "Decury has restarted or was out of reach for long, so this may not have been done; check, and try again"
+    );
+    line_of(
+        &json!({ "event": "error", "at": at, "re": re, "code": "unsure", "text": text.worded(&language) }),
+    )
 }
 
 /// Makes the line of an event the answer to a page's line.
@@ -131,12 +142,12 @@ pub(super) fn is_for_lean(snapshot: &Snapshot, event: &SessionEvent) -> bool {
     }
 }
 
-fn about_notice(snapshot: &Snapshot, notice: &Notice) -> PageFields {
+fn about_notice(snapshot: &Snapshot, notice: &Notice, language: Language) -> PageFields {
     let mut fields = PageFields::new();
     if let Some(number) = snapshot.notices.number_of(notice) {
         fields.insert("standing".to_owned(), json!(number));
     }
-    let text = notice.for_page(&snapshot.screen_names);
+    let text = notice.for_page(&snapshot.screen_names.for_reader(language));
     fields.insert("page_text".to_owned(), json!(text));
     fields.insert("severity".to_owned(), json!(notice.severity()));
     match notice.lifetime() {
@@ -165,7 +176,13 @@ fn about_notice(snapshot: &Snapshot, notice: &Notice) -> PageFields {
     fields
 }
 
-fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text) -> PageFields {
+fn about_message(
+    snapshot: &Snapshot,
+    id: MessageId,
+    from: UserName,
+    text: &Text,
+    language: Language,
+) -> PageFields {
     let safe = text.safe();
     let is_mention = Me::new(snapshot.me(), snapshot.names()).is_mentioned(from, text);
     let flags = [("mention", is_mention), ("first_of_view", snapshot.first_of_view.contains(&id))];
@@ -175,7 +192,8 @@ fn about_message(snapshot: &Snapshot, id: MessageId, from: UserName, text: &Text
         fields.extend(parts(&safe));
     }
     if let Some(line) = text.invitation() {
-        let about = json!({ "name": line.screen_name(), "code": line.invitation.to_string() });
+        let about =
+            json!({ "name": line.screen_name().worded(&language), "code": line.invitation.to_string() });
         fields.insert("invitation".to_owned(), about);
     }
     fields

@@ -14,13 +14,13 @@ use decury_model::{
     CAPTION_MAX, Chat, Command, DeviceCode, ErrorCode, FileNote, MessageRef, Names, PassPhrase,
     PeopleCommand, Shape, Upkeep, sanitise,
 };
-use decury_model::{fold, input};
+use decury_model::{Sentence, fold, input, sentence, translatable};
 use serde::Deserialize;
 use strum::IntoStaticStr;
 
 use super::page_files::PageUploads;
 
-const NAME_THE_GROUP: &str = "no group is open here; open one, or name it, as in #lobby";
+const NAME_THE_GROUP: &str = translatable("no group is open here; open one, or name it, as in #lobby");
 
 /// The places of the files that a page may name.
 #[derive(Debug)]
@@ -118,13 +118,14 @@ pub(super) fn read(
     names: &Names,
 ) -> Option<(Command, Option<LineMeaning>)> {
     let (command, meaning) = match message.starts_with('{') {
-        true => of_json(message, names).unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, why), None)),
+        true => of_json(message, names)
+            .unwrap_or_else(|why| (refuse(ErrorCode::BadCommand, Sentence::words(why)), None)),
         false => (input::parse_script(InputText::Whole(message.as_bytes()), names)?, None),
     };
     // A link for a phone must not be enough to change this computer's data or its programs at login.
     if matches!(command, Command::Upkeep(_)) && places.downloads.is_none() {
         return Some((
-            refuse(ErrorCode::NotAllowed, "this works only in a browser on Decury's own computer"),
+            refuse(ErrorCode::NotAllowed, sentence!("this works only in a browser on Decury's own computer")),
             None,
         ));
     }
@@ -169,7 +170,7 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
             let note = FileNote { reply_to, caption: lines.join("\n"), shape, preview };
             if note.caption.len() > CAPTION_MAX {
                 return Ok((
-                    refuse(ErrorCode::TooLong, "a caption has at most 8192 bytes; file not sent"),
+                    refuse(ErrorCode::TooLong, sentence!("a caption has at most 8192 bytes; file not sent")),
                     None,
                 ));
             }
@@ -205,12 +206,12 @@ fn for_page(mut command: Command, places: PagePlaces<'_>) -> Command {
         }) => NAME_THE_GROUP,
         Command::SendFile { chats, path, note } => match places.uploads.take(&path) {
             Some(path) => return Command::SendFile { chats, path, note },
-            None => "the page reads no paths; attach the file instead",
+            None => translatable("the page reads no paths; attach the file instead"),
         },
         Command::Upkeep(Upkeep::Backup(name, phrase)) => match places.uploads.export(&name) {
             Ok(path) => return Command::Upkeep(Upkeep::Backup(path, phrase)),
             Err(error) => {
-                return refuse(ErrorCode::StoreUnavailable, &format!("no backup was made: {error}"));
+                return refuse(ErrorCode::StoreUnavailable, sentence!("no backup was made: {error}"));
             }
         },
         // The upload stays, for another attempt at the pass phrase.
@@ -222,25 +223,25 @@ fn for_page(mut command: Command, places: PagePlaces<'_>) -> Command {
             None => return Command::OpenFile { number },
             Some(Ok(folder)) => return Command::AcceptFile { number, path: Some(folder) },
             Some(Err(error)) => {
-                return refuse(ErrorCode::NoSuchFile, &format!("cannot use the download folder: {error}"));
+                return refuse(ErrorCode::NoSuchFile, sentence!("cannot use the download folder: {error}"));
             }
         },
         Command::AcceptFile { path: Some(_), .. } => {
-            "the page saves files in your download folder; leave out the path"
+            translatable("the page saves files in your download folder; leave out the path")
         }
         Command::Export { chat, format, path } => match places.uploads.export(&path) {
             Ok(path) => return Command::Export { chat, format, path },
             Err(error) => {
-                return refuse(ErrorCode::StoreUnavailable, &format!("nothing was exported: {error}"));
+                return refuse(ErrorCode::StoreUnavailable, sentence!("nothing was exported: {error}"));
             }
         },
         // The terminal keeps its current group.
         Command::RefuseJoin { code, text } => return Command::Refuse { code, text },
         command => return command,
     };
-    refuse(ErrorCode::BadCommand, text)
+    refuse(ErrorCode::BadCommand, Sentence::words(text))
 }
 
-fn refuse(code: ErrorCode, text: &str) -> Command {
-    Command::Refuse { code, text: text.into() }
+fn refuse(code: ErrorCode, text: Sentence) -> Command {
+    Command::Refuse { code, text }
 }

@@ -14,8 +14,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::identity::SecretRng;
+use decury_model::{Argument, BadShortText, Language, Sentence, english, sentence};
 use decury_model::{DisplayName, ErrorCode, fold};
-use decury_model::{Sentence, sentence};
 use serde::{Deserialize, Serialize};
 
 use super::access::is_same;
@@ -47,6 +47,9 @@ pub(crate) struct Register {
     /// The secrets of former visitors whose pages were not connected when the visits ended, each with that time. They open nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     untold: Vec<(String, u64)>,
+    /// The language of the host's last page on this computer, unless that was English. The desktop's notifications need it at login.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    language: Option<String>,
 }
 
 /// A person who takes part in a group from a browser, or has asked to. A visitor of several groups has one for each.
@@ -103,6 +106,10 @@ pub(super) struct Reception {
 }
 
 impl Register {
+    pub(crate) fn language(&self) -> Language {
+        self.language.as_deref().and_then(Language::of).unwrap_or_default()
+    }
+
     /// Whether any browser in the network may come in.
     pub(crate) fn is_open(&self) -> bool {
         !self.doors.is_empty() || self.link.is_some() || !self.visitors.is_empty()
@@ -139,6 +146,10 @@ impl Reception {
 
     pub(super) fn register(&self) -> &Register {
         &self.register
+    }
+
+    pub(super) fn note_language(&mut self, language: Language) {
+        self.register.language = (language != Language::ENGLISH).then(|| language.tag().to_owned());
     }
 
     /// Returns 128 bits, which keep a QR code within 24 lines.
@@ -210,10 +221,10 @@ impl Reception {
         is_taken: impl Fn(UserName) -> bool,
     ) -> Result<Visitor, Refusal> {
         let display_name: DisplayName =
-            name.parse().map_err(|bad| (ErrorCode::BadName, format!("{bad}").into()))?;
+            name.parse().map_err(|bad: BadShortText| (ErrorCode::BadName, bad.to_sentence()))?;
         self.knocks.retain(|at| now.since(*at) < ANSWER_WITHIN);
         if self.waiting.len() >= WAITING_MAX || self.knocks.len() >= KNOCKS_MAX {
-            return Err((ErrorCode::Busy, "too many people have asked to join; try again later".into()));
+            return Err((ErrorCode::Busy, sentence!("too many people have asked to join; try again later")));
         }
         let login = display_name
             .login()
@@ -222,8 +233,8 @@ impl Reception {
             std::iter::once(login.clone()).chain((2..10_000).map(|number| format!("{login}{number}")));
         let is_free = |name: &UserName| !is_taken(*name) && self.everyone().all(|other| other.name != *name);
         let name = names.filter_map(|name| name.parse().ok()).find(is_free);
-        let name =
-            name.ok_or((ErrorCode::NameTaken, "too many people have this name; choose another one".into()))?;
+        let name = name
+            .ok_or((ErrorCode::NameTaken, sentence!("too many people have this name; choose another one")))?;
         let visitor = Visitor { name, display_name, group, secret: self.secret() };
         self.knocks.push_back(now);
         self.waiting.push(Waiting { visitor: visitor.clone(), seat, until: now + ANSWER_WITHIN });
@@ -255,17 +266,17 @@ impl Reception {
         match &Vec::from_iter(names)[..] {
             &[name] => Ok(name),
             [] => {
-                let waiting = self.callers().map(|it| format!("; {} waits", it.display_name));
-                let text =
-                    format!("{typed} has not asked to join, and is no visitor of yours on this computer");
-                Err((ErrorCode::NoSuchUser, String::from_iter([text].into_iter().chain(waiting)).into()))
+                let fact =
+                    sentence!("{typed} has not asked to join, and is no visitor of yours on this computer");
+                let waiting = self.callers().map(|it| sentence!("{name} waits", name = &it.display_name));
+                Err((
+                    ErrorCode::NoSuchUser,
+                    Sentence::list([fact].into_iter().chain(waiting), Sentence::SEMICOLON),
+                ))
             }
             several => {
                 let logins = joined(several, " or ");
-                Err((
-                    ErrorCode::BadCommand,
-                    format!("several people are called {typed}; type {logins}").into(),
-                ))
+                Err((ErrorCode::BadCommand, english!("several people are called {typed}; type {logins}")))
             }
         }
     }
@@ -292,7 +303,7 @@ impl Reception {
                 ErrorCode::BadCommand,
                 Sentence::advising(
                     sentence!("{logins} ask for the seat of {name}"),
-                    "!deny all but one first",
+                    sentence!("!deny all but one first"),
                 ),
             ));
         };
@@ -338,10 +349,13 @@ impl Reception {
         } else {
             return Ok(());
         };
-        let mut advice = "!deny NAME sends a visitor away".to_owned();
-        if !absent.is_empty() {
-            advice += &format!(" (not connected: {})", joined(&absent, ", "));
-        }
+        let advice = match absent.is_empty() {
+            true => sentence!("!deny NAME sends a visitor away"),
+            false => sentence!(
+                "!deny NAME sends a visitor away (not connected: {names})",
+                names = joined(&absent, ", ")
+            ),
+        };
         let can_make_room = code == ErrorCode::Busy || !own.is_empty();
         Err((code, if can_make_room { Sentence::advising(fact, advice) } else { fact }))
     }

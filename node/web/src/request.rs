@@ -1,5 +1,6 @@
 //! HTTP (RFC 9110 and 9112): understands a browser's request, and answers those for the page's own files.
 
+use decury_model::{Language, translatable};
 use tungstenite::error::{Error, ProtocolError};
 use tungstenite::handshake::machine::TryParse as _;
 use tungstenite::handshake::server::{Request, create_response, write_response};
@@ -8,7 +9,7 @@ use tungstenite::http::Uri;
 use super::access::Access;
 use super::head::Head;
 use super::response::HttpResponse;
-use super::site::{INDEX, Site, SiteFile, is_code};
+use super::site::{Edition, INDEX, Site, SiteFile, is_code};
 use super::transfer::{Resource, Transfer};
 
 /// The longest request in bytes, without its content. A browser also sends the cookies of all other programs at the same host.
@@ -39,6 +40,8 @@ pub(super) struct SocketOptions {
     pub(super) is_lean: bool,
     /// The page reads compressed updates.
     pub(super) takes_gzip: bool,
+    /// A page names it. `Accept-Language` does not count, or older programs in a browser would get other words.
+    pub(super) language: Language,
 }
 
 /// Answers a request, as far as it has arrived.
@@ -75,9 +78,10 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
     };
     let host = target.authority().map(|authority| authority.as_str()).or(host);
     if host.is_some_and(|host| !access.allows_host(host)) {
-        let advice =
-            "Open the page at the address that Decury has printed. Behind a proxy, start it with --web-url.";
-        return refuse("403 Forbidden", advice);
+        let advice = translatable(
+            "Open the page at the address that Decury has printed. Behind a proxy, start it with --web-url.",
+        );
+        return refuse("403 Forbidden", head.language().text(advice));
     }
     if head.has_unknown_expectation() {
         return refuse("417 Expectation Failed", "Decury only knows Expect: 100-continue.");
@@ -98,15 +102,19 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
     }
     for path in access.paths(target.path()) {
         if path == "/socket" {
-            return if is_own { upgrade(bytes) } else { foreign() };
+            return if is_own {
+                upgrade(bytes, head.named_language().unwrap_or_default())
+            } else {
+                foreign()
+            };
         }
         // The page names its files relative to a path that ends with a slash.
         if path.is_empty() {
             let response = HttpResponse::plain("307 Temporary Redirect", "");
             return HttpAnswer::Whole(response.header("Location", format!("{}/", target.path())));
         }
-        if let Some((file, is_versioned)) = site.find(path) {
-            let mut response = serve(site, file, head);
+        if let Some((edition, file, is_versioned)) = site.find(path, head.language()) {
+            let mut response = serve(edition, file, head);
             if is_versioned {
                 response.cache_control = "max-age=31536000, immutable";
                 // There are dozens of these, so each header costs a thin link kilobytes. None of them can be opened as a page.
@@ -115,8 +123,9 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
                 }
             } else {
                 response.cache_control = "no-cache";
-                response = response.header("ETag", format!("W/{}", tag(site)));
-                response = as_page(response, site, file, &access.socket_sources(host));
+                response = response.header("ETag", format!("W/{}", tag(edition)));
+                response = response.header("Vary", "Accept-Language");
+                response = as_page(response, edition, file, &access.socket_sources(host));
             }
             // Only for a client that asks for it, and that sends one request at a time.
             let is_alone = head.content_len() == Some(0) && bytes.len() == head.len;
@@ -127,8 +136,8 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
     HttpAnswer::Whole(not_found())
 }
 
-fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
-    let is_cached = head.has_version(&tag(site));
+fn serve(edition: &Edition, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
+    let is_cached = head.has_version(&tag(edition));
     let status = if is_cached { "304 Not Modified" } else { "200 OK" };
     let mut response = if head.lists("accept-encoding", "gzip") {
         HttpResponse::new(status, file.media_type(), file.compressed().to_vec())
@@ -140,14 +149,15 @@ fn serve(site: &Site, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
     response.header("Vary", "Accept-Encoding")
 }
 
-fn tag(site: &Site) -> String {
-    format!("\"{}\"", site.version)
+fn tag(edition: &Edition) -> String {
+    format!("\"{}\"", edition.version)
 }
 
 /// Adds the rules for the page and its service worker: the browser must load nothing from elsewhere, run no script inside
 /// the page's text but the loader, tell no other site about the page, and never show it inside another one.
-fn as_page(mut response: HttpResponse, site: &Site, file: &SiteFile, sockets: &str) -> HttpResponse {
-    let loader = if file.name == INDEX { format!(" 'sha256-{}'", site.loader_hash) } else { String::new() };
+fn as_page(mut response: HttpResponse, edition: &Edition, file: &SiteFile, sockets: &str) -> HttpResponse {
+    let loader =
+        if file.name == INDEX { format!(" 'sha256-{}'", edition.loader_hash) } else { String::new() };
     response.policy = Some(format!(
         "default-src 'none'; script-src 'self'{loader}; style-src 'self'; img-src 'self' blob:; media-src blob:; \
          connect-src 'self'{sockets}; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
@@ -157,13 +167,13 @@ fn as_page(mut response: HttpResponse, site: &Site, file: &SiteFile, sockets: &s
 }
 
 /// Accepts a WebSocket.
-fn upgrade(bytes: &[u8]) -> HttpAnswer {
+fn upgrade(bytes: &[u8], language: Language) -> HttpAnswer {
     let other = || {
         refuse("400 Bad Request", "This address is for Decury's own page. A proxy must pass WebSockets on.")
     };
     let Ok(Some((request_len, request))) = Request::try_parse(bytes) else { return other() };
     let has = |word| request.uri().query().is_some_and(|query| query.split('&').any(|it| it == word));
-    let options = SocketOptions { is_lean: has("lean"), takes_gzip: has("gzip") };
+    let options = SocketOptions { is_lean: has("lean"), takes_gzip: has("gzip"), language };
     let mut response = Vec::new();
     match create_response(&request).and_then(|accepted| write_response(&mut response, &accepted)) {
         Ok(()) => HttpAnswer::Socket { response, request_len, options },

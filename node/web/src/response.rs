@@ -58,10 +58,11 @@ impl HttpResponse {
             .and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now));
         let date = date.map(|date| format!("Date: {date}\r\n")).unwrap_or_default();
         let policy = policy.map(|it| format!("Content-Security-Policy: {it}\r\n")).unwrap_or_default();
-        let connection = if keeps_alive { "keep-alive" } else { "close" };
+        // HTTP/1.1 keeps a connection by default.
+        let connection = if keeps_alive { "" } else { "Connection: close\r\n" };
         let mut bytes = format!(
             "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {length}\r\n{policy}\
-             {HEADERS}Cache-Control: {cache_control}\r\nConnection: {connection}\r\n\r\n"
+             {HEADERS}Cache-Control: {cache_control}\r\n{connection}\r\n"
         )
         .into_bytes();
         if !is_head {

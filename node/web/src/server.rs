@@ -25,7 +25,7 @@ use decury::machine::Wakeup;
 use decury_model::base::line_number::LineNumber;
 use decury_model::records::files::CopyNews;
 use decury_model::timeline::{Request, ScreenId, Update};
-use decury_model::{InputLine, ScreenNames, SessionEvent};
+use decury_model::{InputLine, Language, ScreenNames, SessionEvent};
 use decury_tracker::protocol::allowance::Allowance;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
@@ -130,6 +130,10 @@ struct Page {
 }
 
 impl Page {
+    fn language(&self) -> Language {
+        self.socket.options.language
+    }
+
     /// Returns when a visitor's silent page gets a ping, or is closed after one, so that she no longer looks online.
     fn doubted_at(&self) -> Option<Instant> {
         let silence = if self.is_pinged { STALE_AFTER } else { STALE_AFTER / 2 };
@@ -212,10 +216,14 @@ impl PageServer {
             }
             return;
         }
-        let mut line = None;
+        // Each line is made once for each language.
+        let mut lines = BTreeMap::new();
         let mut askers = Vec::from_iter(answers);
-        if let Some(answers) = answers {
-            askers.extend(seat.ledger.answer(answers, line.insert(seat.line(at, &event)), is_answer));
+        if let Some(answers) = answers
+            && let Some(language) = seat.ledger.language_of(answers)
+        {
+            let line = lines.entry(language.tag()).or_insert(seat.line(at, &event, language));
+            askers.extend(seat.ledger.answer(answers, line, is_answer));
         }
         for page in
             self.connections.values_mut().filter_map(Connection::as_page).filter(|page| page.seat == id)
@@ -227,14 +235,18 @@ impl PageServer {
             if matches!(event, SessionEvent::Over(_)) {
                 continue;
             }
-            let mut has_asked = false;
-            for asker in askers.iter().filter(|asker| asker.front_end == page.number) {
-                page.unsent.extend(page_json::answering(line.as_deref().unwrap_or_default(), asker.line));
-                has_asked = true;
+            let numbers =
+                Vec::from_iter(askers.iter().filter(|it| it.front_end == page.number).map(|it| it.line));
+            let is_for_all = !is_answer && (!is_lean || page_json::is_for_lean(&seat.snapshot, &event));
+            if numbers.is_empty() && !is_for_all {
+                continue;
             }
-            if !has_asked && !is_answer && (!is_lean || page_json::is_for_lean(&seat.snapshot, &event)) {
-                page.unsent.extend(&*line.get_or_insert_with(|| seat.line(at, &event)));
+            let language = page.language();
+            let line = lines.entry(language.tag()).or_insert_with(|| seat.line(at, &event, language));
+            if numbers.is_empty() {
+                page.unsent.extend(&*line);
             }
+            page.unsent.extend(numbers.into_iter().flat_map(|number| page_json::answering(line, number)));
         }
         self.watch(id, &event, is_typed);
     }
@@ -246,7 +258,7 @@ impl PageServer {
         if let Some(Connection::Page(page)) = self.connections.get_mut(&stream)
             && let Some(seat) = self.seats.get(&page.seat)
         {
-            page.unsent.extend(seat.beginning(about, page.socket.options.is_lean));
+            page.unsent.extend(seat.beginning(about, page.socket.options));
         }
     }
 
@@ -469,7 +481,10 @@ impl PageServer {
         }
         match envelope {
             Envelope { timeline: Some(request), .. } => {
-                page.is_subscribed = true;
+                if !page.is_subscribed && page.language() != Language::ENGLISH {
+                    seat.requests.push_back((page.number, Request::Language(page.language())));
+                }
+                page.is_subscribed = request != Request::Close;
                 seat.requests.push_back((page.number, request));
             }
             Envelope { notifies: Some(browser), .. } => page.notifies = browser.try_into().ok(),
@@ -531,6 +546,9 @@ impl PageServer {
                 unsent: Vec::new(),
                 uploads: user.directories.uploads_of(self.pages),
             };
+            if page.is_local && page.socket.options.is_lean {
+                self.reception.note_language(page.language());
+            }
             self.connections.insert(stream, Connection::Page(page));
             self.greet(stream);
         }

@@ -1,24 +1,44 @@
 //! A page's own files, prepared for slow links: compressed, and at addresses that a browser may cache for ever.
 //!
+//! Each language has its own edition, with the translations in the place of the English. A table to download would cost a thin
+//! link 15 kB more.
+//!
 //! A service worker could cache them only over HTTPS, and a bundle would need a build step.
 
 use std::io::Write as _;
 use std::sync::OnceLock;
 
 use data_encoding::{BASE64, HEXLOWER};
+use decury_model::Language;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use ring::digest::{Context, SHA256, digest};
+
+use super::shrinking::shrunk;
+use super::texts;
 
 pub(super) const INDEX: &str = "index.html";
 /// Part of the page itself, because it must run when no other file arrives.
 const LOADER: &str = include_str!("page/loader.js");
 
+/// Files, each by its name and content.
+type Sources = &'static [(&'static str, &'static [u8])];
+
 /// The files of one page.
 #[derive(Debug)]
 pub(super) struct Site {
+    sources: Sources,
+    /// A hash of all files and catalogues.
+    hash: String,
+    /// Each is made when its first reader comes. The first one is English.
+    editions: Vec<(Language, OnceLock<Edition>)>,
+}
+
+/// Those files in one language.
+#[derive(Debug)]
+pub(super) struct Edition {
     files: Vec<SiteFile>,
-    /// A hash of all files. Each is also in a directory of this name.
+    /// Each file is also in a directory of this name.
     pub(super) version: String,
     /// The loader's SHA-256, by which the browser allows it.
     pub(super) loader_hash: String,
@@ -32,36 +52,55 @@ pub(super) struct SiteFile {
 }
 
 impl Site {
-    /// Prepares files, each given by its name and content.
-    pub(super) fn new(sources: &[(&'static str, &[u8])]) -> Site {
+    pub(super) fn new(sources: Sources, languages: impl Iterator<Item = Language>) -> Site {
+        let editions = Vec::from_iter(languages.map(|language| (language, OnceLock::new())));
         let mut hash = Context::new(&SHA256);
         hash.update(LOADER.as_bytes());
-        for (_, content) in sources {
-            hash.update(content);
-        }
-        let version = HEXLOWER.encode(&hash.finish().as_ref()[..6]);
-        let mut files = Vec::new();
-        for &(name, source) in sources {
-            let content = match name {
-                INDEX => index(source, sources, &version),
-                _ if is_code(name) => without_comments(&String::from_utf8_lossy(source)).into_bytes(),
-                _ => source.to_vec(),
-            };
-            files.push(SiteFile { name, content, compressed: OnceLock::new() });
-        }
-        Site { files, version, loader_hash: BASE64.encode(digest(&SHA256, LOADER.as_bytes()).as_ref()) }
+        sources.iter().for_each(|(_, content)| hash.update(content));
+        editions.iter().for_each(|(language, _)| hash.update(language.source().as_bytes()));
+        Site { sources, hash: HEXLOWER.encode(&hash.finish().as_ref()[..6]), editions }
     }
 
-    /// Returns the file at a path, and whether the path names the version.
-    pub(super) fn find(&self, path: &str) -> Option<(&SiteFile, bool)> {
+    pub(super) fn version(&self, language: Language) -> String {
+        match language == Language::ENGLISH {
+            true => self.hash.clone(),
+            false => format!("{}-{}", self.hash, language.tag()),
+        }
+    }
+
+    /// Returns the file at a path, and whether the path names the version. That decides its language, and else the reader's does.
+    pub(super) fn find(&self, path: &str, wanted: Language) -> Option<(&Edition, &SiteFile, bool)> {
         let (directory, name) = match path.rsplit_once('/')? {
             ("", "") => ("", INDEX),
             (_, INDEX) => return None,
             parts => parts,
         };
-        let is_versioned = directory.strip_prefix('/') == Some(&self.version);
-        let file = self.files.iter().find(|file| file.name == name)?;
-        (is_versioned || directory.is_empty()).then_some((file, is_versioned))
+        let mut editions = self.editions.iter();
+        let (language, edition) = match directory.strip_prefix('/') {
+            Some(version) => editions.find(|(its, _)| self.version(*its) == version)?,
+            None if directory.is_empty() => {
+                editions.find(|(its, _)| *its == wanted).or(self.editions.first())?
+            }
+            None => return None,
+        };
+        let edition = edition.get_or_init(|| self.edition(*language));
+        Some((edition, edition.files.iter().find(|file| file.name == name)?, !directory.is_empty()))
+    }
+
+    fn edition(&self, language: Language) -> Edition {
+        let version = self.version(language);
+        let loader = texts::in_script(&shrunk("loader.js", LOADER), language);
+        let mut files = Vec::new();
+        for &(name, source) in self.sources {
+            let text = || String::from_utf8_lossy(source);
+            let content = match name {
+                INDEX => index(texts::in_page(&text(), language), self.sources, &version, &loader),
+                _ if is_code(name) => texts::in_script(&shrunk(name, &text()), language).into_bytes(),
+                _ => source.to_vec(),
+            };
+            files.push(SiteFile { name, content, compressed: OnceLock::new() });
+        }
+        Edition { files, version, loader_hash: BASE64.encode(digest(&SHA256, loader.as_bytes()).as_ref()) }
     }
 }
 
@@ -71,46 +110,24 @@ pub(super) fn is_code(name: &str) -> bool {
 }
 
 /// Returns the page with its loader, and with the version in the addresses of scripts and styles.
-fn index(source: &[u8], sources: &[(&str, &[u8])], version: &str) -> Vec<u8> {
-    let mut page = String::from_utf8_lossy(source).into_owned();
+fn index(mut page: String, sources: Sources, version: &str, loader: &str) -> Vec<u8> {
     for (name, _) in sources {
         if is_code(name) {
             page = page.replace(&format!("=\"{name}\""), &format!("=\"{version}/{name}\""));
         }
     }
-    page = page.replacen("<title>", &format!("<script>{LOADER}</script>\n<title>"), 1);
+    page = page.replacen("<title>", &format!("<script>{loader}</script>\n<title>"), 1);
     page.push_str("<!-- complete -->\n");
     page.into_bytes()
-}
-
-/// Removes indentation, and empties the lines that are only a comment. That saves a quarter of the compressed size, and line
-/// numbers stay true.
-///
-/// A minifier would need a build step. This needs no parser, because no string of our scripts spans lines.
-fn without_comments(script: &str) -> String {
-    let mut code = String::new();
-    let mut is_in_comment = false;
-    for mut line in script.lines() {
-        if is_in_comment || line.trim_start().starts_with("/*") {
-            let rest = line.split_once("*/").map(|(_, rest)| rest);
-            is_in_comment = rest.is_none();
-            line = rest.unwrap_or_default();
-        }
-        if !line.trim_start().starts_with("//") {
-            debug_assert!(line.matches('`').count() % 2 == 0, "a template literal spans lines: {line}");
-            code.push_str(line.trim_start());
-        }
-        code.push('\n');
-    }
-    code
 }
 
 impl SiteFile {
     pub(super) fn media_type(&self) -> &'static str {
         match self.name.rsplit('.').next() {
             Some("html") => "text/html; charset=utf-8",
-            Some("css") => "text/css; charset=utf-8",
-            Some("js") => "text/javascript; charset=utf-8",
+            // These take the encoding of the page.
+            Some("css") => "text/css",
+            Some("js") => "text/javascript",
             Some("json") => "application/manifest+json",
             Some("svg") => "image/svg+xml",
             Some("png") => "image/png",
@@ -127,15 +144,4 @@ pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     // Writing into memory cannot fail.
     encoder.write_all(bytes).and_then(|()| encoder.finish()).unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_script_loses_its_comments_and_keeps_its_code_and_lines() {
-        let script = "// a\n/**\n * b\n */\nf('//', '/*');\n  /** @type {T} */ (x).y = 2\n  * 3;\n";
-        assert_eq!(without_comments(script), "\n\n\n\nf('//', '/*');\n(x).y = 2\n* 3;\n");
-    }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
+use decury_model::Language;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
 
@@ -25,7 +26,7 @@ pub trait Service {
     const HAS_SECRET: bool;
 
     /// Returns the first message for a page that has named the secret.
-    fn greet(&mut self, _stream: StreamId) -> Option<String> {
+    fn greet(&mut self, _stream: StreamId, _language: Language) -> Option<String> {
         None
     }
 
@@ -109,9 +110,9 @@ impl<S: Service> SmallServer<S> {
                 Some(content) => self.service.transfer(&transfer, content),
                 None => return true,
             },
-            HttpAnswer::Socket { response, request_len, .. } => {
+            HttpAnswer::Socket { response, request_len, options } => {
                 out.extend(response);
-                connection.socket = Some(PageSocket::new());
+                connection.socket.insert(PageSocket::new()).options = options;
                 if !S::HAS_SECRET {
                     connection.until = None;
                 }
@@ -142,7 +143,7 @@ impl<S: Service> SmallServer<S> {
                 Heard::Text(text) if connection.until.is_none() => self.service.answer(stream, &text),
                 Heard::Text(text) if self.access.opens(&text) => {
                     connection.until = None;
-                    self.service.greet(stream)
+                    self.service.greet(stream, socket.options.language)
                 }
                 Heard::Text(_) => break Some((CloseCode::Policy, "wrong secret")),
                 Heard::Bytes(_) => break Some((CloseCode::Unsupported, "expected text")),

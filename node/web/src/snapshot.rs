@@ -10,8 +10,8 @@ use decury_model::input::naming;
 use decury_model::records::files::{CopyNews, LISTED_MAX};
 use decury_model::timeline::standing::StandingNotices;
 use decury_model::{
-    Arrival, Chat, FileReport, FileState, Names, Notice, PeopleNotice, Restored, ScreenNames, SessionEvent,
-    Title,
+    Arrival, Chat, FileReport, FileState, Language, Names, Notice, PeopleNotice, Restored, ScreenNames,
+    SessionEvent, Title,
 };
 
 /// The number of older files whose paths are remembered.
@@ -186,9 +186,9 @@ impl Snapshot {
         &self.names
     }
 
-    pub(super) fn title(&self, group: GroupName) -> Option<&str> {
+    pub(super) fn title(&self, group: GroupName, language: Language) -> Option<String> {
         let title = self.groups.get(&group).and_then(|joined| joined.title.as_ref());
-        title.map(Title::as_str).or(self.screen_names.title(group))
+        title.map(Title::to_string).or_else(|| self.screen_names.for_reader(language).title(group))
     }
 
     pub(super) fn members(&self, group: GroupName) -> Vec<UserName> {

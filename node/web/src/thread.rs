@@ -13,7 +13,7 @@ use decury::machine::Wakeup;
 use decury_cli::status::print_status;
 use decury_files::download_dir;
 use decury_model::base::wake::LoopWaker;
-use decury_model::{DoorRequest, Encryption, ErrorCode, PeopleNotice};
+use decury_model::{DoorRequest, Encryption, ErrorCode, PeopleNotice, sentence};
 use decury_tracker::tcp::Streams;
 
 use super::certificate::Certificate;
@@ -112,6 +112,9 @@ impl PageThread {
         self.streams.receive(&mut self.driver, &mut self.server);
         self.follow_register();
         let server = &mut self.server.inner;
+        if let Ok(mut language) = self.host.flags.language.lock() {
+            *language = server.register().language();
+        }
         for (seat, port) in self.guests.ports().chain([(HOST, &self.host)]) {
             port.flags.notifies.store(server.notifies(seat, false), Ordering::Release);
             port.flags.notifies_here.store(server.notifies(seat, true), Ordering::Release);
@@ -175,11 +178,11 @@ impl PageThread {
             if way == Encryption::Required
                 && let Err(error) = self.require_https()
             {
-                let text = format!("cannot serve the page over HTTPS: {error}");
+                let text = sentence!("cannot serve the page over HTTPS: {error}");
                 return self.server.inner.report_error(re, ErrorCode::WebUnavailable, text);
             }
             if let Err(error) = self.listener.set_open(&mut self.streams, true) {
-                let text = format!("cannot serve the page in the network: {error}");
+                let text = sentence!("cannot serve the page in the network: {error}");
                 return self.server.inner.report_error(re, ErrorCode::WebUnavailable, text);
             }
             let bound = self.listener.bound;
@@ -205,7 +208,7 @@ impl PageThread {
             Ok(())
         });
         if let Err(error) = renewed {
-            let text = format!("cannot replace the certificate of the page: {error}");
+            let text = sentence!("cannot replace the certificate of the page: {error}");
             self.server.inner.report_error(None, ErrorCode::WebUnavailable, text);
         }
     }
@@ -262,8 +265,9 @@ impl PageThread {
     fn follow_register(&mut self) {
         let (server, was_open) = (&mut self.server.inner, self.guests.register().is_awaited());
         if let Err(error) = self.guests.save(server.register()) {
-            let text =
-                format!("cannot save the list of visitors, so a restart will not know this change: {error}");
+            let text = sentence!(
+                "cannot save the list of visitors, so a restart will not know this change: {error}"
+            );
             server.report_error(None, ErrorCode::StoreUnavailable, text);
         }
         if (was_open || self.listener.is_listening_unasked()) && !server.register().is_awaited() {

@@ -7,6 +7,7 @@ use std::ops::Range;
 
 use data_encoding::BASE64URL_NOPAD;
 use decury_files::explain;
+use decury_model::Language;
 
 use super::head::{Head, number};
 use super::page_files::{FilePart, PART_MAX};
@@ -52,6 +53,8 @@ pub struct Transfer {
     pub(super) content: Range<usize>,
     pub(super) awaits_continue: bool,
     pub(super) keeps_alive: bool,
+    /// That of a refusal.
+    language: Language,
 }
 
 impl Resource {
@@ -108,12 +111,13 @@ impl Transfer {
             content,
             awaits_continue,
             keeps_alive,
+            language: head.language(),
         })
     }
 
     /// Returns an answer that refuses the request.
     pub(super) fn refusal(&self, status: &'static str, text: &str) -> HttpResponse {
-        let mut response = HttpResponse::plain(status, text);
+        let mut response = HttpResponse::plain(status, self.language.text(text));
         response.is_head = self.action == Action::Measure;
         response
     }

@@ -47,7 +47,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
     if is_allowed {
         return command;
     }
-    let groups = Sentence::list(own, ", ");
+    let groups = Sentence::list(own, Sentence::COMMA);
     let text = sentence!("a visitor cannot do this; you can talk in {groups} and with the members");
     Command::Refuse { code: ErrorCode::NotAllowed, text }
 }

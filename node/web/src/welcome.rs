@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use decury_model::{BACKUP_MAX, PassPhrase};
+use decury_model::{BACKUP_MAX, Language, PassPhrase, Sentence, english, sentence, translatable};
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -45,13 +45,14 @@ pub enum Beginning {
 pub struct Asker {
     stream: StreamId,
     line: u64,
+    language: Language,
 }
 
 /// The state of the pages.
 #[derive(Debug)]
 pub struct Welcome {
-    /// The number of lines of each page so far.
-    lines: BTreeMap<StreamId, u64>,
+    /// The last line of each page.
+    lines: BTreeMap<StreamId, Asker>,
     uploads: PageUploads,
     wishes: VecDeque<(Asker, Beginning)>,
 }
@@ -83,27 +84,28 @@ impl WelcomeServer {
     }
 
     /// Says that the node starts now, or why it does not.
-    pub fn conclude(&mut self, asker: Asker, outcome: Result<(), String>) {
+    pub fn conclude(&mut self, asker: Asker, outcome: Result<(), Sentence>) {
         let answer = match outcome {
             Ok(()) => json!({ "event": "starting", "re": asker.line }),
-            Err(text) => refusal(asker.line, &text),
+            Err(text) => refusal(asker, &text),
         };
         self.send(asker.stream, answer.to_string());
     }
 }
 
-fn refusal(line: u64, text: &str) -> Value {
-    json!({ "event": "error", "re": line, "code": "not_allowed", "text": text })
+fn refusal(asker: Asker, text: &Sentence) -> Value {
+    json!({ "event": "error", "re": asker.line, "code": "not_allowed", "text": text.worded(&asker.language) })
 }
 
 impl Welcome {
-    fn take(&mut self, asker: Asker, line: &str) -> Result<(), &'static str> {
-        let mut wish = serde_json::from_str(line).map_err(|_| "Decury has no user yet")?;
+    fn take(&mut self, asker: Asker, line: &str) -> Result<(), Sentence> {
+        let mut wish = serde_json::from_str(line).map_err(|_| english!("Decury has no user yet"))?;
         if let Beginning::Restore { upload, .. } = &mut wish {
-            *upload = self.uploads.find(&upload.to_string_lossy()).ok_or("upload the backup first")?;
+            *upload =
+                self.uploads.find(&upload.to_string_lossy()).ok_or(english!("upload the backup first"))?;
         }
         if self.wishes.len() == WISHES_MAX {
-            return Err("Decury is busy; try again");
+            return Err(sentence!("Decury is busy; try again"));
         }
         self.wishes.push_back((asker, wish));
         Ok(())
@@ -113,8 +115,8 @@ impl Welcome {
 impl Service for Welcome {
     const HAS_SECRET: bool = true;
 
-    fn greet(&mut self, stream: StreamId) -> Option<String> {
-        self.lines.insert(stream, 0);
+    fn greet(&mut self, stream: StreamId, language: Language) -> Option<String> {
+        self.lines.insert(stream, Asker { stream, line: 0, language });
         Some(json!({ "event": "welcome", "mark": 0 }).to_string())
     }
 
@@ -124,10 +126,10 @@ impl Service for Welcome {
         else {
             return Some(json!({ "event": "pong" }).to_string());
         };
-        let count = self.lines.entry(stream).or_default();
-        *count += 1;
-        let asker = Asker { stream, line: *count };
-        self.take(asker, &line).err().map(|why| refusal(asker.line, why).to_string())
+        let last = self.lines.get_mut(&stream)?;
+        last.line += 1;
+        let asker = *last;
+        self.take(asker, &line).err().map(|why| refusal(asker, &why).to_string())
     }
 
     fn transfer(&mut self, transfer: &Transfer, content: &[u8]) -> HttpResponse {
@@ -135,7 +137,7 @@ impl Service for Welcome {
             (Resource::Upload(..), Action::Append { at })
                 if at.saturating_add(content.len() as u64) > BACKUP_MAX =>
             {
-                Err("a backup has at most 8 GiB")
+                Err(translatable("a backup has at most 8 GiB"))
             }
             (Resource::Upload(LineId(id), name), Action::Append { at }) => {
                 let path = self.uploads.place(id, name).ok_or("too many uploads are unfinished");

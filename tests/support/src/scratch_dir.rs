@@ -51,6 +51,11 @@ impl ScratchDir {
         File::options().append(true).open(&path).unwrap().set_modified(at).unwrap();
     }
 
+    /// Moves a file.
+    pub fn move_to(&self, name: &str, path: &Path) {
+        fs::rename(self.join(name), path).unwrap();
+    }
+
     /// Deletes a file.
     pub fn remove(&self, name: &str) {
         fs::remove_file(self.join(name)).unwrap();

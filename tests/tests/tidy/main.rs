@@ -5,6 +5,7 @@
 
 mod circles;
 mod excuses;
+mod languages;
 mod layers;
 mod leftovers;
 mod pages;

@@ -3,6 +3,8 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use serde::{Deserialize, Serialize};
 
+use crate::{Argument, Sentence, english};
+
 /// A conversation with a history of its own. As text: `#lobby`, `@bob`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -44,6 +46,15 @@ impl TryFrom<String> for Chat {
             Some(("#", group)) => group.parse().map(Chat::Group),
             Some(("@", user)) => user.parse().map(Chat::User),
             _ => Err(BadName),
+        }
+    }
+}
+
+impl Argument for Chat {
+    fn to_sentence(&self) -> Sentence {
+        match self {
+            Chat::Group(group) => group.to_sentence(),
+            Chat::User(user) => english!("@{user}"),
         }
     }
 }

@@ -1,8 +1,11 @@
 //! The obstacles between two nodes, and what helps.
 
 use std::fmt;
+use std::time::Duration;
 
 use decury::membership::Exclusion;
+
+use crate::{Argument, Sentence, sentence};
 
 /// The obstacle between two nodes, as far as one of them can know it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,38 +41,57 @@ pub enum AbsenceCause {
     Silent,
 }
 
-impl fmt::Display for Obstacle {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Argument for Obstacle {
+    fn to_sentence(&self) -> Sentence {
         match self {
             Obstacle::Family { is_mine_ipv4 } => {
                 let (mine, theirs) = if *is_mine_ipv4 { ("IPv4", "IPv6") } else { ("IPv6", "IPv4") };
-                write!(f, "you have only {mine}, and they have only {theirs}; use a network or VPN with both")
+                sentence!("you have only {mine}, and they have only {theirs}; use a network or VPN with both")
             }
-            Obstacle::Loopback => f.write_str(
+            Obstacle::Loopback => sentence!(
                 "their node names only a loopback address, which other computers cannot reach; probably their \
                  computer is in no network, or they have started with --bind",
             ),
-            Obstacle::BothLoopback => f.write_str(
+            Obstacle::BothLoopback => sentence!(
                 "no answer has come so far; probably a rule of !fault delays or drops packets. On different \
                  computers, you both need a network, and no loopback address in --bind",
             ),
-            Obstacle::Blocked { port } => write!(
-                f,
+            Obstacle::Blocked { port } => sentence!(
                 "no answer has come over UDP so far; probably a firewall or router blocks it, the link is very slow, or \
                  a node has reached a limit for peers. If this lasts, use a VPN, open UDP port {port} at your router, or \
                  see the limits in --help"
             ),
             Obstacle::BadLink(Exclusion::Slow(trip)) => {
-                write!(f, "an answer takes {:.1} s, which is too long for the group", trip.as_secs_f64())
+                sentence!(
+                    "an answer takes {seconds} s, which is too long for the group",
+                    seconds = in_tenths(*trip)
+                )
             }
             Obstacle::BadLink(Exclusion::Lossy(percent)) => {
-                write!(f, "{percent}% of the packets are lost, which is too much for the group")
+                sentence!("{percent}% of the packets are lost, which is too much for the group")
             }
             Obstacle::BadLink(Exclusion::Unsteady(wait)) => {
-                write!(f, "the connection has kept failing, and must stay good for {} s", wait.as_secs())
+                sentence!(
+                    "the connection has kept failing, and must stay good for {seconds} s",
+                    seconds = wait.as_secs()
+                )
             }
         }
     }
+}
+
+impl fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.to_sentence().fmt(f)
+    }
+}
+
+/// Returns seconds with one decimal.
+pub(crate) fn in_tenths(duration: Duration) -> Sentence {
+    let seconds = format!("{:.1}", duration.as_secs_f64());
+    let (whole, tenths) = seconds.split_once('.').unwrap_or_default();
+    // Translators: a number, with the decimal separator of your language.
+    sentence!("{whole}.{tenths}")
 }
 
 #[cfg(test)]

@@ -13,45 +13,80 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::fold::fold;
 use super::sanitise::{is_invisible, is_unsafe};
+use crate::{Argument, Sentence, sentence};
 
 /// The length of a handle that is derived from a title.
 const HANDLE_MAX: usize = 32;
 
 /// The reason why a text is no display name, title or reaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[error("{}", self.to_sentence())]
 pub enum BadShortText {
     /// Nothing of it can be seen.
-    #[error("a {0} needs a visible character")]
-    Empty(&'static str),
+    Empty(Kind),
     /// It has more characters or bytes than these.
-    #[error("a {0} has at most {1} characters and {2} bytes")]
-    TooLong(&'static str, usize, usize),
+    TooLong(Kind, usize, usize),
     /// It could control a terminal.
-    #[error("a {0} cannot have control characters")]
-    Control(&'static str),
+    Control(Kind),
     /// It could pass for a part of the line around it.
-    #[error("a name cannot have any of : ~ @ # ( )")]
     Reserved,
     /// It is more than one character.
-    #[error("a reaction is one emoji or character, of at most 64 bytes")]
     NoEmoji,
+}
+
+/// What a text is meant as.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// A display name.
+    Name,
+    /// A group's title.
+    Title,
+}
+
+impl Argument for BadShortText {
+    fn to_sentence(&self) -> Sentence {
+        match self {
+            Self::Empty(Kind::Name) => sentence!("a name needs a visible character"),
+            Self::Empty(Kind::Title) => sentence!("a title needs a visible character"),
+            Self::TooLong(Kind::Name, chars, bytes) => {
+                sentence!("a name has at most {chars} characters and {bytes} bytes")
+            }
+            Self::TooLong(Kind::Title, chars, bytes) => {
+                sentence!("a title has at most {chars} characters and {bytes} bytes")
+            }
+            Self::Control(Kind::Name) => sentence!("a name cannot have control characters"),
+            Self::Control(Kind::Title) => sentence!("a title cannot have control characters"),
+            Self::Reserved => sentence!("a name cannot have any of : ~ @ # ( )"),
+            Self::NoEmoji => sentence!("a reaction is one emoji or character, of at most 64 bytes"),
+        }
+    }
 }
 
 /// The reason why a text cannot be the title from which a group's handle follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[error("{}", self.to_sentence())]
 pub enum BadGroupTitle {
     /// It is one word in ASCII. That was meant as a handle, so the rules for handles explain it best.
-    #[error("this word is no group's name")]
     Word,
     /// It begins like an option or a user.
-    #[error("a group's name cannot begin with '{0}'")]
     Sign(char),
     /// It has only punctuation.
-    #[error("a group's name needs a letter or a digit")]
     NoLetter,
     /// It is no title.
-    #[error(transparent)]
     Title(#[from] BadShortText),
+}
+
+impl Argument for BadGroupTitle {
+    fn to_sentence(&self) -> Sentence {
+        match self {
+            Self::Word => sentence!("this word is no group's name"),
+            Self::Sign(sign) => {
+                sentence!("a group's name cannot begin with '{sign}'", sign = sign.to_string())
+            }
+            Self::NoLetter => sentence!("a group's name needs a letter or a digit"),
+            Self::Title(why) => why.to_sentence(),
+        }
+    }
 }
 
 macro_rules! short_text {
@@ -98,7 +133,7 @@ short_text! {
 }
 
 /// Returns a text on one line, with single spaces, if it keeps the limits.
-fn line(what: &'static str, text: &str, chars: usize, bytes: usize) -> Result<String, BadShortText> {
+fn line(what: Kind, text: &str, chars: usize, bytes: usize) -> Result<String, BadShortText> {
     let too_long = BadShortText::TooLong(what, chars, bytes);
     if text.len() > 4 * bytes {
         return Err(too_long);
@@ -119,7 +154,7 @@ impl FromStr for DisplayName {
     type Err = BadShortText;
 
     fn from_str(text: &str) -> Result<DisplayName, BadShortText> {
-        let name = line("name", text, 32, 128)?;
+        let name = line(Kind::Name, text, 32, 128)?;
         match name.nfkc().any(|c| ":~@#()".contains(c)) {
             true => Err(BadShortText::Reserved),
             false => Ok(DisplayName(name)),
@@ -171,7 +206,7 @@ impl FromStr for Title {
     type Err = BadShortText;
 
     fn from_str(text: &str) -> Result<Title, BadShortText> {
-        line("title", text, 100, 400).map(Title)
+        line(Kind::Title, text, 100, 400).map(Title)
     }
 }
 
@@ -179,7 +214,7 @@ impl FromStr for Emoji {
     type Err = BadShortText;
 
     fn from_str(text: &str) -> Result<Emoji, BadShortText> {
-        line("reaction", text, 1, 64).map(Emoji).map_err(|_| BadShortText::NoEmoji)
+        line(Kind::Title, text, 1, 64).map(Emoji).map_err(|_| BadShortText::NoEmoji)
     }
 }
 
@@ -238,6 +273,18 @@ pub fn looks(name: &str) -> [String; 2] {
     [skeleton(&visible(name)), skeleton(&caseless(name))]
 }
 
+impl Argument for DisplayName {
+    fn to_sentence(&self) -> Sentence {
+        self.as_str().to_sentence()
+    }
+}
+
+impl Argument for Title {
+    fn to_sentence(&self) -> Sentence {
+        self.as_str().to_sentence()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -255,10 +302,13 @@ mod tests {
     fn limits_are_stated_and_kept() {
         let name = |text: &str| text.parse::<DisplayName>().err();
         assert_eq!([name(&"é".repeat(32)), name("<b>x</b>"), name("שרה")], [None; 3]);
-        assert_eq!(name(&"é".repeat(33)), Some(BadShortText::TooLong("name", 32, 128)));
-        assert_eq!(name(&format!("e{}", "\u{301}".repeat(99))), Some(BadShortText::TooLong("name", 32, 128)));
-        assert_eq!([name("a\u{1b}"), name("\u{202e}a")], [Some(BadShortText::Control("name")); 2]);
-        assert_eq!(name("\u{200b} \u{3164}"), Some(BadShortText::Empty("name")));
+        assert_eq!(name(&"é".repeat(33)), Some(BadShortText::TooLong(Kind::Name, 32, 128)));
+        assert_eq!(
+            name(&format!("e{}", "\u{301}".repeat(99))),
+            Some(BadShortText::TooLong(Kind::Name, 32, 128))
+        );
+        assert_eq!([name("a\u{1b}"), name("\u{202e}a")], [Some(BadShortText::Control(Kind::Name)); 2]);
+        assert_eq!(name("\u{200b} \u{3164}"), Some(BadShortText::Empty(Kind::Name)));
         assert_eq!([name("bob: hi"), name("bob\u{ff1a}")], [Some(BadShortText::Reserved); 2]);
         assert_eq!(
             ["👨‍👩‍👧", "🇩🇪", "👍👍", "ok", ""].map(|text| text.parse::<Emoji>().is_ok()),

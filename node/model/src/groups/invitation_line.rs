@@ -9,6 +9,7 @@ use super::invitation::Invitation;
 use crate::base::sanitise::is_unsafe;
 use crate::base::short_text::Title;
 use crate::people::screen_names::is_hashed_group;
+use crate::{Argument, Sentence, sentence};
 
 const BEFORE_TITLE: &str = "Invitation to “";
 const AFTER_TITLE: &str = "”: ";
@@ -64,10 +65,11 @@ impl InvitationLine {
     }
 
     /// The same for screens, which show no handle that is a hash.
-    pub fn screen_name(&self) -> String {
+    pub fn screen_name(&self) -> Sentence {
         let (name, group) = (self.name(), self.invitation.group);
         let is_handle = name.strip_prefix('#') == Some(group.as_str());
-        if is_handle && is_hashed_group(group) { "a group".to_owned() } else { name }
+        // Translators: this stands in the place of a group's name in an invitation.
+        if is_handle && is_hashed_group(group) { sentence!("a group") } else { name.to_sentence() }
     }
 }
 

@@ -13,9 +13,9 @@ use super::words::{
 };
 use crate::records::journal_record::{ExportFormat, HISTORY_QUERY_DEFAULT, HISTORY_QUERY_MAX};
 use crate::{
-    Alerts, BadAlerts, BadFaultRule, BadGroupTitle, BadInvitation, BadPattern, BadShortText, Change, Chat,
-    Command, DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName, Management,
-    MessageRef, PeopleCommand, Response, Title, fold, sanitise,
+    Alerts, Argument, BadAlerts, BadFaultRule, BadGroupTitle, BadInvitation, BadPattern, BadShortText,
+    Change, Chat, Command, DeviceCommand, DoorRequest, ErrorCode, FaultChange, HistoryPart, HostName,
+    Management, MessageRef, PeopleCommand, Response, Sentence, Title, english, fold, sanitise, sentence,
 };
 
 /// The text after a command's name.
@@ -56,14 +56,14 @@ fn safe_text(text: &str) -> Result<Bytes, CommandError> {
         (false, false) => Err(too_long()),
         (false, true) => {
             let (code, why) = too_long();
-            Err((code, format!("with its control characters replaced, the text is {why}").into()))
+            Err((code, english!("with its control characters replaced, the text is {why}")))
         }
     }
 }
 
 /// Creates the error for a text that is too long.
 pub(super) fn too_long() -> CommandError {
-    (ErrorCode::TooLong, format!("longer than {MESSAGE_MAX} bytes; message not sent").into())
+    (ErrorCode::TooLong, sentence!("longer than {MESSAGE_MAX} bytes; message not sent"))
 }
 
 pub(super) fn manage(group: Option<GroupName>, what: Management) -> Command {
@@ -91,8 +91,12 @@ impl<'a> Arguments<'a> {
         std::mem::take(&mut self.rest)
     }
 
+    /// Like a command's help, this is English in every language.
     pub(super) fn wrong(&self, reason: &str) -> CommandError {
-        (ErrorCode::BadCommand, crate::Sentence::advising(reason, format!("usage: {}", self.usage)))
+        (
+            ErrorCode::BadCommand,
+            Sentence::advising(Sentence::words(reason), english!("usage: {usage}", usage = self.usage)),
+        )
     }
 
     fn unexpected(&self, word: &str) -> CommandError {
@@ -314,7 +318,7 @@ impl<'a> Arguments<'a> {
             // A group may be called like the prefix, and have an order behind it.
             (Err(BadInvitation::Damaged), [word, ..]) if name_and_order(word).is_some() => {}
             (Err(BadInvitation::Other), _) => {}
-            (Err(bad), _) => return Err((ErrorCode::BadCommand, bad.to_string().into())),
+            (Err(bad), _) => return Err((ErrorCode::BadCommand, bad.to_sentence())),
         }
         let (secret, mut words): (Vec<&str>, Vec<&str>) =
             words.into_iter().partition(|word| is_secret_option(word));
@@ -366,7 +370,7 @@ impl<'a> Arguments<'a> {
             (Ok(group), _) if rest.is_empty() => Ok((group, None)),
             (_, Ok((group, title))) => Ok((group, Some(title))),
             (Err(error), Err(bad)) if bad == BadGroupTitle::Word || first.starts_with("--") => Err(error),
-            (_, Err(bad)) => Err((ErrorCode::BadName, bad.to_string().into())),
+            (_, Err(bad)) => Err((ErrorCode::BadName, bad.to_sentence())),
         }
     }
 
@@ -480,8 +484,8 @@ impl<'a> Arguments<'a> {
             "" => Err(self.wrong("no text given")),
             "-" => Ok(None),
             text => text.parse().map(Some).map_err(|bad: BadShortText| match bad {
-                BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_string().into()),
-                _ => (code, bad.to_string().into()),
+                BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_sentence()),
+                _ => (code, bad.to_sentence()),
             }),
         }
     }

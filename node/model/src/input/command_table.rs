@@ -9,7 +9,10 @@ use super::naming::{Naming, UserPlace};
 use super::suggest::suggestion;
 use super::titles;
 use super::words::{CommandError, shortened, user_name};
-use crate::{Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, Pattern, PeopleCommand};
+use crate::{
+    Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, Pattern, PeopleCommand, Sentence,
+    english, sentence,
+};
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
 
@@ -800,7 +803,7 @@ fn group_changes() -> impl Iterator<Item = &'static str> {
 
 /// Creates the error for a command of a later version.
 fn not_yet(usage: &str, about: &str) -> CommandError {
-    (ErrorCode::NotInThisVersion, format!("{usage} ({about}) is not available in this version").into())
+    (ErrorCode::NotInThisVersion, english!("{usage} ({about}) is not available in this version"))
 }
 
 /// Returns the help for one command, or the list of all commands.
@@ -849,11 +852,12 @@ fn find(name: &str) -> Option<&'static CommandSpec> {
 
 /// Creates the error for an unknown command.
 fn unknown(sign: char, name: &str) -> CommandError {
-    let hint =
-        suggestion(&name.to_lowercase(), names()).unwrap_or_else(|| "!help lists all commands".to_owned());
-    let name = shortened(name);
-    let text = format!("unknown command {sign}{name}; {hint} ({sign}{sign}{name} sends it as text)");
-    (ErrorCode::BadCommand, text.into())
+    let hint = suggestion(&name.to_lowercase(), names()).unwrap_or(sentence!("!help lists all commands"));
+    let command = format!("{sign}{}", shortened(name));
+    let escaped = format!("{sign}{command}");
+    let fact = sentence!("unknown command {command}");
+    let advice = sentence!("{hint} ({escaped} sends it as text)");
+    (ErrorCode::BadCommand, Sentence::list([fact, advice], Sentence::SEMICOLON))
 }
 
 #[cfg(test)]

@@ -18,7 +18,8 @@ mod words;
 use decury::base::id::MessageId;
 
 use crate::{
-    BadInvitation, Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sanitise,
+    BadInvitation, Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response,
+    Sentence, english, sentence,
 };
 use arguments::too_long;
 use line_kind::LineKind;
@@ -43,7 +44,7 @@ pub fn parse_typed(line: &str, names: &Names) -> Option<Command> {
 
 /// Parses a line of a script, which may also use these display names.
 pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
-    let not_text = |why: &str| (ErrorCode::BadText, why.into());
+    let not_text = |why: &str| (ErrorCode::BadText, Sentence::words(why));
     let (bytes, error) = match line {
         // Half of a line feed, which is all that remains of the last line.
         InputText::Whole([0]) => return None,
@@ -125,7 +126,7 @@ pub(super) fn message_in(chat: Chat, reply_to: Option<MessageRef>, text: bytes::
 pub fn held_command(text: &str) -> Option<Command> {
     text.lines().skip(1).any(line_kind::chooses_readers).then(|| Command::Refuse {
         code: ErrorCode::LooksLikeCommand,
-        text: "a later line looks like a command for other readers, so nothing was sent".into(),
+        text: sentence!("a later line looks like a command for other readers, so nothing was sent"),
     })
 }
 
@@ -155,7 +156,7 @@ fn parse_text(line: &str, naming: Naming<'_>) -> Option<Command> {
                 "this looks like a command, but has {what}, so it was neither run nor sent; correct it, or send it as text \
                  with !p #GROUP in front"
             );
-            Err((ErrorCode::LooksLikeCommand, text.into()))
+            Err((ErrorCode::LooksLikeCommand, Sentence::words(text)))
         }
     };
     Some(parsed.unwrap_or_else(|error| refusal(line, error)))
@@ -171,28 +172,40 @@ pub fn held_invitation(text: &str) -> Option<Command> {
     Invitation::find_all(text).find_map(|(range, found)| {
         let has_code = text[range.clone()].ends_with(|c: char| c.is_ascii_alphanumeric());
         let is_alone = has_code && is_bare(&text[..range.start]) && is_bare(&text[range.end..]);
-        let what = match &found {
-            Ok(Invitation { group, key: Some(_), .. }) => format!("an invitation to the secret group #{group}"),
-            Ok(Invitation { group, tracker_token: Some(_), .. }) => format!("an invitation to #{group} with a tracker's token"),
-            Ok(Invitation { group, .. }) if is_alone => format!("an invitation to #{group}"),
-            Err(bad @ BadInvitation::Device(_)) => {
-                return Some(Command::Refuse { code: ErrorCode::LooksLikeInvitation, text: format!("not sent: {bad}").into() });
+        let code = ErrorCode::LooksLikeInvitation;
+        let fact = match &found {
+            Ok(Invitation { group, key: Some(_), .. }) => {
+                sentence!("not sent, because this is an invitation to the secret group #{group:#}")
             }
-            Err(_) if is_alone || range.len() >= DAMAGED_MIN => "an invitation, or a part of one".to_owned(),
+            Ok(Invitation { group, tracker_token: Some(_), .. }) => {
+                sentence!("not sent, because this is an invitation to #{group:#} with a tracker's token")
+            }
+            Ok(Invitation { group, .. }) if is_alone => {
+                sentence!("not sent, because this is an invitation to #{group:#}")
+            }
+            Err(reason @ BadInvitation::Device(_)) => {
+                return Some(Command::Refuse { code, text: sentence!("not sent: {reason}") });
+            }
+            Err(_) if is_alone || range.len() >= DAMAGED_MIN => {
+                sentence!("not sent, because this is an invitation, or a part of one")
+            }
             _ => return None,
         };
-        let code = ErrorCode::LooksLikeInvitation;
-        let text = format!(
-            "not sent, because this is {what}; put !j in front to accept it, or !p USER or !p #GROUP to pass it on"
-        );
-        Some(if is_alone || found.is_err() { Command::RefuseJoin { code, text: text.into() } } else { Command::Refuse { code, text: text.into() } })
+        let advice = sentence!("put !j in front to accept it, or !p USER or !p #GROUP to pass it on");
+        let text = Sentence::list([fact, advice], Sentence::SEMICOLON);
+        Some(if is_alone || found.is_err() {
+            Command::RefuseJoin { code, text }
+        } else {
+            Command::Refuse { code, text }
+        })
     })
 }
 
 /// Parses the rest of a line that started with `>>`.
 fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
-    let wrong =
-        |reason: &str| (ErrorCode::BadCommand, crate::Sentence::advising(reason, "usage: >> USER: text"));
+    let wrong = |reason: &str| {
+        (ErrorCode::BadCommand, Sentence::advising(Sentence::words(reason), english!("usage: >> USER: text")))
+    };
     let (user, text) = line.split_once([':', '\u{ff1a}']).ok_or_else(|| wrong("missing colon"))?;
     let text = text.strip_prefix(char::is_whitespace).unwrap_or(text);
     match (user.trim(), text.trim()) {
@@ -207,11 +220,11 @@ fn addressed(line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
 
 /// Refuses a line. If it may be meant to change the group, the next lines must not go to the current one.
 fn refusal(line: &str, (code, text): CommandError) -> Command {
-    let text = sanitise(&text.to_string()).into_owned();
+    let text = text.rewritten(|argument| crate::sanitise(argument).into_owned());
     let is_secret = line.split_whitespace().any(is_secret_option);
     match is_secret || line_kind::may_change_group(line) || Invitation::find_all(line).next().is_some() {
-        true => Command::RefuseJoin { code, text: text.into() },
-        false => Command::Refuse { code, text: text.into() },
+        true => Command::RefuseJoin { code, text },
+        false => Command::Refuse { code, text },
     }
 }
 

@@ -8,7 +8,10 @@ use std::collections::BTreeMap;
 use decury::base::id::{GroupName, MessageId, UserName};
 
 use super::words::{CommandError, bare, group_name, is_keyword, is_quote, split_word, user_name};
-use crate::{Alerts, Arrival, Chat, ErrorCode, GroupNames, NamedGroup, Names, Restored, SessionEvent};
+use crate::{
+    Alerts, Arrival, Chat, ErrorCode, GroupNames, NamedGroup, Names, Restored, Sentence, SessionEvent,
+    english,
+};
 
 /// The longest typed name in bytes: a display name with separate accents, and a login name in brackets.
 pub(super) const TYPED_MAX: usize = 400;
@@ -147,11 +150,11 @@ impl Naming<'_> {
                 None if word.trim_start_matches('@').starts_with(is_quote)
                     && word.matches(is_quote).count() == 1 =>
                 {
-                    let text = crate::Sentence::advising(
-                        "no known user has the name in quotation marks",
-                        "!u lists the login names",
+                    let text = Sentence::advising(
+                        english!("no known user has the name in quotation marks"),
+                        english!("!u lists the login names"),
                     );
-                    return Err((ErrorCode::BadName, text.to_owned()));
+                    return Err((ErrorCode::BadName, text));
                 }
                 found => found,
             },
@@ -226,10 +229,10 @@ impl Naming<'_> {
         if !is_quoted
             && found.is_some_and(|(user, rest)| rest.starts_with(" (") && self.names.has_namesake(user))
         {
-            let advice = "put the login name in quotation marks; !u lists those";
+            let advice = english!("put the login name in quotation marks; !u lists those");
             return Err((
                 ErrorCode::BadName,
-                crate::Sentence::advising("several people have this name", advice),
+                Sentence::advising(english!("several people have this name"), advice),
             ));
         }
         Ok(found)
@@ -271,7 +274,7 @@ impl Naming<'_> {
         };
         let users: Vec<_> = readings.keys().take(4).map(both).collect();
         let text = format!("this could mean {}; put the login name in quotation marks", users.join(" or "));
-        Err((ErrorCode::BadName, text.into()))
+        Err((ErrorCode::BadName, Sentence::words(text)))
     }
 }
 

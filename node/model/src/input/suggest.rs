@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use decury::base::id::GroupName;
 
-use crate::Title;
+use crate::{Sentence, Title, sentence};
 
 /// Commands of other chat programs without a single counterpart here, each with a hint.
 const ELSEWHERE: &[(&[&str], &str)] = &[
@@ -17,10 +17,10 @@ const ELSEWHERE: &[(&[&str], &str)] = &[
 const TYPED_MAX: usize = 12;
 
 /// Returns a hint for the unknown command `typed`, given the names of all commands, if any of them is similar.
-pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> + Clone) -> Option<String> {
+pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> + Clone) -> Option<Sentence> {
     let elsewhere = ELSEWHERE.iter().find(|(words, _)| words.contains(&typed));
     if let Some((_, hint)) = elsewhere {
-        return Some((*hint).to_owned());
+        return Some(Sentence::words(hint));
     }
     let length = typed.chars().count();
     if length > TYPED_MAX {
@@ -35,7 +35,7 @@ pub(super) fn suggestion(typed: &str, names: impl Iterator<Item = &'static str> 
     };
     let nearest = || names.map(rank).min().filter(|(distance, ..)| (1..=errors).contains(distance));
     let name = completed.or_else(|| nearest().map(|(.., name)| name))?;
-    Some(format!("did you mean !{name}?"))
+    Some(sentence!("did you mean !{name}?"))
 }
 
 /// Returns the number of typing errors with which a word of this length is still recognised.
@@ -101,7 +101,11 @@ mod tests {
             ("", None),
             ("a-word-that-is-long", None),
         ] {
-            assert_eq!(suggestion(typed, names.into_iter()).as_deref(), hint, "{typed}");
+            assert_eq!(
+                suggestion(typed, names.into_iter()).map(|it| it.to_string()).as_deref(),
+                hint,
+                "{typed}"
+            );
         }
     }
 }

@@ -598,9 +598,9 @@ proptest! {
     #[test]
     fn any_line_gets_a_message_that_is_safe_or_an_error_of_one_line(line in "(?s)([!/]|>>)?[a-z]{0,6} ?.{0,40}") {
         match parse(InputText::Whole(line.as_bytes())) {
-            Some(Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) => prop_assert_eq!(sanitise(&text.to_string()).into_owned(), text.to_string()),
+            Some(Command::Refuse { text, .. } | Command::RefuseJoin { text, .. }) => prop_assert_eq!(crate::sanitise(&text.to_string()).into_owned(), text.to_string()),
             Some(Command::Send { text, .. } | Command::Private { text, .. }) => {
-                prop_assert!(str::from_utf8(&text).unwrap().split('\n').all(|line| sanitise(line) == line));
+                prop_assert!(str::from_utf8(&text).unwrap().split('\n').all(|line| crate::sanitise(line) == line));
             }
             _ => {}
         }

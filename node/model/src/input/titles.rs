@@ -11,7 +11,7 @@ use decury::base::id::GroupName;
 use super::naming::{Naming, TYPED_MAX};
 use super::words::{CommandError, bare, group_name, split_word};
 use crate::base::short_text::caseless;
-use crate::{Chat, Command, ErrorCode, GroupNames, Names};
+use crate::{Chat, Command, ErrorCode, GroupNames, Names, Sentence};
 
 /// The number of words that may stand before a title, such as a display name.
 const WORDS_BEFORE_MAX: usize = 6;
@@ -60,7 +60,7 @@ pub(super) fn parse(
     let meanings = Vec::from_iter(groups.into_iter().map(Chat::Group).chain(users).take(4).map(String::from));
     if meanings.len() > 1 {
         let text = format!("this could mean {}; write one of those", meanings.join(" or "));
-        return Err((ErrorCode::BadName, text.into()));
+        return Err((ErrorCode::BadName, Sentence::words(text)));
     }
     Ok(command)
 }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use decury::base::id::MessageId;
 
 use crate::input;
-use crate::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response};
+use crate::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sentence};
 
 /// An entry of one or more lines.
 #[derive(Clone, Copy, Debug)]
@@ -29,7 +29,7 @@ impl Typed<'_> {
             return Some(match input::parse_typed(text, names)? {
                 Command::Send { group: None, .. } => Command::Refuse {
                     code: ErrorCode::NoCurrentGroup,
-                    text: "no conversation is open, so this was not sent; choose one first".into(),
+                    text: sentence!("no conversation is open, so this was not sent; choose one first"),
                 },
                 command => command,
             });

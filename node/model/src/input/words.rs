@@ -3,7 +3,7 @@
 use decury::base::id::{BadName, GroupName, UserName};
 use decury::order::Order;
 
-use crate::{Chat, DisplayName, ErrorCode, Sentence, fold, is_invisible};
+use crate::{Chat, DisplayName, ErrorCode, Sentence, english, fold, is_invisible};
 
 /// The error for an invalid line: a code, and a sentence for the user.
 pub(super) type CommandError = (ErrorCode, Sentence);
@@ -40,7 +40,8 @@ pub(super) fn is_secret_option(word: &str) -> bool {
 }
 
 fn bad_name(kind: &str, word: &str, name: &str) -> CommandError {
-    (ErrorCode::BadName, format!("invalid {kind} name {}: {}", shortened(word), BadName.explain(name)).into())
+    let text = format!("invalid {kind} name {}: {}", shortened(word), BadName.explain(name));
+    (ErrorCode::BadName, Sentence::words(text))
 }
 
 /// Parses a group's name. A `#` before it is allowed, since groups are shown that way.
@@ -54,10 +55,10 @@ pub(super) fn user_name(word: &str) -> Result<UserName, CommandError> {
     name.parse().map_err(|_| match name.parse().ok().as_ref().and_then(DisplayName::login) {
         // Anyone can show any name, so only the user knows whether this login name is meant.
         Some(login) if !name.is_ascii() => {
-            let fact = format!("no one here is called {}", shortened(word));
+            let fact = english!("no one here is called {word}", word = shortened(word));
             let text = match fold(name).is_ascii() {
-                true => format!("{fact}; did you mean {login}?").into(),
-                false => Sentence::advising(fact, "!lm lists the members"),
+                true => english!("{fact}; did you mean {login:#}?"),
+                false => Sentence::advising(fact, english!("!lm lists the members")),
             };
             (ErrorCode::BadName, text)
         }

@@ -107,7 +107,12 @@ fn a_private_message_is_sent_received_and_confirmed_or_lost_under_one_identity()
             r#""receipt","at":7,"id":"000000000000000a.0-5","state":"delivered","by":"bob""#,
         ),
         (
-            SessionEvent::Error { re: Some(7), code: ErrorCode::NotHere, id: Some(id), text: "?".into() },
+            SessionEvent::Error {
+                re: Some(7),
+                code: ErrorCode::NotHere,
+                id: Some(id),
+                text: crate::Sentence::words("?"),
+            },
             r#""error","at":7,"re":7,"code":"not_here","id":"000000000000000a.0-5","text":"?""#,
         ),
     ] {
@@ -264,7 +269,7 @@ fn answers_have_exactly_their_fields() {
             r#""help","at":7,"re":9,"command":"j","text":"x""#,
         ),
         (
-            SessionEvent::Error { re: Some(6), code, id: None, text: "?".into() },
+            SessionEvent::Error { re: Some(6), code, id: None, text: crate::Sentence::words("?") },
             r#""error","at":7,"re":6,"code":"no_such_group","text":"?""#,
         ),
     ] {

@@ -9,6 +9,7 @@ use strum::AsRefStr;
 use thiserror::Error;
 
 use crate::base::chat::Chat;
+use crate::{Argument, Sentence, sentence};
 
 /// The messages of others for which the bell rings.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, AsRefStr)]
@@ -79,12 +80,12 @@ impl FromStr for Alerts {
     }
 }
 
-impl fmt::Display for Alerts {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Alerts::Off => "the bell is off",
-            Alerts::Mentions => "the bell rings for private messages, and for those that name you",
-            Alerts::All => "the bell rings for all messages",
-        })
+impl Argument for Alerts {
+    fn to_sentence(&self) -> Sentence {
+        match self {
+            Alerts::Off => sentence!("the bell is off"),
+            Alerts::Mentions => sentence!("the bell rings for private messages, and for those that name you"),
+            Alerts::All => sentence!("the bell rings for all messages"),
+        }
     }
 }

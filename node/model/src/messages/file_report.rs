@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::file_offer::FileOffer;
 use crate::base::chat::Chat;
+use crate::{Language, Sentence, sentence};
 
 /// The state of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -61,6 +62,22 @@ pub struct FileReport {
 }
 
 impl FileReport {
+    /// Says that the author's node lacks the file.
+    pub fn not_offered(&self) -> Sentence {
+        sentence!("{author:#} does not offer it at present; you can try again later", author = self.from)
+    }
+
+    /// Returns `why` for a reader. It is stored as English text, so the reasons with names or figures are told by their words.
+    pub fn reason(&self, language: Language) -> Option<String> {
+        let sentence = match self.why.as_deref()? {
+            why if language == Language::ENGLISH => return Some(why.to_owned()),
+            why if why == self.not_offered().to_string() => self.not_offered(),
+            why if why.starts_with("the disk is too full") => sentence!("the disk is full"),
+            why => Sentence::words(why),
+        };
+        Some(sentence.worded(&language))
+    }
+
     /// Whether others can get the file from this node, as far as is known.
     pub fn is_there(&self) -> bool {
         matches!(self.state, FileState::Offered | FileState::Complete) && self.modified_us.is_some()

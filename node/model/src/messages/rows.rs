@@ -6,6 +6,7 @@ use decury::base::id::{BadMessageId, MemberId, MessageId, UserName};
 use decury::endpoint::Spread;
 use serde::{Deserialize, Serialize};
 
+use crate::Sentence;
 use crate::base::as_text;
 use crate::base::chat::Chat;
 use crate::base::short_text::Title;
@@ -191,12 +192,15 @@ pub struct Quote {
     )]
     #[cfg_attr(test, ts(rename = "has_preview", as = "Option<bool>", optional))]
     pub preview: Option<Preview>,
+    /// The same as `said`, if that is the node's own words, such as "Photo".
+    #[serde(skip)]
+    pub stand_in: Option<Sentence>,
 }
 
 impl Quote {
     /// Returns the quote of a message that is not stored.
     pub fn missing(id: MessageId) -> Quote {
-        Quote { key: Key::Message(id), said: None, preview: None }
+        Quote { key: Key::Message(id), said: None, preview: None, stand_in: None }
     }
 }
 

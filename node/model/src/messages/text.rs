@@ -17,6 +17,7 @@ use crate::base::sanitise::is_unsafe;
 use crate::base::short_text::{DisplayName, Emoji};
 use crate::groups::invitation_line::InvitationLine;
 use crate::messages::preview::Preview;
+use crate::{Sentence, sentence};
 
 /// The number of characters in an excerpt.
 const EXCERPT_CHARS: usize = 40;
@@ -40,7 +41,26 @@ pub struct Text {
     /// The message that this one answers, once the store has looked for it.
     pub quote: Option<Box<Quote>>,
     /// What the author's program announces, if the author has not written the text.
-    pub announcement: Option<&'static str>,
+    pub announcement: Option<Announcement>,
+}
+
+/// What a member's program tells the group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Announcement {
+    /// The member wants the messages in a mailbox.
+    Subscribed,
+    /// No longer.
+    Unsubscribed,
+}
+
+impl Announcement {
+    /// Returns it as a system line.
+    pub fn by(self, user: UserName) -> Sentence {
+        match self {
+            Announcement::Subscribed => sentence!("{user} also gets these messages while away"),
+            Announcement::Unsubscribed => sentence!("{user} no longer gets these messages while away"),
+        }
+    }
 }
 
 /// What has happened to a message since it was written.
@@ -70,8 +90,12 @@ impl Text {
         Text { bytes, ..Text::default() }
     }
 
-    pub(crate) fn announcing(words: &'static str) -> Text {
-        Text { announcement: Some(words), ..Text::plain(format!("({words})").into()) }
+    pub(crate) fn announcing(announcement: Announcement) -> Text {
+        let words = match announcement {
+            Announcement::Subscribed => "(also gets these messages while away)",
+            Announcement::Unsubscribed => "(no longer gets these messages while away)",
+        };
+        Text { announcement: Some(announcement), ..Text::plain(words.into()) }
     }
 
     /// Creates what is left of a withdrawn message.

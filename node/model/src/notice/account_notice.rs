@@ -4,7 +4,7 @@ use decury::base::id::{GroupName, UserName};
 use strum::IntoStaticStr;
 
 use super::presentation::{Presentation, plain, quiet};
-use crate::sentence;
+use crate::{Sentence, sentence};
 
 /// A notice about the user's account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -101,7 +101,7 @@ impl AccountNotice {
                 "this deletes your account at the tracker and ends the program; what is on this computer \
                  stays. To go ahead, type !delete {user:#} {user:#}"
             )),
-            AccountNotice::Mailbox { .. } => plain("messages came while you were away"),
+            AccountNotice::Mailbox { .. } => plain(sentence!("messages came while you were away")),
             AccountNotice::LetterMissing { user } => plain(sentence!(
                 "a message from {user} is missing or damaged in your mailbox; it comes with the later ones \
                  when {user} is back"
@@ -113,10 +113,10 @@ impl AccountNotice {
             AccountNotice::MessageWaits { user } => quiet(sentence!(
                 "{user} is out of reach; your message waits on this computer until {user} is back"
             )),
-            AccountNotice::GroupLettersWait => plain(
+            AccountNotice::GroupLettersWait => plain(sentence!(
                 "your mailbox has messages of a group that you joined on another computer; join it here to \
-                 read them",
-            ),
+                 read them"
+            )),
             AccountNotice::Keep { group, is_on: true } => plain(sentence!(
                 "members who use your tracker store what is said in {group} for you while you are away; \
                  only you can read it"
@@ -137,10 +137,10 @@ impl AccountNotice {
 }
 
 /// Explains that the tracker knows this user's name under another key, and the ways out.
-pub fn name_taken(user: UserName) -> String {
-    format!(
-        "the name {user} belongs to another user at the tracker, or to a key that you have lost; restore \
-         your key with `identity import FILE`, ask the operator to run `tracker forget {user}`, or choose \
+pub fn name_taken(user: UserName) -> Sentence {
+    sentence!(
+        "the name {user:#} belongs to another user at the tracker, or to a key that you have lost; restore \
+         your key with `identity import FILE`, ask the operator to run `tracker forget {user:#}`, or choose \
          another --name"
     )
 }

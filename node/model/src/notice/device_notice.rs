@@ -8,7 +8,7 @@ use super::people_notice::listed;
 use super::presentation::Lifetime::{Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, quiet, warning};
 use crate::groups::invitation::DeviceCode;
-use crate::sentence;
+use crate::{english, sentence};
 
 /// A notice about another computer of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,37 +50,43 @@ impl DeviceNotice {
 
     pub(super) fn presentation(&self) -> Presentation {
         match self {
-            DeviceNotice::Code(code) => quiet(format!(
+            DeviceNotice::Code(code) => quiet(english!(
                 "within ten minutes, start your other computer with this line. It gets your key, groups and \
-                 messages once you confirm here.\ndecury '{code}'"
+                 messages once you confirm here.\ndecury '{code}'",
+code = code.to_string()
             )),
             DeviceNotice::Asking(address) => {
-                let place = address.map_or(String::new(), |address| format!(" at {address}"));
-                warning(sentence!("a computer{place} asks for your key and your messages"))
+                warning(match address {
+                    Some(address) => sentence!("a computer at {address} asks for your key and your messages"),
+                    None => sentence!("a computer asks for your key and your messages"),
+                })
                     .typing(
-                        "If it is yours, type !device and the six digits that it shows; otherwise type \
-                         !device off",
+                        english!("If it is yours, type !device and the six digits that it shows; otherwise type \
+                         !device off"),
                     )
                     .lasts(Standing)
             }
             DeviceNotice::Paired => {
-                quiet("the new computer gets your key; keep this one running until it has your messages and files")
+                quiet(sentence!("the new computer gets your key; keep this one running until it has your messages and files"))
             }
-            DeviceNotice::Withdrawn => quiet("no code of !device works any more"),
-            DeviceNotice::Met => quiet("your other computer is in reach, and both stay in step"),
+            DeviceNotice::Withdrawn => quiet(sentence!("no code of !device works any more")),
+            DeviceNotice::Met => quiet(sentence!("your other computer is in reach, and both stay in step")),
             DeviceNotice::SignedIn => quiet(
-                "your other computer now uses the tracker; private messages that you write here reach no \
-                 mailbox until it quits",
+                sentence!("your other computer now uses the tracker; private messages that you write here reach no \
+                 mailbox until it quits"),
             ),
             DeviceNotice::FilesCopied(0) => {
-                plain("this computer now has all the files that you have sent").lasts(UntilDismissed)
+                plain(sentence!("this computer now has all the files that you have sent")).lasts(UntilDismissed)
             }
-            DeviceNotice::FilesCopied(lacking) => warning(format!(
+            DeviceNotice::FilesCopied(lacking) => warning(sentence!(
                 "this computer lacks some of the files that you have sent ({lacking}), because no computer in reach \
                  has them, or this disk is full"
             ))
             .lasts(UntilDismissed),
-            DeviceNotice::Gone => quiet("your other computer is out of reach"),
+            DeviceNotice::Gone => quiet(sentence!("your other computer is out of reach")),
+            DeviceNotice::Following(group, users) if users.is_empty() => {
+                quiet(sentence!("you are in {group} through your other computer, with no one else"))
+            }
             DeviceNotice::Following(group, users) => quiet(sentence!(
                 "you are in {group} through your other computer, with {users}",
                 users = listed(users)

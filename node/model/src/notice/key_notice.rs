@@ -7,7 +7,7 @@ use strum::IntoStaticStr;
 use super::people_notice::listed;
 use super::presentation::Lifetime::{Kept, Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, warning};
-use crate::{Sentence, sentence};
+use crate::{Sentence, english, plural, sentence};
 
 /// A key that says that it is a known person's.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -134,22 +134,22 @@ impl KeyNotice {
     pub(super) fn presentation(&self) -> Presentation {
         match self {
             Self::KeyReplaced(_) => plain(
-                "you have a new key. Call your friends, and read each of them your code. Then check who is \
-                 in your groups, and add your other computers, phones and visitors again",
+                sentence!("you have a new key. Call your friends, and read each of them your code. Then check who is \
+                 in your groups, and add your other computers, phones and visitors again"),
             )
-            .typing("!verify USER shows the code, and !device adds a computer")
-            .clicking("The code is under “Compare codes” at their name")
+            .typing(english!("!verify USER shows the code, and !device adds a computer"))
+            .clicking(sentence!("The code is under “Compare codes” at their name"))
             .lasts(UntilDismissed),
             Self::OwnKeyRetired => warning(
-                "your key was replaced on another computer, so this one gets no more messages",
+                sentence!("your key was replaced on another computer, so this one gets no more messages"),
             )
             .typing(
-                "If you did that, type !device there, and start this one again with the code. If not, type \
-                 !newkey and warn your friends",
+                english!("If you did that, type !device there, and start this one again with the code. If not, type \
+                 !newkey and warn your friends"),
             )
             .clicking(
-                "If you did that, choose “Connect to my other computer” in Settings, under Devices. If not, \
-                 choose “Replace my key” under Security, and warn your friends",
+                sentence!("If you did that, choose “Connect to my other computer” in Settings, under Devices. If not, \
+                 choose “Replace my key” under Security, and warn your friends"),
             )
             .lasts(Standing),
             Self::OwnKeyRefused(user) => warning(sentence!(
@@ -158,8 +158,8 @@ impl KeyNotice {
                  have taken someone else for you, and can answer “Someone else” under “Compare codes” at \
                  your name"
             ))
-            .typing("In commands, that is !verify with your name and --other. If someone may have your key, type !newkey")
-            .clicking("If someone may have your key, choose “Replace my key” in Settings, under Security")
+            .typing(english!("In commands, that is !verify with your name and --other. If someone may have your key, type !newkey"))
+            .clicking(sentence!("If someone may have your key, choose “Replace my key” in Settings, under Security"))
             .lasts(Standing),
             Self::OwnKeyRestored(user) => {
                 plain(sentence!("{user} knows your key again, and exchanges messages with this computer"))
@@ -169,7 +169,7 @@ impl KeyNotice {
                 "{by} takes you for {founder}, the founder of {group}. If that was you on a lost computer, \
                  you can continue the group without that computer. Was it you?"
             ))
-            .typing(sentence!(
+            .typing(english!(
                 "If so, type !trust {founder:#} --as {me:#}. If not, type !verify {founder:#} --other, and \
                  tell {by}"
             ))
@@ -178,7 +178,7 @@ impl KeyNotice {
                 "{by} takes you for {other}. If that was you on another computer, you get the earlier private \
                  messages between the two of you. Was it you?"
             ))
-            .typing(sentence!(
+            .typing(english!(
                 "If so, type !trust {other:#} --as {me:#}. If not, type !verify {other:#} --other, and tell {by}"
             ))
             .lasts(Standing),
@@ -186,7 +186,7 @@ impl KeyNotice {
                 "is this your {user} with a new key, or someone else? The old key gets nothing more, but a \
                  thief could have replaced it too"
             ))
-            .typing(sentence!(
+            .typing(english!(
                 "Call {user}, who must see this code with !verify and your name: {code}. If so, type !trust \
                  {user:#}; if not, !verify {marked:#} --other"
             ))
@@ -196,54 +196,59 @@ impl KeyNotice {
                 let mut lines = Sentence::list(lines, ", or ");
                 let mut fact = sentence!("several keys claim to be {user}, so one may be a thief's");
                 if claims.iter().any(|claim| claim.is_revocable) {
-                    fact = sentence!("{fact}. Or you have taken someone else for {user} earlier");
-                    lines = sentence!("{lines}. To take that back, type !verify {user:#} --other");
+                    fact = sentence!(
+                        "several keys claim to be {user}, so one may be a thief's. Or you have taken someone else for \
+                         {user} earlier"
+                    );
+                    lines = english!("{lines}. To take that back, type !verify {user:#} --other");
                 }
                 warning(fact)
-                    .typing(sentence!(
+                    .typing(english!(
                         "Call {user}, ask for the code that !verify shows there, and type the line that has \
                          it: {lines}"
                     ))
                     .clicking(
-                        "Call them, and choose the code that they see under “Compare codes” at your name",
+                        sentence!("Call them, and choose the code that they see under “Compare codes” at your name"),
                     )
                     .lasts(Standing)
             }
             Self::OtherPerson(user) => {
                 plain(sentence!("{user} is someone else, and has a conversation of their own"))
-                    .typing(sentence!("if that is wrong, type !verify {user:#} --as NAME"))
+                    .typing(english!("if that is wrong, type !verify {user:#} --as NAME"))
             }
             Self::TrustNeeded(user) => {
                 plain(sentence!("{user} has a new key. Your message waits until you have compared codes"))
-                    .typing(sentence!("type !verify {user:#}"))
+                    .typing(english!("type !verify {user:#}"))
             }
             Self::AdminAwaited(group, admins) if admins.is_empty() => {
                 plain(sentence!("no one in {group} can accept your new key"))
-                    .typing("!secret continues the group with you as its founder")
-                    .clicking("Continue it as your group, under Advanced in its details")
+                    .typing(english!("!secret continues the group with you as its founder"))
+                    .clicking(sentence!("Continue it as your group, under Advanced in its details"))
                     .lasts(Standing)
             }
             Self::AdminAwaited(group, admins) => {
                 let admins = listed(admins);
                 plain(sentence!("you are back in {group} once an admin has accepted your new key: {admins}"))
-                    .typing("they do that with !trust")
+                    .typing(english!("they do that with !trust"))
                     .lasts(Standing)
             }
             Self::RekeyAwaited(group, user) => warning(sentence!(
                 "the old key of {user} may still get into {group}, until an admin has accepted the new one \
                  too. Tell an admin"
             ))
-            .typing("If none comes, !secret continues the group")
+            .typing(english!("If none comes, !secret continues the group"))
             .lasts(Standing),
-            Self::OldKeyStays { group, user, old, doubt } => warning(sentence!(
-                "{old} can still read {group}. {why}, so these may be two people. Remove it only if {user} has \
-                 lost that computer",
-                why = match doubt {
-                    Doubt::InUseTogether => "That key was in use at the same time as the new one",
-                    Doubt::LetBackIn => "An admin has let that key back in, perhaps you on another computer",
-                }
-            ))
-            .typing(sentence!("If they are two, type !verify {user:#} --other. To remove it, type !remove {old:#} #{group:#}"))
+            Self::OldKeyStays { group, user, old, doubt } => warning(match doubt {
+                Doubt::InUseTogether => sentence!(
+                    "{old} can still read {group}. That key was in use at the same time as the new one, so these may \
+                     be two people. Remove it only if {user} has lost that computer"
+                ),
+                Doubt::LetBackIn => sentence!(
+                    "{old} can still read {group}. An admin has let that key back in, perhaps you on another \
+                     computer, so these may be two people. Remove it only if {user} has lost that computer"
+                ),
+            })
+            .typing(english!("If they are two, type !verify {user:#} --other. To remove it, type !remove {old:#} #{group:#}"))
             .lasts(Standing),
             Self::Rekeyed(group, user) => plain(sentence!(
                 "{group} has a new key, because {user} has replaced theirs; earlier invitations no longer \
@@ -251,8 +256,10 @@ impl KeyNotice {
             ))
             .lasts(Kept),
             Self::Recalled { user, count, carriers, in_mailbox } => {
-                let messages = if *count == 1 { "message" } else { "messages" };
-                let mut clauses = vec![sentence!("took back {count} {messages} that waited for {user}")];
+                let mut clauses = vec![plural!(
+                    "took back {count} message that waited for {user}",
+                    "took back {count} messages that waited for {user}"
+                )];
                 if !carriers.is_empty() {
                     let carriers = listed(carriers);
                     clauses.push(sentence!("a member who is away may deliver a copy before you meet again: {carriers}"));
@@ -260,7 +267,7 @@ impl KeyNotice {
                 if *in_mailbox {
                     clauses.push(sentence!("{user} may get a copy from the mailbox before the tracker removes it"));
                 }
-                plain(Sentence::list(clauses, "; ")).lasts(UntilDismissed)
+                plain(Sentence::list(clauses, Sentence::SEMICOLON)).lasts(UntilDismissed)
             }
         }
     }

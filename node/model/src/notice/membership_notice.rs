@@ -6,7 +6,7 @@ use strum::IntoStaticStr;
 use super::people_notice::listed;
 use super::presentation::Lifetime::{Kept, Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, warning};
-use crate::{Sentence, sentence};
+use crate::{Sentence, english, sentence};
 
 /// A notice about the user's place in a group.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -65,11 +65,11 @@ impl MembershipNotice {
                 "you are in two different groups of the same name; on this computer, the second one is \
                  {group}"
             ))
-            .typing(sentence!("the first one stays #{name:#}"))
+            .typing(english!("the first one stays #{name:#}"))
             .lasts(UntilDismissed),
             Self::HistoryRenamed(group, name) => {
                 plain(sentence!("this {name} is another group than the one you have left"))
-                    .typing(sentence!("!h {group:#} shows that one's messages"))
+                    .typing(english!("!h {group:#} shows that one's messages"))
                     .lasts(UntilDismissed)
             }
             Self::SuccessorAsked { group, heir, others } => {
@@ -78,25 +78,30 @@ impl MembershipNotice {
                     "only you can remove members from {group}, so who takes over? In 20 seconds it is \
                      {heir}, who joined first"
                 ))
-                .typing(sentence!(
+                .typing(english!(
                     "Choose with !admin {heir:#}, or {others}. To leave at once, type !e {group:#}"
                 ))
                 .lasts(UntilDismissed)
             }
             Self::Farewell(group, absent, is_whole) => {
-                let limit = if *is_whole { "" } else { ", as they are long, only some of" };
                 let absent = listed(absent);
-                plain(sentence!(
-                    "your departure and{limit} your last messages in {group} go to those who are away, once \
-                     this computer meets one of them or reaches their mailboxes: {absent}"
-                ))
+                plain(match is_whole {
+                    true => sentence!(
+                        "your departure and your last messages in {group} go to those who are away, once this \
+                         computer meets one of them or reaches their mailboxes: {absent}"
+                    ),
+                    false => sentence!(
+                        "your departure and, as they are long, only some of your last messages in {group} go to \
+                         those who are away, once this computer meets one of them or reaches their mailboxes: {absent}"
+                    ),
+                })
                 .lasts(UntilDismissed)
             }
             Self::Continued(group, user) => plain(sentence!(
                 "{user} continues {group} as its new founder. If you follow, its members get your history \
                  of the group"
             ))
-            .typing(sentence!("!follow {group:#} moves you over"))
+            .typing(english!("!follow {group:#} moves you over"))
             .lasts(Standing),
             Self::Followed(group, user) => {
                 plain(sentence!("you have followed {user} to the new {group}")).lasts(Kept)

@@ -10,7 +10,7 @@ use super::presentation::{Presentation, plain, quiet, warning};
 use crate::base::short_text::DisplayName;
 use crate::groups::charter::ROSTER_MAX;
 use crate::records::journal_record::{ErasedOn, StoreTrouble};
-use crate::{Chat, Sentence, sentence};
+use crate::{Argument, Chat, Sentence, english, sentence};
 
 /// A notice about a person.
 #[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
@@ -110,27 +110,28 @@ impl PeopleNotice {
 }
 
 fn at_door(user: UserName, name: Option<&DisplayName>) -> Sentence {
-    name.map_or(sentence!("{user}"), |name| sentence!("{name}"))
+    name.map_or(user.to_sentence(), Argument::to_sentence)
 }
 
 pub(super) fn listed(users: &[UserName]) -> Sentence {
     match users {
-        [] => "no one else".into(),
-        _ => Sentence::list(users, ", "),
+        // Translators: this stands after a colon, in the place of a list of names.
+        [] => sentence!("no one else"),
+        _ => Sentence::list(users, Sentence::COMMA),
     }
 }
 
 impl PeopleNotice {
     pub(super) fn presentation(&self) -> Presentation {
         match self {
-            PeopleNotice::Nick(None, _) => plain("others now see your login name"),
+            PeopleNotice::Nick(None, _) => plain(sentence!("others now see your login name")),
             PeopleNotice::Nick(Some(name), false) => plain(sentence!("others now see you as {name}")),
             PeopleNotice::Nick(Some(name), true) => plain(sentence!(
                 "{name} looks like another user's name, so it is shown with an addition in brackets"
             )),
             PeopleNotice::Blocked(user, true) => {
                 plain(sentence!("{user} is blocked: you see no messages or files from this person"))
-                    .typing(sentence!("!unblock {user:#} ends that"))
+                    .typing(english!("!unblock {user:#} ends that"))
             }
             PeopleNotice::Blocked(user, false) => plain(sentence!("{user} is no longer blocked")),
             PeopleNotice::Erased(Chat::User(user), ErasedOn::ThisComputer) => {
@@ -147,10 +148,10 @@ impl PeopleNotice {
                 plain(sentence!("you have deleted the messages in {group} on another computer; later ones stay"))
             }
             PeopleNotice::TracesRemain(None) => warning(
-                "traces of the deleted messages may remain on this computer, because Decury ends now; its next start removes them",
+                sentence!("traces of the deleted messages may remain on this computer, because Decury ends now; its next start removes them"),
             )
             .lasts(UntilDismissed),
-            PeopleNotice::TracesRemain(Some(trouble)) => warning(format!(
+            PeopleNotice::TracesRemain(Some(trouble)) => warning(sentence!(
                 "traces of the deleted messages may remain on this computer: {trouble}; each start tries again to remove them"
             ))
             .lasts(UntilDismissed),
@@ -161,15 +162,18 @@ impl PeopleNotice {
             PeopleNotice::Expelled(group, _) => {
                 plain(sentence!("you have been removed from {group}")).lasts(Kept)
             }
+            PeopleNotice::NewKey(group, users) if users.is_empty() => {
+                quiet(sentence!("the members of {group} are now only you")).lasts(Kept)
+            }
             PeopleNotice::NewKey(group, users) => {
-                let members = match &users[..] {
-                    [] => "only you".into(),
-                    _ => sentence!("{others} and you", others = listed(users)),
-                };
-                quiet(sentence!("the members of {group} are now {members}")).lasts(Kept)
+                quiet(sentence!("the members of {group} are now {others} and you", others = listed(users))).lasts(Kept)
             }
             PeopleNotice::Admin(group, user) => {
                 plain(sentence!("{user} is an admin of {group}, and may remove members")).lasts(Kept)
+            }
+            PeopleNotice::Secured(group, users) if users.is_empty() => {
+                plain(sentence!("{group} continues as your secret group; a private invitation goes to no one else"))
+                    .lasts(Kept)
             }
             PeopleNotice::Secured(group, users) => plain(sentence!(
                 "{group} continues as your secret group; a private invitation goes to {users}",
@@ -177,27 +181,27 @@ impl PeopleNotice {
             ))
             .lasts(Kept),
             PeopleNotice::Knock(group, user, name) => plain(sentence!("{name} wants to join {group}"))
-                .typing(sentence!("answer with !admit {user:#} or !deny {user:#}"))
+                .typing(english!("answer with !admit {user:#} or !deny {user:#}"))
                 .lasts(Standing),
             PeopleNotice::KnockAgain(group, user, name, seat) => plain(sentence!(
                 "{name} wants to join {group}, and has the name of one of your visitors"
             ))
-            .typing(sentence!(
+            .typing(english!(
                 "If it is the same person, !admit {seat:#} gives the seat back, with its groups and private \
                  messages; otherwise answer with !admit {user:#} or !deny {user:#}"
             ))
             .clicking(
-                "Admit makes this person that visitor, with the groups and private messages. Someone else \
-                 joins as a new visitor",
+                sentence!("Admit makes this person that visitor, with the groups and private messages. Someone else \
+                 joins as a new visitor"),
             )
             .lasts(Standing),
             PeopleNotice::PageAddress(Some(ip)) => {
-                plain(format!("phones now reach this computer at {ip}, and must scan a new code"))
-                    .typing("!visitors on or !link shows it")
+                plain(sentence!("phones now reach this computer at {ip}, and must scan a new code"))
+                    .typing(english!("!visitors on or !link shows it"))
                     .lasts(UntilDismissed)
             }
             PeopleNotice::PageAddress(None) => {
-                plain("this computer has no network address for phones; probably it is in no network")
+                plain(sentence!("this computer has no network address for phones; probably it is in no network"))
                     .lasts(UntilDismissed)
             }
             PeopleNotice::Admitted(group, user, name) => quiet(sentence!("{who} is your visitor in {group}", who = at_door(*user, name.as_ref()))),
@@ -218,7 +222,7 @@ impl PeopleNotice {
                 "{user} joined {group} unnoticed, and lacks its new key. Make sure that you know this \
                  person, who could be a removed one under another name"
             ))
-            .typing(sentence!("then answer with !admit {user:#} or !deny {user:#}"))
+            .typing(english!("then answer with !admit {user:#} or !deny {user:#}"))
             .lasts(Standing),
             PeopleNotice::LetIn(group, user) => {
                 plain(sentence!("{user} is back in {group} as soon as a member reaches them"))
@@ -227,7 +231,7 @@ impl PeopleNotice {
                 "you know too many people for the key of {user} to be remembered, so another could take \
                  that name unnoticed"
             ))
-            .typing(sentence!("!verify {user:#} keeps it")),
+            .typing(english!("!verify {user:#} keeps it")),
             PeopleNotice::RosterFull(group, user) => plain(sentence!(
                 "{group} remembers {ROSTER_MAX} users, and {user} has been away longest; after the next \
                  removal, {user} may need a new invitation"
@@ -235,7 +239,7 @@ impl PeopleNotice {
             PeopleNotice::CharterFull(group) => plain(sentence!(
                 "{group} has no room for all removals that its admins have made, so some do not count here"
             ))
-            .typing("its founder can renew it with !secret"),
+            .typing(english!("its founder can renew it with !secret")),
         }
     }
 }

@@ -42,32 +42,27 @@ pub(super) struct Presentation {
     pub(super) lifetime: Lifetime,
 }
 
-pub(super) fn plain(fact: impl Into<Sentence>) -> Presentation {
-    Presentation {
-        sentence: fact.into(),
-        clicks: None,
-        severity: Severity::Plain,
-        lifetime: Lifetime::Passing,
-    }
+pub(super) fn plain(fact: Sentence) -> Presentation {
+    Presentation { sentence: fact, clicks: None, severity: Severity::Plain, lifetime: Lifetime::Passing }
 }
 
-pub(super) fn quiet(fact: impl Into<Sentence>) -> Presentation {
+pub(super) fn quiet(fact: Sentence) -> Presentation {
     Presentation { severity: Severity::Quiet, ..plain(fact) }
 }
 
-pub(super) fn warning(fact: impl Into<Sentence>) -> Presentation {
+pub(super) fn warning(fact: Sentence) -> Presentation {
     Presentation { severity: Severity::Warning, ..plain(fact) }
 }
 
 impl Presentation {
-    /// Adds advice for those who type commands.
-    pub(super) fn typing(self, advice: impl Into<Sentence>) -> Presentation {
+    /// Adds advice for those who type commands. No page shows it, so it needs no translation.
+    pub(super) fn typing(self, advice: Sentence) -> Presentation {
         Presentation { sentence: Sentence::advising(self.sentence, advice), ..self }
     }
 
     /// Adds advice for those who don't.
-    pub(super) fn clicking(self, advice: impl Into<Sentence>) -> Presentation {
-        Presentation { clicks: Some(advice.into()), ..self }
+    pub(super) fn clicking(self, advice: Sentence) -> Presentation {
+        Presentation { clicks: Some(advice), ..self }
     }
 
     pub(super) fn lasts(self, lifetime: Lifetime) -> Presentation {

@@ -4,7 +4,10 @@ use decury::base::id::UserName;
 use serde::Serialize;
 
 use super::Notice;
-use crate::{Claim, DeviceNotice, KeyNotice, MembershipNotice, Naming, PeopleNotice, Replaced};
+use crate::{
+    Argument, Claim, DeviceNotice, KeyNotice, MembershipNotice, Naming, PeopleNotice, Replaced, Sentence,
+    sentence,
+};
 
 /// Something that the user can do about a notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -16,11 +19,9 @@ pub struct NoticeChoice {
     pub command: String,
 }
 
-fn choice(label: impl Into<String>, command: String) -> NoticeChoice {
-    NoticeChoice { label: label.into(), command }
+fn choice(names: &dyn Naming, label: Sentence, command: String) -> NoticeChoice {
+    NoticeChoice { label: label.worded(names), command }
 }
-
-const SOMEONE_ELSE: &str = "Someone else";
 
 impl NoticeChoice {
     /// Returns the choice that compares codes with a user, in order to accept the key as a known person's.
@@ -30,11 +31,11 @@ impl NoticeChoice {
 }
 
 fn it_is(names: &dyn Naming, person: UserName, command: String) -> NoticeChoice {
-    choice(format!("It is {}", names.person(person)), command)
+    choice(names, sentence!("It is {person}"), command)
 }
 
-fn someone_else(user: UserName) -> NoticeChoice {
-    choice(SOMEONE_ELSE, format!("!verify {user} --other"))
+fn someone_else(names: &dyn Naming, user: UserName) -> NoticeChoice {
+    choice(names, sentence!("Someone else"), format!("!verify {user} --other"))
 }
 
 /// Returns the line that confirms a code.
@@ -50,56 +51,70 @@ impl Notice {
     pub fn choices(&self, names: &dyn Naming) -> Vec<NoticeChoice> {
         match self {
             Notice::People(PeopleNotice::Knock(_, user, _) | PeopleNotice::LeftOut(_, user)) => {
-                vec![choice("Admit", format!("!admit {user}")), choice("Deny", format!("!deny {user}"))]
+                vec![
+                    choice(names, sentence!("Admit"), format!("!admit {user}")),
+                    choice(names, sentence!("Deny"), format!("!deny {user}")),
+                ]
             }
             Notice::People(PeopleNotice::KnockAgain(_, user, _, seat)) => vec![
-                choice("Admit", format!("!admit {seat}")),
-                choice(SOMEONE_ELSE, format!("!admit {user}")),
-                choice("Deny", format!("!deny {user}")),
+                choice(names, sentence!("Admit"), format!("!admit {seat}")),
+                choice(names, sentence!("Someone else"), format!("!admit {user}")),
+                choice(names, sentence!("Deny"), format!("!deny {user}")),
             ],
             Notice::Membership(MembershipNotice::Continued(group, user)) => {
-                vec![choice("Follow", format!("!follow #{group} {user}"))]
+                vec![choice(names, sentence!("Follow"), format!("!follow #{group} {user}"))]
             }
             Notice::Membership(MembershipNotice::SuccessorAsked { group, heir, others }) => {
                 let candidates = [heir].into_iter().chain(others);
-                let candidates =
-                    candidates.map(|user| choice(names.person(*user), format!("!admin {user} #{group}")));
-                candidates.chain([choice("Leave now", format!("!e {group}"))]).collect()
+                let candidates = candidates
+                    .map(|user| choice(names, user.to_sentence(), format!("!admin {user} #{group}")));
+                candidates.chain([choice(names, sentence!("Leave now"), format!("!e {group}"))]).collect()
             }
             Notice::KeyChanged { user, candidates } | Notice::KeySighted { user, candidates } => {
                 let yes = |&person| match candidates.len() {
                     1 => it_is(names, person, format!("!verify {user}")),
                     _ => NoticeChoice::recognising(names, *user, person),
                 };
-                candidates.iter().map(yes).chain([someone_else(*user)]).collect()
+                candidates.iter().map(yes).chain([someone_else(names, *user)]).collect()
             }
             Notice::Key(KeyNotice::KeyRetired(known, Claim { user, .. })) => {
-                vec![it_is(names, *known, format!("!verify {user}")), someone_else(*user)]
+                vec![it_is(names, *known, format!("!verify {user}")), someone_else(names, *user)]
             }
             Notice::Key(
                 KeyNotice::TakenForFounder { founder: other, me, .. }
                 | KeyNotice::TakenForOther { other, me, .. },
             ) => {
-                vec![choice("That was me", format!("!trust {other} --as {me}")), someone_else(*other)]
+                vec![
+                    choice(names, sentence!("That was me"), format!("!trust {other} --as {me}")),
+                    someone_else(names, *other),
+                ]
             }
             Notice::VerifyCode { user, code, replaces, is_revocable } => {
-                let yes = choice("The codes match", confirmation(*user, code, *replaces));
-                let no = (replaces.is_some() || *is_revocable).then(|| someone_else(*user));
+                let yes = choice(names, sentence!("The codes match"), confirmation(*user, code, *replaces));
+                let no = (replaces.is_some() || *is_revocable).then(|| someone_else(names, *user));
                 [yes].into_iter().chain(no).collect()
             }
             Notice::Key(KeyNotice::OldKeyStays { group, user, old, .. }) => {
-                vec![choice("Remove the old key", format!("!remove {old} #{group}")), someone_else(*user)]
+                vec![
+                    choice(names, sentence!("Remove the old key"), format!("!remove {old} #{group}")),
+                    someone_else(names, *user),
+                ]
             }
             Notice::Key(KeyNotice::TrustNeeded(user)) => {
-                vec![choice("Compare codes", format!("!verify {user}"))]
+                vec![choice(names, sentence!("Compare codes"), format!("!verify {user}"))]
             }
             Notice::Key(KeyNotice::KeyConflict(person, claims)) => {
-                let yes = |Claim { user, code, .. }: &Claim| choice(code, format!("!trust {user} {code}"));
-                let no = claims.iter().any(|claim| claim.is_revocable).then(|| someone_else(*person));
+                let yes = |Claim { user, code, .. }: &Claim| {
+                    choice(names, code.to_sentence(), format!("!trust {user} {code}"))
+                };
+                let no = claims.iter().any(|claim| claim.is_revocable).then(|| someone_else(names, *person));
                 claims.iter().map(yes).chain(no).collect()
             }
             Notice::Device(DeviceNotice::Asking(_)) => {
-                vec![choice("It is mine", "!device ".to_owned()), choice("Refuse", "!device off".to_owned())]
+                vec![
+                    choice(names, sentence!("It is mine"), "!device ".to_owned()),
+                    choice(names, sentence!("Refuse"), "!device off".to_owned()),
+                ]
             }
             _ => Vec::new(),
         }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::presentation::Lifetime::UntilDismissed;
 use super::presentation::{Presentation, plain, quiet, warning};
-use crate::DeviceCode;
+use crate::{DeviceCode, sentence};
 
 /// The size of a backup that a screen restores, both as a file and unpacked.
 pub const BACKUP_MAX: u64 = 8 << 30;
@@ -71,18 +71,20 @@ impl UpkeepNotice {
     pub(super) fn presentation(&self) -> Presentation {
         match self {
             UpkeepNotice::BackedUp(file) => {
-                quiet(format!("your backup is in {}; keep a copy away from this computer", file.display()))
+                quiet(sentence!("your backup is in {file}; keep a copy away from this computer", file = file.display()))
             }
             UpkeepNotice::BackupTooLarge => {
-                warning(format!("your backup is large. {RESTORE_BY_COMMAND}")).lasts(UntilDismissed)
+                warning(sentence!(
+                    "your backup is large. It has more than 8 GiB, so only the command `decury restore` can restore it"
+                )).lasts(UntilDismissed)
             }
-            UpkeepNotice::Restoring => quiet("Decury restarts with the data of the backup"),
+            UpkeepNotice::Restoring => quiet(sentence!("Decury restarts with the data of the backup")),
             UpkeepNotice::Digits(digits) => {
-                plain(format!("on your other computer, type these digits: {digits}"))
+                plain(sentence!("on your other computer, type these digits: {digits}"))
             }
-            UpkeepNotice::Paired => quiet("Decury restarts with the key of your other computer"),
-            UpkeepNotice::StartsAtLogin(true) => quiet("Decury starts in the background when you log in"),
-            UpkeepNotice::StartsAtLogin(false) => quiet("Decury does not start when you log in"),
+            UpkeepNotice::Paired => quiet(sentence!("Decury restarts with the key of your other computer")),
+            UpkeepNotice::StartsAtLogin(true) => quiet(sentence!("Decury starts in the background when you log in")),
+            UpkeepNotice::StartsAtLogin(false) => quiet(sentence!("Decury does not start when you log in")),
         }
     }
 }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, UserName};
+use decury::base::version::OtherVersion;
 use decury::membership::Exclusion;
 use decury::wire::gossip::ANNOUNCEMENT_PORT;
 
@@ -12,9 +13,12 @@ use super::Notice;
 use super::presentation::Lifetime::{Kept, Standing, Unseen, UntilDismissed};
 use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warning};
 use super::question::confirmation;
+use crate::base::obstacle::in_tenths;
 use crate::notice::account_notice::name_taken;
 use crate::records::sync::SyncProgress;
-use crate::{Chat, HostName, Program, Replaced, ScreenNames, Sentence, sentence};
+use crate::{
+    Argument, Chat, HostName, Naming, Program, Replaced, Sentence, english, plural, sentence, translatable,
+};
 
 impl fmt::Display for Notice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -29,7 +33,7 @@ impl Notice {
     }
 
     /// Returns the notice for a person who has buttons.
-    pub fn for_page(&self, names: &ScreenNames) -> String {
+    pub fn for_page(&self, names: &dyn Naming) -> String {
         let Presentation { sentence, clicks, .. } = self.presentation();
         let sentence = match clicks {
             Some(advice) => Sentence::advising(sentence.fact(), advice),
@@ -70,33 +74,33 @@ impl Notice {
                 no_tracker(trackers, why.as_deref(), *program).lasts(Standing)
             }
             Notice::TrackerLost => {
-                plain("lost the connection to the tracker; still trying. Your groups continue without it")
+                plain(sentence!("lost the connection to the tracker; still trying. Your groups continue without it"))
                     .lasts(Standing)
             }
-            Notice::TrackerBack { tracker, first: true } => quiet(format!("signed in at {tracker}")),
-            Notice::TrackerBack { tracker, first: false } => quiet(format!("signed in again at {tracker}")),
+            Notice::TrackerBack { tracker, first: true } => quiet(sentence!("signed in at {tracker}")),
+            Notice::TrackerBack { tracker, first: false } => quiet(sentence!("signed in again at {tracker}")),
             Notice::TrackerAwaited { group: Some(group) } => {
                 quiet(sentence!("waiting for a tracker to join {group}"))
             }
-            Notice::TrackerAwaited { group: None } => quiet("waiting for a tracker to list the groups"),
+            Notice::TrackerAwaited { group: None } => quiet(sentence!("waiting for a tracker to list the groups")),
             Notice::NotInYet { group } => {
                 quiet(sentence!("not in {group} yet: waiting for a tracker; your line is queued"))
             }
             Notice::TrackerOutdated => {
-                plain("the tracker cannot reach its database at the moment, so this may be out of date:")
+                plain(sentence!("the tracker cannot reach its database at the moment, so this may be out of date:"))
             }
-            Notice::TrackerFull { tracker } => plain(format!(
+            Notice::TrackerFull { tracker } => plain(sentence!(
                 "the tracker at {tracker} has too many connections, in total or from your network; still \
                  trying"
             ))
             .lasts(Standing),
             Notice::NameTaken { user } => {
-                plain(format!("{}. Your groups continue without the tracker", name_taken(*user)))
+                plain(sentence!("{reason}. Your groups continue without the tracker", reason = name_taken(*user)))
                     .lasts(Standing)
             }
             Notice::SignedInElsewhere => plain(
-                "you have signed in with another program, so this one is not signed in any more; your \
-                 groups continue here",
+                sentence!("you have signed in with another program, so this one is not signed in any more; your \
+                 groups continue here"),
             )
             .lasts(Standing),
             Notice::Account(account) => account.presentation(),
@@ -118,10 +122,10 @@ impl Notice {
                  them disconnects; what you write until then reaches them afterwards"
             ))
             .lasts(Standing),
-            Notice::PeerTried { host } => plain(format!("looking for a peer at {host}")),
+            Notice::PeerTried { host } => plain(sentence!("looking for a peer at {host}")),
             Notice::Firewall { address, ports: [theirs, mine] } => {
                 let ports = if theirs == mine { mine.to_string() } else { format!("{theirs}, {mine}") };
-                plain(format!(
+                plain(sentence!(
                     "Decury runs at {address}, but has not answered so far; unless the connection is bad, a firewall \
                      there or here is likely. On both computers, allow incoming UDP at the ports {ports} and \
                      {ANNOUNCEMENT_PORT}"
@@ -133,9 +137,9 @@ impl Notice {
                  reaches yours; after a removal from the group, only new invitations work"
             ))
             .lasts(Standing),
-            Notice::Stranger { address, version: Some(version) } => plain(format!("{address} {version}")),
+            Notice::Stranger { address, version: Some(version) } => plain(other_version(address, *version)),
             Notice::Stranger { address, version: None } => {
-                plain(format!("ignoring data from {address}: it does not look like Decury's"))
+                plain(sentence!("ignoring data from {address}: it does not look like Decury's"))
             }
             Notice::NarrowPath { user } => plain(sentence!(
                 "large packets to {user} were not confirmed in time, although small ones were, so you are \
@@ -146,29 +150,34 @@ impl Notice {
                 plain(kept_out(*group, *user, *is_own, *exclusion)).lasts(Standing)
             }
             Notice::FaultTooSlow { delay, suspect_after, rests } => {
-                plain(fault_too_slow(*delay, *suspect_after, *rests))
+                plain(Sentence::words(fault_too_slow(*delay, *suspect_after, *rests)))
             }
-            Notice::NotFound { name, why } => plain(format!(
+            Notice::NotFound { name, why } => plain(sentence!(
                 "cannot find the host {name} ({why}); still trying. Check the name and your network \
                  connection"
             )),
-            Notice::AddressChanged { address } => quiet(format!("your address has changed to {address}")),
+            Notice::AddressChanged { address } => quiet(sentence!("your address has changed to {address}")),
             Notice::AddressLost { lost, address: Some(address) } => {
-                quiet(format!("your computer no longer has the address {lost}; using {address} now"))
+                quiet(sentence!("your computer no longer has the address {lost}; using {address} now"))
             }
             Notice::AddressLost { lost, address: None } => {
-                quiet(format!("your computer no longer has the address {lost}; waiting for another one"))
+                quiet(sentence!("your computer no longer has the address {lost}; waiting for another one"))
             }
             Notice::PeerMet { user, address } => quiet(sentence!("found {user} at {address}")),
             Notice::PeerSilent { address, from } => plain(silent(*address, *from)).lasts(Standing),
             Notice::NoLocalPeers { from } => {
-                let origin = origin(*from);
-                plain(sentence!(
-                    "no one else was found in your network{origin}; still trying. Some networks hide \
-                     computers from each other"
-                ))
-                .typing("another `node` needs --discover too. Or use !invite in a group and send the invitation, or !peer ADDR")
-                .clicking("an invitation may still work")
+                plain(match from {
+                    Some(from) => sentence!(
+                        "no one else was found in your network from {from}; still trying. Some networks hide \
+                         computers from each other"
+                    ),
+                    None => sentence!(
+                        "no one else was found in your network; still trying. Some networks hide computers from \
+                         each other"
+                    ),
+                })
+                .typing(english!("another `node` needs --discover too. Or use !invite in a group and send the invitation, or !peer ADDR"))
+                .clicking(sentence!("an invitation may still work"))
                 .lasts(Standing)
             }
             Notice::KeyChanged { user, candidates } => who_is(*user, candidates).lasts(Standing),
@@ -178,7 +187,7 @@ impl Notice {
             }
             Notice::VerifyCode { user, code, replaces, .. } => comparison(*user, code, *replaces),
             Notice::Verified { user, former: None } => {
-                plain(sentence!("{user} is verified")).typing("!lm shows it")
+                plain(sentence!("{user} is verified")).typing(english!("!lm shows it"))
             }
             Notice::Verified { user, former: Some(_) } => plain(sentence!(
                 "{user} now uses the new key; the old one gets nothing more of your conversation"
@@ -192,14 +201,9 @@ impl Notice {
                 plain(sentence!("some earlier messages of {group} may be missing")).lasts(Kept)
             }
             &Notice::Syncing(SyncProgress { chat, source, count, expected }) => {
-                let (messages, source) = (earlier(chat, expected), source_of(source));
-                plain(sentence!("fetching {messages} from {source}: {count} of about {expected}"))
-                    .lasts(Standing)
+                plain(fetching(chat, source, count, expected)).lasts(Standing)
             }
-            &Notice::Synced(SyncProgress { chat, source, count, .. }) => {
-                let (messages, source) = (earlier(chat, count), source_of(source));
-                quiet(sentence!("fetched {count} {messages} from {source}"))
-            }
+            &Notice::Synced(SyncProgress { chat, source, count, .. }) => quiet(fetched(chat, source, count)),
             Notice::Device(device) => device.presentation(),
             Notice::Upkeep(upkeep) => upkeep.presentation(),
             Notice::Carried { user, by } => plain(sentence!(
@@ -225,48 +229,46 @@ impl Notice {
                 duration = in_words(*ahead)
             )),
             Notice::StoreTrouble { trouble } => {
-                warning(format!("cannot save messages: {trouble}; still trying")).lasts(Standing)
+                warning(sentence!("cannot save messages: {trouble}; still trying")).lasts(Standing)
             }
-            Notice::StoreBack { lost: 0 } => plain("messages are saved again; none are missing"),
+            Notice::StoreBack { lost: 0 } => plain(sentence!("messages are saved again; none are missing")),
             Notice::StoreBack { lost } => {
-                plain(format!("messages are saved again; {lost} are missing from the history"))
+                plain(plural!("messages are saved again; {count} are missing from the history", count = lost))
             }
-            Notice::Exported { count, missing } => {
-                let wrote = format!("wrote {count} message{}", if *count == 1 { "" } else { "s" });
-                quiet(match missing {
-                    0 => wrote,
-                    _ => format!("{wrote}, without {missing} earlier ones that are no longer stored"),
-                })
+            Notice::Exported { count, missing: 0 } => {
+                quiet(plural!("wrote {count} message", "wrote {count} messages"))
             }
-            Notice::HistoryExcess(excess) => warning(excess.to_string()),
-            Notice::Outbox { user, count: 1 } => quiet(sentence!(
-                "sending 1 private message to {user} again; it was not confirmed in the last run"
+            Notice::Exported { count, missing } => quiet(plural!(
+                "wrote {count} message, without {missing} earlier ones that are no longer stored",
+                "wrote {count} messages, without {missing} earlier ones that are no longer stored"
             )),
-            Notice::Outbox { user, count } => quiet(sentence!(
+            Notice::HistoryExcess(excess) => warning(excess.to_sentence()),
+            Notice::Outbox { user, count } => quiet(plural!(
+                "sending {count} private message to {user} again; it was not confirmed in the last run",
                 "sending {count} private messages to {user} again; they were not confirmed in the last run"
             )),
             Notice::People(people) => people.presentation(),
             Notice::Key(key) => key.presentation(),
             Notice::Membership(membership) => membership.presentation(),
             Notice::Progress { is_on: true } => {
-                quiet("json mode and the page now show the progress of messages")
+                quiet(english!("json mode and the page now show the progress of messages"))
             }
-            Notice::Progress { is_on: false } => quiet("the progress of messages is no longer shown"),
-            Notice::Alerts { of, chat: None } => plain(of.to_string()),
+            Notice::Progress { is_on: false } => quiet(english!("the progress of messages is no longer shown")),
+            Notice::Alerts { of, chat: None } => plain(of.to_sentence()),
             Notice::Alerts { of, chat: Some(chat) } => {
-                plain(sentence!("for {chat}, {rule}", rule = of.to_string()))
+                plain(sentence!("for {chat}, {rule}", rule = of))
             }
-            Notice::AlertChoices(rules) => plain(rules.to_string()),
-            Notice::Away { slept } => plain(format!("you were away for {}", in_words(*slept))),
-            Notice::Settled => quiet("up to date again after being away"),
+            Notice::AlertChoices(rules) => plain(Sentence::words(rules)),
+            Notice::Away { slept } => plain(sentence!("you were away for {duration}", duration = in_words(*slept))),
+            Notice::Settled => quiet(sentence!("up to date again after being away")),
         }
     }
 }
 
 fn no_tracker(trackers: &[HostName], why: Option<&str>, program: Program) -> Presentation {
-    let places = Vec::from_iter(trackers.iter().map(HostName::to_string)).join(", ");
-    if let Some(why) = why {
-        return plain(format!("you are not signed in at the tracker at {places}: {why}"));
+    let places = Sentence::list(trackers, Sentence::COMMA);
+    if let Some(why) = why.map(Sentence::words) {
+        return plain(sentence!("you are not signed in at the tracker at {places}: {why}"));
     }
     let advice = match program {
         Program::Node if trackers.iter().all(is_on_this_computer) => {
@@ -281,8 +283,10 @@ fn no_tracker(trackers: &[HostName], why: Option<&str>, program: Program) -> Pre
             "If it has moved, start with `decury --tracker ADDR`; `decury --no-tracker` forgets it"
         }
     };
-    plain(format!("no tracker answers at {places}; still trying")).typing(advice).clicking(
-        "Until one does, people in other networks may be out of reach. Ask its owner whether it has moved",
+    plain(sentence!("no tracker answers at {places}; still trying")).typing(Sentence::words(advice)).clicking(
+        sentence!(
+            "Until one does, people in other networks may be out of reach. Ask its owner whether it has moved"
+        ),
     )
 }
 
@@ -294,34 +298,36 @@ fn is_on_this_computer(host: &HostName) -> bool {
 }
 
 fn who_is(user: UserName, candidates: &[UserName]) -> Presentation {
-    let known = Sentence::list(candidates, " or ");
+    // Translators: this stands between the names of a list.
+    let known = Sentence::list(candidates, translatable(" or "));
     let yes = |person| match candidates.len() {
-        1 => sentence!("If it is {person}, compare codes with !verify {user:#}"),
-        _ => sentence!("If it is {person}, compare codes with !verify {user:#} --as {person:#}"),
+        1 => english!("If it is {person}, compare codes with !verify {user:#}"),
+        _ => english!("If it is {person}, compare codes with !verify {user:#} --as {person:#}"),
     };
     let answers = Sentence::list(candidates.iter().map(yes), ". ");
     warning(sentence!("is {user} your {known} with a new key, or someone else?"))
-        .typing(sentence!("{answers}. If not, type !verify {user:#} --other"))
+        .typing(english!("{answers}. If not, type !verify {user:#} --other"))
 }
 
 fn comparison(user: UserName, code: &str, replaces: Option<Replaced>) -> Presentation {
     let yes = confirmation(user, code, replaces);
-    let mut advice = sentence!("your code with {user} is {code}; if it matches, type {yes}");
+    let mut advice = english!("your code with {user} is {code}; if it matches, type {yes}");
     let mut fact = sentence!("call {user}, who must see the same code");
     if let Some(Replaced { person, is_online, .. }) = replaces {
-        advice = sentence!("{advice}. For someone else of that name, type !verify {user:#} --other");
-        fact = sentence!(
-            "call the {person} you know, who must see the same code. If it matches, this key gets your \
-             conversation with {person}, and the old one gets nothing more"
-        );
-        if is_online {
-            fact = sentence!(
-                "{person} is online right now with the old key, so this may be someone else. To be sure, \
-                 {fact}"
-            );
-        }
+        advice = english!("{advice}. For someone else of that name, type !verify {user:#} --other");
+        fact = match is_online {
+            true => sentence!(
+                "{person} is online right now with the old key, so this may be someone else. To be sure, call \
+                 the {person} you know, who must see the same code. If it matches, this key gets your \
+                 conversation with {person}, and the old one gets nothing more"
+            ),
+            false => sentence!(
+                "call the {person} you know, who must see the same code. If it matches, this key gets your \
+                 conversation with {person}, and the old one gets nothing more"
+            ),
+        };
     }
-    quiet(fact).typing(advice).clicking("They find the code under “Compare codes” at your name")
+    quiet(fact).typing(advice).clicking(sentence!("They find the code under “Compare codes” at your name"))
 }
 
 fn second_thoughts(user: UserName, code: &str) -> Presentation {
@@ -330,75 +336,139 @@ fn second_thoughts(user: UserName, code: &str) -> Presentation {
         "call the {user} you know, who must see the same code. You have accepted this key in the place of an \
          earlier one; if {user} still uses that one, this is someone else"
     ))
-    .typing(sentence!(
+    .typing(english!(
         "your code with {user} is {code}; if it matches, type {yes}. To take your answer back, type !verify \
          {user:#} --other"
     ))
-    .clicking("They find the code under “Compare codes” at your name")
+    .clicking(sentence!("They find the code under “Compare codes” at your name"))
 }
 
 /// Formats a duration: in seconds up to two minutes, in minutes up to two hours, in hours up to two days.
-fn in_words(duration: Duration) -> String {
+fn in_words(duration: Duration) -> Sentence {
     match duration.as_secs() {
-        seconds @ 0..120 => format!("{seconds} s"),
-        seconds @ 120..7_200 => format!("{} minutes", seconds / 60),
-        seconds @ 7_200..172_800 => format!("{} hours", seconds / 3_600),
-        seconds => format!("{} days", seconds / 86_400),
+        count @ 0..120 => sentence!("{count} s"),
+        seconds @ 120..7_200 => plural!("{count} minutes", count = seconds / 60),
+        seconds @ 7_200..172_800 => plural!("{count} hours", count = seconds / 3_600),
+        seconds => plural!("{count} days", count = seconds / 86_400),
     }
 }
 
-/// Names so many messages that sync brings.
-fn earlier(chat: Chat, count: u32) -> Sentence {
-    let messages = if count == 1 { "message" } else { "messages" };
-    match chat {
-        Chat::Group(group) => sentence!("earlier {messages} of {group}"),
-        Chat::User(_) => sentence!("earlier private {messages}"),
+fn other_version(address: &SocketAddr, version: OtherVersion) -> Sentence {
+    match version {
+        OtherVersion::Older => {
+            sentence!("{address} uses an older version of Decury; it must be updated to talk to this program")
+        }
+        OtherVersion::Newer => {
+            sentence!("{address} uses a newer version of Decury; update this program to talk to it")
+        }
     }
 }
 
-fn silent(address: SocketAddr, from: Option<SocketAddr>) -> String {
+/// Says how far sync has come. Without a source, that is another computer of the user.
+fn fetching(chat: Chat, source: Option<UserName>, done: u32, count: u32) -> Sentence {
+    match (chat, source) {
+        (Chat::Group(group), Some(user)) => plural!(
+            "fetching earlier message of {group} from {user}: {done} of about {count}",
+            "fetching earlier messages of {group} from {user}: {done} of about {count}"
+        ),
+        (Chat::Group(group), None) => plural!(
+            "fetching earlier message of {group} from your other computer: {done} of about {count}",
+            "fetching earlier messages of {group} from your other computer: {done} of about {count}"
+        ),
+        (Chat::User(_), Some(user)) => plural!(
+            "fetching earlier private message from {user}: {done} of about {count}",
+            "fetching earlier private messages from {user}: {done} of about {count}"
+        ),
+        (Chat::User(_), None) => plural!(
+            "fetching earlier private message from your other computer: {done} of about {count}",
+            "fetching earlier private messages from your other computer: {done} of about {count}"
+        ),
+    }
+}
+
+fn fetched(chat: Chat, source: Option<UserName>, count: u32) -> Sentence {
+    match (chat, source) {
+        (Chat::Group(group), Some(user)) => plural!(
+            "fetched {count} earlier message of {group} from {user}",
+            "fetched {count} earlier messages of {group} from {user}"
+        ),
+        (Chat::Group(group), None) => plural!(
+            "fetched {count} earlier message of {group} from your other computer",
+            "fetched {count} earlier messages of {group} from your other computer"
+        ),
+        (Chat::User(_), Some(user)) => plural!(
+            "fetched {count} earlier private message from {user}",
+            "fetched {count} earlier private messages from {user}"
+        ),
+        (Chat::User(_), None) => plural!(
+            "fetched {count} earlier private message from your other computer",
+            "fetched {count} earlier private messages from your other computer"
+        ),
+    }
+}
+
+fn silent(address: SocketAddr, from: Option<SocketAddr>) -> Sentence {
     let advice = match from.is_some_and(|from| from.ip().is_loopback()) && !address.ip().is_loopback() {
-        true => "Probably this computer is in no network, or --bind names a loopback address",
-        false if cfg!(target_os = "macos") => {
+        true => sentence!("Probably this computer is in no network, or --bind names a loopback address"),
+        false if cfg!(target_os = "macos") => sentence!(
             "Check that a node runs there, that its limits allow yours, that no firewall blocks UDP, and \
              that macOS allows this program the local network (System Settings, Privacy & Security)"
-        }
-        false => "Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP",
+        ),
+        false => sentence!(
+            "Check that a node runs there, that its limits allow yours, and that no firewall blocks UDP"
+        ),
     };
-    format!("no answer from {address} over UDP{}; still trying. {advice}", origin(from))
+    let fact = match from {
+        Some(from) => sentence!("no answer from {address} over UDP from {from}; still trying"),
+        None => sentence!("no answer from {address} over UDP; still trying"),
+    };
+    Sentence::list([fact, advice], Sentence::FULL_STOP)
 }
 
-/// Formats the address that a request came from.
-fn origin(address: Option<SocketAddr>) -> String {
-    address.map(|address| format!(" from {address}")).unwrap_or_default()
-}
-
-fn source_of(source: Option<UserName>) -> Sentence {
-    source.map_or("your other computer".into(), |user| sentence!("{user}"))
-}
-
+/// One who is kept out has bad links to all, so it would be wrong to name one of them.
 fn kept_out(group: GroupName, user: UserName, is_own: bool, exclusion: Exclusion) -> Sentence {
-    let who = if is_own { "you are".into() } else { sentence!("{user} is") };
-    // One who is kept out has bad links to all, so it would be wrong to name one of them.
-    let connection = if is_own { "your connection".into() } else { sentence!("the connection to {user}") };
-    let why = match exclusion {
+    let fact = match (exclusion, is_own) {
+        (Exclusion::Slow(trip), true) => sentence!(
+            "you are kept out of {group}: an answer over your connection takes {seconds} s, and everyone would \
+             have to wait that long",
+            seconds = in_tenths(trip)
+        ),
+        (Exclusion::Slow(trip), false) => sentence!(
+            "{user} is kept out of {group}: an answer over the connection to {user} takes {seconds} s, and \
+             everyone would have to wait that long",
+            seconds = in_tenths(trip)
+        ),
+        (Exclusion::Lossy(percent), true) => sentence!(
+            "you are kept out of {group}: your connection has lost {percent}% of its packets, which would hold \
+             everyone up"
+        ),
+        (Exclusion::Lossy(percent), false) => sentence!(
+            "{user} is kept out of {group}: the connection to {user} has lost {percent}% of its packets, which \
+             would hold everyone up"
+        ),
+        (Exclusion::Unsteady(_), true) => {
+            sentence!(
+                "you are kept out of {group}: your connection keeps failing, which would hold everyone up"
+            )
+        }
+        (Exclusion::Unsteady(_), false) => sentence!(
+            "{user} is kept out of {group}: the connection to {user} keeps failing, which would hold everyone up"
+        ),
+    };
+    let way_back = match exclusion {
         Exclusion::Slow(trip) => sentence!(
-            "an answer over {connection} takes {took} s, and everyone would have to wait that long. To \
-             allow it, all members restart with --suspect-after {seconds}s",
-            took = format!("{:.1}", trip.as_secs_f64()),
+            "To allow it, all members restart with --suspect-after {seconds}s",
             seconds = Exclusion::suspect_after_for(trip).as_secs()
         ),
-        Exclusion::Lossy(percent) => sentence!(
-            "{connection} has lost {percent}% of its packets, which would hold everyone up. That ends by \
-             itself when the connection is good again; a cable or a place nearer to the Wi-Fi may help"
+        Exclusion::Lossy(_) => sentence!(
+            "That ends by itself when the connection is good again; a cable or a place nearer to the Wi-Fi may help"
         ),
-        Exclusion::Unsteady(wait) => sentence!(
-            "{connection} keeps failing, which would hold everyone up. That ends by itself when it has been \
-             good for {wait} s",
-            wait = wait.as_secs()
-        ),
+        Exclusion::Unsteady(wait) => {
+            sentence!("That ends by itself when it has been good for {seconds} s", seconds = wait.as_secs())
+        }
     };
-    sentence!("{who} kept out of {group}: {why}. Messages of the meantime are exchanged afterwards")
+    let messages = sentence!("Messages of the meantime are exchanged afterwards");
+    Sentence::list([fact, way_back, messages], Sentence::FULL_STOP)
 }
 
 fn fault_too_slow(delay: Duration, suspect_after: Duration, rests: bool) -> String {
@@ -420,7 +490,7 @@ mod tests {
 
     #[test]
     fn a_node_without_a_network_blames_no_firewall() {
-        let of = |to: &str, from: &str| silent(to.parse().unwrap(), from.parse().ok());
+        let of = |to: &str, from: &str| silent(to.parse().unwrap(), from.parse().ok()).to_string();
         assert!(of("192.0.2.1:7467", "127.0.0.1:7467").contains("in no network"));
         assert!(of("192.0.2.1:7467", "192.0.2.2:7467").contains("firewall"));
         assert!(of("127.0.0.1:7000", "127.0.0.1:7467").contains("a node runs there"));

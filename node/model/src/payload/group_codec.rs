@@ -10,7 +10,7 @@ use decury::chat;
 use super::extra::Extra;
 use crate::groups::subscription::Subscription;
 use crate::messages::file_offer::{FileNote, FileOffer};
-use crate::messages::text::Text;
+use crate::messages::text::{Announcement, Text};
 
 /// The offer of a file. The kinds before it are those of [`chat`].
 const FILE: u8 = 2;
@@ -80,10 +80,8 @@ pub fn decode(payload: &Bytes) -> Text {
     }
     match payload.first() {
         Some(&FILE) => Text::new(payload.slice(1..)),
-        Some(&SUBSCRIPTION) if payload.len() == 1 => {
-            Text::announcing("no longer gets these messages while away")
-        }
-        Some(&SUBSCRIPTION) => Text::announcing("also gets these messages while away"),
+        Some(&SUBSCRIPTION) if payload.len() == 1 => Text::announcing(Announcement::Unsubscribed),
+        Some(&SUBSCRIPTION) => Text::announcing(Announcement::Subscribed),
         _ => Text::new(Bytes::from_static(b"(a message that needs a newer version of this program)")),
     }
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use decury::base::id::UserName;
+use decury::base::id::{GroupName, UserName};
 use decury::base::recent::Recent;
 use decury::identity::UserKey;
 use serde::{Deserialize, Serialize};
@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::retirement::{Recantation, Retirement};
 use super::visit::HostTag;
 use crate::Login;
+use crate::Naming;
 use crate::base::fold::fold;
 use crate::base::group_names::GroupNames;
 use crate::base::key_tags;
@@ -254,6 +255,20 @@ impl Names {
         let user = typed.parse::<DisplayName>().ok()?.login()?;
         let is_unnamed = self.users.logins.contains(&user) && !self.users.shown.contains_key(&user);
         (has_only_words && is_distinct && is_unnamed).then_some(user)
+    }
+}
+
+impl Naming for Names {
+    fn person(&self, user: UserName) -> String {
+        self.of(user)
+    }
+
+    fn person_in_full(&self, user: UserName) -> String {
+        self.shown().get(&user).map_or_else(|| user.to_string(), |name| name.beside(user))
+    }
+
+    fn group(&self, group: GroupName) -> String {
+        format!("#{group}")
     }
 }
 

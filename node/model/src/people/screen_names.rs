@@ -2,58 +2,103 @@
 //!
 //! Commands and programs know them by handles, which the node often derives: `u8ac954`, `bob~7f3a91c2`, `#party-2`.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
 
-/// The names that screens show in the place of handles.
+use crate::{Argument, Language, Naming, Sentence, sentence};
+
+/// The names that screens show in the place of handles. Some are the node's own words, such as "Bob (old key)".
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScreenNames {
-    people: BTreeMap<UserName, String>,
-    titles: BTreeMap<GroupName, String>,
+    people: BTreeMap<UserName, Sentence>,
+    titles: BTreeMap<GroupName, Sentence>,
 }
 
 impl ScreenNames {
     /// Stands for a person whose display name has not reached this node, and whose login name is a hash.
-    pub const UNNAMED: &str = "Unnamed";
+    pub fn unnamed() -> Sentence {
+        // Translators: a person whose name is not known yet.
+        sentence!("Unnamed")
+    }
+
     /// The same for a group.
-    pub const UNTITLED: &str = "Unnamed group";
+    pub fn untitled() -> Sentence {
+        sentence!("Unnamed group")
+    }
 
     /// Gives a user a name on screens.
-    pub fn set_name(&mut self, user: UserName, name: String) {
-        self.people.insert(user, name);
+    pub fn set_name(&mut self, user: UserName, name: impl Argument) {
+        self.people.insert(user, name.to_sentence());
     }
 
     /// Gives a group a name on screens.
-    pub fn set_title(&mut self, group: GroupName, title: String) {
-        self.titles.insert(group, title);
+    pub fn set_title(&mut self, group: GroupName, title: impl Argument) {
+        self.titles.insert(group, title.to_sentence());
     }
 
-    /// Returns what a user is called.
-    pub fn of(&self, user: UserName) -> String {
+    /// Returns what a user is called, for any language.
+    pub fn name(&self, user: UserName) -> Sentence {
         match self.people.get(&user) {
             Some(name) => name.clone(),
-            None if is_hashed_login(user) => ScreenNames::UNNAMED.to_owned(),
-            None if user.is_marked() => format!("{} (other key)", user.unmarked()),
-            None => user.to_string(),
+            None if is_hashed_login(user) => ScreenNames::unnamed(),
+            None if user.is_marked() => sentence!("{name} (other key)", name = user.unmarked().to_string()),
+            None => user.as_str().to_sentence(),
         }
     }
 
     /// Returns what a group is called, unless its handle will do.
-    pub fn title(&self, group: GroupName) -> Option<&str> {
-        let title = self.titles.get(&group).map(String::as_str);
-        title.or(is_hashed_group(group).then_some(ScreenNames::UNTITLED))
+    pub fn title(&self, group: GroupName) -> Option<Sentence> {
+        self.titles.get(&group).cloned().or_else(|| is_hashed_group(group).then(ScreenNames::untitled))
+    }
+
+    /// Returns the names for a reader.
+    pub fn for_reader(&self, language: Language) -> ReadersNames<'_> {
+        ReadersNames { names: self, language }
+    }
+
+    /// Returns what a user is called in English.
+    pub fn of(&self, user: UserName) -> String {
+        self.person(user)
     }
 }
 
-/// Keeps a text with right-to-left letters from reordering the sentence around it.
-pub fn isolated(text: &str) -> Cow<'_, str> {
-    let is_right_to_left = |c: char| {
-        matches!(c, '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefc}')
-            || matches!(c, '\u{10800}'..='\u{10fff}' | '\u{1e800}'..='\u{1efff}')
-    };
-    if text.contains(is_right_to_left) { format!("\u{2068}{text}\u{2069}").into() } else { text.into() }
+impl Naming for ScreenNames {
+    fn person(&self, user: UserName) -> String {
+        self.for_reader(Language::ENGLISH).person(user)
+    }
+
+    fn group(&self, group: GroupName) -> String {
+        self.for_reader(Language::ENGLISH).group(group)
+    }
+}
+
+/// Those names in one language.
+#[derive(Clone, Copy, Debug)]
+pub struct ReadersNames<'a> {
+    names: &'a ScreenNames,
+    language: Language,
+}
+
+impl ReadersNames<'_> {
+    /// Returns what a group is called, unless its handle will do.
+    pub fn title(&self, group: GroupName) -> Option<String> {
+        self.names.title(group).map(|title| title.worded(&self.language))
+    }
+}
+
+impl Naming for ReadersNames<'_> {
+    fn language(&self) -> Language {
+        self.language
+    }
+
+    fn person(&self, user: UserName) -> String {
+        self.names.name(user).worded(&self.language)
+    }
+
+    fn group(&self, group: GroupName) -> String {
+        self.title(group).unwrap_or_else(|| format!("#{group}"))
+    }
 }
 
 /// Whether a handle has only letters, and so reads like a name.

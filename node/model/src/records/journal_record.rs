@@ -4,7 +4,6 @@
 //! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -41,6 +40,7 @@ use crate::people::person::{KnownUser, Person, PersonFact};
 use crate::people::retirement::{Recantation, Retirement};
 use crate::people::screen_names::ScreenNames;
 use crate::records::private::{MailRecall, UnconfirmedMessage};
+use crate::{Argument, Sentence, sentence, translatable};
 
 /// The most messages that the answer to one history request contains.
 pub const HISTORY_QUERY_MAX: usize = 1_000;
@@ -474,17 +474,19 @@ pub struct HistoryExcess {
     pub is_applied: bool,
 }
 
-impl fmt::Display for HistoryExcess {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Argument for HistoryExcess {
+    fn to_sentence(&self) -> Sentence {
         let (limit, needed) = (size(self.limit), self.needed.div_ceil(1 << 20));
-        let effect = match self.is_applied {
-            true => "the oldest are deleted as new ones come",
-            false => "this run keeps them, but the next one with this limit deletes the oldest",
-        };
-        write!(
-            f,
-            "the stored messages exceed --history ({limit}): {effect}. --history {needed}M has room for all"
-        )
+        match self.is_applied {
+            true => sentence!(
+                "the stored messages exceed --history ({limit}): the oldest are deleted as new ones come. --history \
+                 {needed}M has room for all"
+            ),
+            false => sentence!(
+                "the stored messages exceed --history ({limit}): this run keeps them, but the next one with this limit \
+                 deletes the oldest. --history {needed}M has room for all"
+            ),
+        }
     }
 }
 
@@ -495,16 +497,22 @@ pub type HistoryResult = Result<Option<(Chat, Vec<HistoryEntry>)>, StoreTrouble>
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum StoreTrouble {
     /// The disk is full.
-    #[error("the disk is full")]
+    #[error("{}", translatable("the disk is full"))]
     Full,
     /// The stored data is damaged.
-    #[error("the file is damaged")]
+    #[error("{}", translatable("the file is damaged"))]
     Damaged,
     /// The file is no longer where the next start would look for it.
-    #[error("the data directory or a file in it was deleted, moved or replaced while in use")]
+    #[error(
+        "{}",
+        translatable("the data directory or a file in it was deleted, moved or replaced while in use")
+    )]
     Gone,
     /// The database has any other error.
-    #[error("the file cannot be used, perhaps for its permissions or a fault of the disk")]
+    #[error(
+        "{}",
+        translatable("the file cannot be used, perhaps for its permissions or a fault of the disk")
+    )]
     Unusable,
 }
 
@@ -676,5 +684,11 @@ impl Restored {
         let recanted = self.recantations.iter().copied().map(PersonFact::Recanted);
         let profiles = self.people.iter().cloned().map(PersonFact::Profile);
         known.chain(namesakes).chain(recanted).chain(retired).chain(profiles)
+    }
+}
+
+impl Argument for StoreTrouble {
+    fn to_sentence(&self) -> Sentence {
+        Sentence::words(self)
     }
 }

@@ -16,6 +16,7 @@ use crate::messages::rows::{Key, Quote};
 use crate::messages::text::Text;
 use crate::payload::extra::Extra;
 use crate::payload::group_codec;
+use crate::{Argument, Sentence, sentence};
 
 /// The number of bytes after which a quote ends.
 const QUOTE_BYTES: usize = 240;
@@ -47,7 +48,8 @@ impl HistoryEntry {
         let (start, rest) = text.split_at(border_before(&text, QUOTE_BYTES));
         let plain = if markup::applies_to(&self.text) { without_markup(start) } else { start.to_owned() };
         let said = plain.replace('\n', " ") + if rest.is_empty() { "" } else { "…" };
-        Quote { key: Key::Message(self.id), said: Some((self.from, said)), preview: self.text.picture() }
+        let (preview, stand_in) = (self.text.picture(), self.text.stand_in());
+        Quote { key: Key::Message(self.id), said: Some((self.from, said)), preview, stand_in }
     }
 
     /// Returns what an amendment needs to know of the message.
@@ -110,34 +112,49 @@ impl Text {
         }
     }
 
-    /// Returns the words that stand for the message elsewhere. A list or a notification is no place for a group's key.
+    /// Returns the words that stand for the message elsewhere.
     pub(crate) fn gist(&self) -> Cow<'_, str> {
-        if let Some(line) = self.invitation() {
-            return format!("Invitation to {}", line.screen_name()).into();
+        if let Some(stand_in) = self.stand_in() {
+            return stand_in.to_string().into();
         }
-        let Some(name) = self.file_name() else { return self.safe() };
-        let caption = self.caption();
-        if !caption.is_empty() {
-            return without_markup(&caption).into();
-        }
-        let is_sound = self.shape().is_some_and(|shape| shape.width == 0);
-        // These are the endings that the page shows.
-        match name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).as_deref() {
-            Some("png" | "jpg" | "jpeg" | "gif" | "webp" | "avif") => "Photo".into(),
-            Some("webm" | "m4a") if is_sound && name.starts_with("voice-") => "Voice message".into(),
-            Some("mp4" | "m4v" | "mov" | "webm") if !is_sound => "Video".into(),
-            _ => sanitise(name),
+        match (self.file_name(), self.caption()) {
+            (None, _) => self.safe(),
+            (Some(name), caption) if caption.is_empty() => sanitise(name),
+            (Some(_), caption) => without_markup(&caption).into(),
         }
     }
 
-    /// Returns the beginning of these words without the delimiters of markup, for a notification.
-    pub fn preview(&self) -> String {
+    /// Returns those words if they are not the author's. A list or a notification is no place for a group's key.
+    pub fn stand_in(&self) -> Option<Sentence> {
+        if self.is_withdrawn() {
+            // Translators: this stands in the place of a deleted message.
+            return Some(sentence!("(deleted)"));
+        }
+        if let Some(line) = self.invitation() {
+            return Some(sentence!("Invitation to {group}", group = line.screen_name()));
+        }
+        let name = self.file_name().filter(|_| self.caption().is_empty())?;
+        let is_sound = self.shape().is_some_and(|shape| shape.width == 0);
+        // These are the endings that the page shows.
+        match name.rsplit_once('.')?.1.to_ascii_lowercase().as_str() {
+            "png" | "jpg" | "jpeg" | "gif" | "webp" | "avif" => Some(sentence!("Photo")),
+            "webm" | "m4a" if is_sound && name.starts_with("voice-") => Some(sentence!("Voice message")),
+            "mp4" | "m4v" | "mov" | "webm" if !is_sound => Some(sentence!("Video")),
+            _ => None,
+        }
+    }
+
+    /// Returns the beginning of the gist without the delimiters of markup, for a notification.
+    pub fn preview(&self) -> Sentence {
+        if let Some(stand_in) = self.stand_in() {
+            return stand_in;
+        }
         let gist = self.gist();
         let mut text = if markup::applies_to(self) { without_markup(&gist) } else { gist.into_owned() };
         if let Some((limit, _)) = text.char_indices().nth(PREVIEW_CHARS) {
             text.replace_range(border_before(&text, limit).., "…");
         }
-        text
+        text.to_sentence()
     }
 }
 

@@ -17,11 +17,14 @@ use super::{
 use crate::Alerts;
 use crate::base::key_tags;
 use crate::messages::markup::{self, Style, StyledPart};
-use crate::messages::rows::{Key, Receipt, Unread};
-use crate::people::screen_names::{is_hashed_group, isolated};
+use crate::messages::rows::{Key, Quote, Receipt, Unread};
+use crate::people::screen_names::is_hashed_group;
 use crate::session::mentions::{self, Me};
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
-use crate::{Chat, FileOffer, FileReport, FileState, GroupSummary, NoticeChoice, Text, Title};
+use crate::{
+    Argument, Chat, FileOffer, FileReport, FileState, GroupSummary, Naming, NoticeChoice, ReadersNames, Text,
+    Title, sentence,
+};
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
 const HELD_FOR: Duration = Duration::from_millis(500);
@@ -41,6 +44,8 @@ pub struct Pending {
 pub(super) struct Drawing<'a> {
     pub(super) now: Instant,
     pub(super) present: &'a Present,
+    /// What this screen calls people and groups.
+    pub(super) names: ReadersNames<'a>,
     pub(super) reported: &'a Reported,
     pub(super) stored: &'a RowAnswer,
     pub(super) seen: &'a Seen,
@@ -71,7 +76,7 @@ impl Drawing<'_> {
                 .extend(message.reactions.iter().flat_map(|(_, users)| users).chain(message.receipts.keys()));
         }
         // Questions and visitors refer to people who may be in no conversation.
-        let notices = reported.notices.shown(present);
+        let notices = reported.notices.shown(present, &self.names);
         users.extend(notices.iter().filter(|it| it.knock.is_none()).filter_map(|it| it.user));
         users.extend(Vec::from_iter(users.iter().filter_map(|user| present.hosts.get(user).copied())));
         let nearby = reported.nearby_groups.iter().filter(|group| !present.groups.contains_key(&group.name));
@@ -92,9 +97,11 @@ impl Drawing<'_> {
     /// Only its members know a group's title, so one of them stands in for a handle that says nothing.
     fn nearby_group(&self, group: &GroupSummary) -> NearbyGroup {
         let title = is_hashed_group(group.name).then(|| match self.present.nearby_members.get(&group.name) {
-            Some(&member) => format!("Group of {}", self.present.screen_names.of(member)),
-            None => "Open group".to_owned(),
+            Some(member) => sentence!("Group of {member}"),
+            // Translators: a group that anyone may join.
+            None => sentence!("Open group"),
         });
+        let title = title.map(|title| title.worded(&self.names));
         NearbyGroup { chat: Chat::Group(group.name), members: group.members, title }
     }
 
@@ -141,14 +148,14 @@ impl Drawing<'_> {
             let conversation = Conversation {
                 chat,
                 unread: self.unread(chat, &BTreeSet::new()),
-                latest,
+                latest: latest.map(|quote| self.quote(quote)),
                 latest_at,
                 alerts: self.present.alerts.of(chat),
                 // Without any notifications, the counts are the only sign of news.
                 is_muted: self.present.alerts.of(chat) == Alerts::Off
                     && self.present.alerts.usual() != Alerts::Off,
                 group: chat.group().and_then(|name| self.group(name)),
-                title: chat.group().and_then(|name| self.present.screen_names.title(name)).map(str::to_owned),
+                title: chat.group().and_then(|name| self.names.title(name)),
                 continues_in: self.continuation(chat),
             };
             let is_current = match chat {
@@ -194,7 +201,8 @@ impl Drawing<'_> {
         group.waits_for_room = self.reported.notices.waits_for_room(name);
         let away: BTreeSet<&UserName> =
             group.away.iter().map(|(user, _)| user).chain(&group.absent).collect();
-        group.room = lines::room(group.members.len(), away.len(), group.waits_for_room);
+        let room = lines::room(group.members.len(), away.len(), group.waits_for_room);
+        group.room = room.map(|room| room.worded(&self.names));
         let Present { me, names, screen_names, .. } = self.present;
         let others = Vec::from_iter(group.members.iter().chain(away).copied().filter(|user| user != me));
         let exact = |&user| Some((user, mentions::exact(user, &screen_names.of(user), &others, names)?));
@@ -211,7 +219,7 @@ impl Drawing<'_> {
         for run in
             held.chunk_by(|a, b| (a.id.sender, a.waits_for) == (b.id.sender, b.waits_for)).take(HELD_RUNS)
         {
-            group.held.push((run[0].from, lines::held(run).isolated(&self.present.screen_names)));
+            group.held.push((run[0].from, lines::held(run).isolated(&self.names)));
         }
         Some(group)
     }
@@ -220,10 +228,10 @@ impl Drawing<'_> {
         let member = self.present.members.values().flatten().find(|member| member.name == user);
         let obstacle = member.and_then(|member| member.obstacle).filter(|_| !self.present.is_visitor);
         let is_absent = self.reported.groups.values().any(|group| group.absent.contains(&user));
-        let recognising = |&person| NoticeChoice::recognising(&self.present.screen_names, user, person);
+        let recognising = |&person| NoticeChoice::recognising(&self.names, user, person);
         Person {
             user,
-            name: self.present.screen_names.of(user),
+            name: self.names.person(user),
             is_nearby: self.is_nearby(user),
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),
@@ -236,7 +244,9 @@ impl Drawing<'_> {
                 Some(Reached::Direct) => Some(Route::Direct),
                 Some(Reached::Via(relay)) => Some(Route::Via(relay)),
                 Some(Reached::Relay) => Some(Route::Tracker),
-                Some(Reached::No) => Some(Route::Lost(obstacle.map(|obstacle| obstacle.to_string()))),
+                Some(Reached::No) => {
+                    Some(Route::Lost(obstacle.map(|it| it.to_sentence().worded(&self.names))))
+                }
             },
             rtt_us: member
                 .and_then(|member| member.rtt)
@@ -246,7 +256,8 @@ impl Drawing<'_> {
 
     /// Returns the items of a window. The `former` ones save parsing their markup again.
     pub(super) fn items(&self, chat: Chat, window: &Rows, former: &[Item]) -> Vec<Item> {
-        let Present { me, lasting_names: names, blocked, .. } = self.present;
+        let Present { me, lasting_names, blocked, .. } = self.present;
+        let names = &lasting_names.for_reader(self.names.language());
         let former: BTreeMap<Key, &Message> =
             former.iter().filter_map(|it| Some((it.key, it.message()?))).collect();
         let followed: Vec<MessageId> =
@@ -261,8 +272,8 @@ impl Drawing<'_> {
                 Row::Message(row) => {
                     let entry = &row.entry;
                     let key = Key::Message(entry.id);
-                    let content = if let Some(words) = entry.text.announcement {
-                        Content::System(format!("{} {words}", isolated(&names.of(entry.from))))
+                    let content = if let Some(announcement) = entry.text.announcement {
+                        Content::System(announcement.by(entry.from).isolated(names))
                     } else {
                         let mut message = self.message(
                             entry.from,
@@ -287,6 +298,14 @@ impl Drawing<'_> {
         items
     }
 
+    /// The store has worded a quote in English, since it serves all screens.
+    fn quote(&self, mut quote: Quote) -> Quote {
+        if let (Some((_, said)), Some(stand_in)) = (&mut quote.said, &quote.stand_in) {
+            *said = stand_in.worded(&self.names);
+        }
+        quote
+    }
+
     /// Returns a message as it looks while it is pending.
     fn message(
         &self,
@@ -305,13 +324,13 @@ impl Drawing<'_> {
                 _ => parts(&safe),
             },
             text: safe,
-            quote: text.quote.as_deref().cloned(),
+            quote: text.quote.as_deref().map(|quote| self.quote(quote.clone())),
             reactions: Vec::new(),
             flags: Vec::new(),
             file: text.offer().map(|offer| self.file(offer, text, stored)),
             invitation: text.invitation().map(|line| GroupInvitation {
                 chat: Chat::Group(line.invitation.group),
-                name: line.screen_name(),
+                name: line.screen_name().worded(&self.names),
                 code: line.invitation.to_string(),
                 is_spent: self.present.group_ids.contains(&line.invitation.group_id()),
             }),
@@ -324,7 +343,7 @@ impl Drawing<'_> {
 
     /// Returns the parts of a text whose mentions name keys, with the names that those people have here.
     fn parts_with_names(&self, text: &str) -> Vec<(String, Vec<Style>)> {
-        let name = |_: &str, mark| Some(self.present.screen_names.of(self.present.names.with_mark(mark)?));
+        let name = |_: &str, mark| Some(self.names.person(self.present.names.with_mark(mark)?));
         let named =
             |part: StyledPart| (key_tags::replaced(&text[part.range], name).into_owned(), part.styles);
         markup::parts(text).into_iter().map(named).collect()
@@ -392,15 +411,15 @@ impl Drawing<'_> {
         }
         let here = states.get(&None);
         let is_host = !self.present.is_visitor;
-        let transfer = |file @ &FileReport { by, state, done, bytes_per_s, ref why, .. }| Transfer {
+        let transfer = |file @ &FileReport { by, state, done, bytes_per_s, .. }| Transfer {
             by,
             state,
             // The store does not keep the count.
             done: if state == FileState::Complete { offer.bytes } else { done },
             bytes_per_s,
-            waits_for: file.waits_for().map(|user| self.present.screen_names.of(user)),
-            follows: file.follows.map(|user| self.present.screen_names.of(user)),
-            why: why.clone().filter(|_| is_host),
+            waits_for: file.waits_for().map(|user| self.names.person(user)),
+            follows: file.follows.map(|user| self.names.person(user)),
+            why: file.reason(self.names.language()).filter(|_| is_host),
         };
         File {
             name: offer.name.clone(),

@@ -9,8 +9,8 @@ use super::presence;
 use crate::messages::rows::{GroupChange, SystemLine};
 use crate::session::row_query::Row;
 use crate::{
-    Chat, KeyNotice, Lifetime, MembershipNotice, Notice, PeopleNotice, ScreenNames, Sentence, SessionEvent,
-    sentence,
+    Chat, KeyNotice, Lifetime, MembershipNotice, Naming, Notice, PeopleNotice, Sentence, SessionEvent,
+    plural, sentence,
 };
 
 /// Returns the line to store for an event.
@@ -49,9 +49,11 @@ fn of_notice(notice: Notice) -> Option<SystemLine> {
 /// Says what has changed in a group, in the words of its notice.
 pub fn change(group: GroupName, change: GroupChange) -> Sentence {
     let notice: Notice = match change {
-        GroupChange::Entered { is_open } => {
-            let access = if is_open { "open to all who can reach it" } else { "by invitation only" };
-            return sentence!("{group} is {access}; new members see recent messages");
+        GroupChange::Entered { is_open: true } => {
+            return sentence!("{group} is open to all who can reach it; new members see recent messages");
+        }
+        GroupChange::Entered { is_open: false } => {
+            return sentence!("{group} is by invitation only; new members see recent messages");
         }
         GroupChange::LeftUnheard => Notice::LeftUnheard { group },
         GroupChange::NotCarriedOver => PeopleNotice::NotCarriedOver(group).into(),
@@ -72,7 +74,7 @@ pub(super) fn content(
     chat: Chat,
     line: &SystemLine,
     rows: &[Row],
-    names: &ScreenNames,
+    names: &dyn Naming,
     blocked: &[UserName],
 ) -> Content {
     let sentence = match line {
@@ -82,48 +84,65 @@ pub(super) fn content(
         SystemLine::Titled(user, _) if blocked.contains(user) => sentence!("{user} changed the title"),
         SystemLine::Titled(user, Some(title)) => sentence!("{user} named the group “{title}”"),
         SystemLine::Titled(user, None) => sentence!("{user} removed the title"),
-        SystemLine::Gap => return Content::Gap("some earlier messages may be missing".to_owned()),
+        SystemLine::Gap => {
+            return Content::Gap(sentence!("some earlier messages may be missing").worded(names));
+        }
         SystemLine::Notice(_) | SystemLine::Change(_) => {
             let sentences = rows.iter().filter_map(|row| match row {
-                Row::Line { line: SystemLine::Notice(words), .. } => Some(words.clone().into()),
+                Row::Line { line: SystemLine::Notice(words), .. } => Some(Sentence::words(words)),
                 Row::Line { line: SystemLine::Change(it), .. } => Some(change(chat.group()?, it.clone())),
                 _ => None,
             });
-            Sentence::list(sentences, ". ")
+            Sentence::list(sentences, Sentence::FULL_STOP)
         }
     };
     Content::System(sentence.isolated(names))
 }
 
 /// Explains a list of members that has as many as can be connected, or more.
-pub fn room(connected: usize, away: usize, waits_for_room: bool) -> Option<String> {
+pub fn room(connected: usize, away: usize, waits_for_room: bool) -> Option<Sentence> {
     if waits_for_room {
-        return Some(
+        return Some(sentence!(
             "the group is full; you get in automatically when one of its ten connected members goes"
-                .to_owned(),
-        );
+        ));
     }
-    let limit = "ten members can be connected at once, and any others wait for room";
-    (connected + away >= MEMBERS_MAX).then(|| format!("{connected} connected, {away} away; {limit}"))
+    (connected + away >= MEMBERS_MAX).then(|| {
+        sentence!("{connected} connected, {away} away; ten members can be connected at once, and any others wait for room")
+    })
 }
 
 /// Says why messages of one author wait, all for the same.
 pub fn held(run: &[HeldMessage]) -> Sentence {
     let Some(first) = run.first() else { return Sentence::default() };
-    let from = first.from;
-    let cause = match first.waits_for {
-        WaitsFor::Message(of, MissingNumber::Count(count)) => sentence!("{of}'s message {count}"),
-        WaitsFor::Message(of, MissingNumber::InView(index)) => {
-            sentence!("{of}'s message {index} in this view")
-        }
-        WaitsFor::Proposal(of) => sentence!("{of}'s proposal"),
-        WaitsFor::Decision(of) => sentence!("{of}'s decision"),
-        WaitsFor::Acknowledgement(of) => sentence!("{of}'s acknowledgement"),
-        WaitsFor::View => "the members to agree who is in the group".into(),
-        WaitsFor::Past => "earlier messages".into(),
-    };
-    match run.len() {
-        1 => sentence!("1 message from {from} is waiting for {cause}"),
-        count => sentence!("{count} messages from {from} are waiting for {cause}"),
+    let (from, count) = (first.from, run.len());
+    match first.waits_for {
+        WaitsFor::Message(of, MissingNumber::Count(number)) => plural!(
+            "{count} message from {from} is waiting for {of}'s message {number}",
+            "{count} messages from {from} are waiting for {of}'s message {number}"
+        ),
+        WaitsFor::Message(of, MissingNumber::InView(number)) => plural!(
+            "{count} message from {from} is waiting for {of}'s message {number} in this view",
+            "{count} messages from {from} are waiting for {of}'s message {number} in this view"
+        ),
+        WaitsFor::Proposal(of) => plural!(
+            "{count} message from {from} is waiting for {of}'s proposal",
+            "{count} messages from {from} are waiting for {of}'s proposal"
+        ),
+        WaitsFor::Decision(of) => plural!(
+            "{count} message from {from} is waiting for {of}'s decision",
+            "{count} messages from {from} are waiting for {of}'s decision"
+        ),
+        WaitsFor::Acknowledgement(of) => plural!(
+            "{count} message from {from} is waiting for {of}'s acknowledgement",
+            "{count} messages from {from} are waiting for {of}'s acknowledgement"
+        ),
+        WaitsFor::View => plural!(
+            "{count} message from {from} is waiting for the members to agree who is in the group",
+            "{count} messages from {from} are waiting for the members to agree who is in the group"
+        ),
+        WaitsFor::Past => plural!(
+            "{count} message from {from} is waiting for earlier messages",
+            "{count} messages from {from} are waiting for earlier messages"
+        ),
     }
 }

@@ -52,7 +52,7 @@ use crate::records::files::{FileRecord, Shelf};
 use crate::records::journal_record::StoreTrouble;
 use crate::session::mentions::Me;
 use crate::session::row_query::{Row, RowAnswer, RowQuery, Rows};
-use crate::{Chat, JournalRecord, Notice, SessionEvent, Title};
+use crate::{Chat, JournalRecord, Language, Notice, SessionEvent, Title, sentence};
 use drawing::Drawing;
 use reported::Reported;
 use seen::Seen;
@@ -97,6 +97,7 @@ pub struct Timeline {
 
 #[derive(Clone, Debug, Default)]
 struct Screen {
+    language: Language,
     position: Option<Position>,
     /// What the screen shows after its last update.
     scene: Scene,
@@ -151,6 +152,7 @@ impl Timeline {
                 let room = VISIBLE_MAX.saturating_sub(screen.previews.len());
                 screen.previews.extend(keys.into_iter().take(room));
             }
+            Request::Language(language) => screen.language = language,
             Request::Close => _ = self.screens.remove(&id),
         }
         if self.screens.is_empty() {
@@ -371,10 +373,10 @@ impl Timeline {
             Err(trouble) => {
                 // The next refresh reads all again.
                 self.reader = None;
-                let line = SystemLine::Notice(format!("cannot read the messages: {trouble}"));
-                let rows = Rows { rows: vec![Row::Line { number: 0, at: None, line }], ..Rows::EMPTY };
-                for position in self.screens.values().filter_map(|screen| screen.position) {
-                    self.stored.windows.insert(position, rows.clone());
+                for screen in self.screens.values() {
+                    let words = sentence!("cannot read the messages: {trouble}").worded(&screen.language);
+                    let rows = vec![Row::Line { number: 0, at: None, line: SystemLine::Notice(words) }];
+                    self.stored.windows.extend(screen.position.map(|at| (at, Rows { rows, ..Rows::EMPTY })));
                 }
             }
         }
@@ -395,8 +397,9 @@ impl Timeline {
         self.rest = Some((now, taken.clamp(PAUSE, PAUSE_MAX)));
         self.reported.note_time(now, &present.held);
         let Timeline { reported, stored, seen, pending, screens, updates, refreshed_arrivals, .. } = self;
-        let drawing = Drawing { now, present, reported, stored, seen, pending };
         for (&id, screen) in screens.iter_mut().filter(|(_, screen)| screen.wants_update) {
+            let names = present.screen_names.for_reader(screen.language);
+            let drawing = Drawing { now, present, names, reported, stored, seen, pending };
             let Some(scene) = screen.draw(&drawing) else { continue };
             screen.arrivals = *refreshed_arrivals;
             let asked = std::mem::take(&mut screen.previews).into_iter();

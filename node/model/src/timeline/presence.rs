@@ -6,7 +6,7 @@ use decury::base::id::UserName;
 
 use crate::messages::rows::SystemLine;
 use crate::session::row_query::Row;
-use crate::{Sentence, sentence};
+use crate::{Argument, Sentence, plural, sentence, translatable};
 
 /// The longest time between two lines that become one, in microseconds. The line shows only the date of the first.
 const TOGETHER_WITHIN: u64 = 12 * 3_600 * 1_000_000;
@@ -55,7 +55,7 @@ fn is_visitor_warning(text: &str) -> bool {
     !text.starts_with('#') && ending.is_some_and(|(_, group)| !group.contains(' '))
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Step {
     Joined,
     Left,
@@ -89,32 +89,41 @@ pub fn belong_together(row: &Row, next: &Row) -> bool {
 pub(super) fn worded(rows: &[Row]) -> Sentence {
     let steps = || rows.iter().filter_map(step_of);
     let mut last_steps: BTreeMap<UserName, Step> = steps().map(|(user, step, _)| (user, step)).collect();
-    let mut clauses: Vec<(&str, Vec<UserName>)> = Vec::new();
+    let mut clauses: Vec<((Step, Step), Vec<UserName>)> = Vec::new();
     for (user, first, _) in steps() {
         let Some(last) = last_steps.remove(&user) else { continue };
-        let verb = match (first, last) {
-            (Step::Joined, Step::Joined) => "joined",
-            (Step::Joined, Step::Left) => "joined and left",
-            (Step::Left, Step::Joined) => "left and joined again",
-            (Step::Left, Step::Left) => "left",
-        };
-        match clauses.iter_mut().find(|(known, _)| *known == verb) {
+        match clauses.iter_mut().find(|(known, _)| *known == (first, last)) {
             Some((_, names)) => names.push(user),
-            None => clauses.push((verb, vec![user])),
+            None => clauses.push(((first, last), vec![user])),
         }
     }
-    let clauses = clauses.iter().map(|(verb, names)| sentence!("{users} {verb}", users = listed(names)));
-    Sentence::list(clauses, "; ")
+    Sentence::list(clauses.iter().map(|(steps, users)| clause(*steps, users)), Sentence::SEMICOLON)
+}
+
+/// Says what these users have done first and last.
+fn clause(steps: (Step, Step), users: &[UserName]) -> Sentence {
+    // A count would not do for other languages: a list of 21 names takes a plural verb where the number 21 takes a singular.
+    match (steps, users, listed(users)) {
+        ((Step::Joined, Step::Joined), [user], _) => sentence!("{user} joined"),
+        ((Step::Joined, Step::Joined), _, users) => sentence!("{users} joined"),
+        ((Step::Joined, Step::Left), [user], _) => sentence!("{user} joined and left"),
+        ((Step::Joined, Step::Left), _, users) => sentence!("{users} joined and left"),
+        ((Step::Left, Step::Joined), [user], _) => sentence!("{user} left and joined again"),
+        ((Step::Left, Step::Joined), _, users) => sentence!("{users} left and joined again"),
+        ((Step::Left, Step::Left), [user], _) => sentence!("{user} left"),
+        ((Step::Left, Step::Left), _, users) => sentence!("{users} left"),
+    }
 }
 
 fn listed(users: &[UserName]) -> Sentence {
-    let list = |users| Sentence::list(users, ", ");
+    let list = |users| Sentence::list(users, Sentence::COMMA);
     match users {
         [] | [_] => list(users),
         [others @ .., last] if others.len() <= NAMED_MAX => {
-            sentence!("{others} and {last}", others = list(others))
+            // Translators: this stands before the last name of a list.
+            Sentence::list([list(others), last.to_sentence()], translatable(" and "))
         }
-        _ => sentence!(
+        _ => plural!(
             "{some} and {count} others",
             some = list(&users[..NAMED_MAX]),
             count = users.len() - NAMED_MAX

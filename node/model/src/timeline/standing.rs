@@ -5,8 +5,8 @@ use decury::base::id::GroupName;
 use super::overview::Standing;
 use super::present::Present;
 use crate::{
-    Chat, DeviceNotice, KeyNotice, Lifetime, MemberSummary, MembershipNotice, Notice, Obstacle, PeopleNotice,
-    SessionEvent,
+    Chat, DeviceNotice, KeyNotice, Lifetime, MemberSummary, MembershipNotice, Naming, Notice, Obstacle,
+    PeopleNotice, SessionEvent,
 };
 
 /// The number of notices that stand at once. The oldest one makes room.
@@ -61,8 +61,8 @@ impl StandingNotices {
     }
 
     /// Returns the notices for a screen. Most concern the network, which is not a visitor's business.
-    pub(super) fn shown(&self, present: &Present) -> Vec<Standing> {
-        let Present { screen_names: screen, is_visitor, .. } = present;
+    pub(super) fn shown(&self, present: &Present, names: &dyn Naming) -> Vec<Standing> {
+        let Present { screen_names, is_visitor, .. } = present;
         let is_for_all = |it: &Notice| {
             matches!(
                 it,
@@ -75,7 +75,7 @@ impl StandingNotices {
         let shown = |StandingNotice { number, notice, .. }: &StandingNotice| Standing {
             number: *number,
             kind: notice.kind(),
-            text: notice.sentence().worded(screen),
+            text: notice.sentence().worded(screen_names),
             severity: notice.severity(),
             chat: notice.group().map(Chat::Group),
             user: notice.user(),
@@ -93,8 +93,8 @@ impl StandingNotices {
                 }
                 _ => Vec::new(),
             },
-            choices: notice.choices(screen),
-            page_text: notice.for_page(screen),
+            choices: notice.choices(names),
+            page_text: notice.for_page(names),
         };
         let holding = self.notices.iter().filter(|it| holds(&it.notice, present));
         holding.filter(|it| !is_visitor || is_for_all(&it.notice)).map(shown).collect()

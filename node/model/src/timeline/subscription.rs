@@ -8,7 +8,7 @@ use super::overview::{Conversation, NearbyGroup, Person, Standing};
 use crate::messages::preview::Preview;
 use crate::messages::rows::{Key, Position};
 use crate::records::files::FileRoom;
-use crate::{Alerts, Chat};
+use crate::{Alerts, Chat, Language};
 
 /// The number of a screen: 0 for the terminal, or that of a page or a local client.
 pub type ScreenId = u64;
@@ -32,6 +32,9 @@ pub enum Request {
     ReadAll,
     /// The next update brings the previews of these messages, as far as the open window has or quotes them.
     Previews(Vec<Key>),
+    /// The screen's words are in this language. A page names it in the address of its socket.
+    #[serde(skip)]
+    Language(Language),
     /// The screen is gone.
     Close,
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use decury::io::SystemClock;
 use decury_cli::platform::{signals, terminal};
 use decury_model::input::suggest::{advice, meant};
-use decury_model::{Change, Chat, Command, ErrorCode, InputLine, PeopleCommand, Response};
+use decury_model::{Change, Chat, Command, ErrorCode, InputLine, PeopleCommand, Response, Sentence};
 use rustyline::completion::Completer;
 use rustyline::config::{BellStyle, Builder, ColorMode, CompletionType};
 use rustyline::error::ReadlineError;
@@ -164,9 +164,9 @@ impl LineEditor {
                 Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
                     let (code, text) = (ErrorCode::BadText, NOT_UTF8.to_owned());
                     let refusal = if is_command {
-                        Command::RefuseJoin { code, text: text.into() }
+                        Command::RefuseJoin { code, text: Sentence::words(text) }
                     } else {
-                        Command::Refuse { code, text: text.into() }
+                        Command::Refuse { code, text: Sentence::words(text) }
                     };
                     self.pass_on(vec![(String::new(), refusal)], &requests)
                 }

@@ -5,7 +5,7 @@
 use decury_model::input::line_kind;
 use decury_model::input::line_reader::InputText;
 use decury_model::input::{self, as_text, held_invitation};
-use decury_model::{Chat, Command, ErrorCode, Invitation, Names};
+use decury_model::{Chat, Command, ErrorCode, Invitation, Names, Sentence};
 
 /// How to read an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +112,7 @@ fn continued<'a>(first: &Command, mut lines: impl Iterator<Item = &'a str>) -> V
                 }
                 _ => "the command takes one line, so the pasted lines after it were not sent",
             };
-            let refusal = Command::Refuse { code: ErrorCode::BadCommand, text: text.into() };
+            let refusal = Command::Refuse { code: ErrorCode::BadCommand, text: Sentence::words(text) };
             return lines.next().map(|_| (String::new(), refusal)).into_iter().collect();
         }
     };

@@ -235,7 +235,7 @@ fn private_messages_are_marked_and_only_late_receipts_are_shown() {
             re: Some(4),
             code: ErrorCode::NotHere,
             id: Some(id),
-            text: late.clone().into(),
+            text: decury_model::Sentence::words(&late),
         },
         SessionEvent::Receipt { id, by: bob, late: Some(text) },
     ];
@@ -361,8 +361,12 @@ fn the_consequences_of_a_pause_are_one_line() {
 
 #[test]
 fn an_error_names_its_line_if_the_input_is_no_terminal() {
-    let error =
-        SessionEvent::Error { re: Some(7), code: ErrorCode::BadCommand, id: None, text: "what?".into() };
+    let error = SessionEvent::Error {
+        re: Some(7),
+        code: ErrorCode::BadCommand,
+        id: None,
+        text: decury_model::Sentence::words("what?"),
+    };
     assert_eq!(shown(true, std::slice::from_ref(&error)).1, "what?\n");
     assert_eq!(shown(false, &[error]).1, "line 7: what?\n");
 }

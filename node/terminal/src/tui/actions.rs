@@ -6,7 +6,7 @@ use decury_model::input::typed::{Typed, text_for};
 use decury_model::messages::rows::Key;
 use decury_model::timeline::Membership;
 use decury_model::timeline::Request;
-use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response, sentence};
+use decury_model::{Change, Chat, Command, ErrorCode, Names, PeopleCommand, Response, Sentence, sentence};
 
 use super::log::Log;
 use super::overlay::{Action, Kind, Menu, Overlay};
@@ -41,11 +41,13 @@ impl App {
             Action::Edit(id) => self.edit(id),
             Action::Copy(text) => {
                 self.outputs.push_back(Output::Copy(text));
-                self.say("copied, if your terminal lets programs do that");
+                self.say(Sentence::words("copied, if your terminal lets programs do that"));
             }
             Action::Fetch(number) => match (self.downloads)() {
                 Ok(folder) => self.submit(Command::AcceptFile { number: Some(number), path: Some(folder) }),
-                Err(error) => self.complain(format!("cannot use the download folder: {error}")),
+                Err(error) => {
+                    self.complain(Sentence::words(format!("cannot use the download folder: {error}")))
+                }
             },
             Action::Jump(chat, id) => {
                 self.switch(chat);
@@ -82,7 +84,7 @@ impl App {
             Action::Search => self.show(Menu::new(Kind::Search, "Search", "", Vec::new())),
             Action::Menu => self.show(menus::main(&self.state, self.is_attached)),
             Action::Order if self.state.joined_group().is_none() => {
-                self.say("open a group to see the order of its messages")
+                self.say(Sentence::words("open a group to see the order of its messages"))
             }
             Action::Order => self.shows_order = !self.shows_order,
             Action::Help => self.run("!help"),
@@ -239,9 +241,9 @@ impl App {
             // The next line is a command, which must not be appended to this one.
             Command::Refuse { code: ErrorCode::NoCurrentGroup, .. } if chat.is_none() => {
                 self.put_aside();
-                self.complain(
+                self.complain(Sentence::words(
                     "not sent, because no conversation is open; Ctrl-K opens one, and ↑ brings the text back",
-                );
+                ));
             }
             // The text stays in the input.
             Command::Refuse { code, text }
@@ -258,7 +260,7 @@ impl App {
                 ));
             }
             _ if is_message && self.state.group().is_some_and(|it| it.membership == Membership::Removed) => {
-                self.complain("not sent, because you have been removed from this group")
+                self.complain(Sentence::words("not sent, because you have been removed from this group"))
             }
             _ if is_pasted && !is_message && !is_edit && draft.contains('\n') => {
                 self.show(menus::doubt(&self.state, false))
@@ -277,7 +279,7 @@ impl App {
                     self.jump_to_end();
                 }
                 if let Some(hint) = hint {
-                    self.say(hint);
+                    self.say(Sentence::words(hint));
                 }
             }
         }
@@ -320,7 +322,7 @@ impl App {
                 && self.state.conversation(chat).is_none()
                 && self.state.model.known_users().all(|known| known != user)
             {
-                self.say(format!("no one here is known as {user} yet; Ctrl-K lists who is"));
+                self.say(Sentence::words(format!("no one here is known as {user} yet; Ctrl-K lists who is")));
             }
             self.state.is_joining = true;
             self.requests.ask(Asked::Change(chat), command);

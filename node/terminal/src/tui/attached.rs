@@ -5,7 +5,7 @@ use std::io;
 
 use decury::base::id::GroupName;
 use decury_model::timeline::{Request, Update};
-use decury_model::{Command, InputLine, SessionEvent};
+use decury_model::{Command, InputLine, Sentence, SessionEvent};
 
 use super::keyboard::Keyboard;
 use super::picture::Picture;
@@ -65,7 +65,7 @@ impl AttachedScreen {
             self.app.submit(command);
         }
         if let Some(note) = note {
-            self.app.notices.add(at, note.into());
+            self.app.notices.add(at, Sentence::words(note));
         }
     }
 

@@ -184,7 +184,7 @@ impl App {
             (SessionEvent::Joined { .. } | SessionEvent::Titled { .. }, _) => {}
             // The list and the switcher show who is nearby. Until anyone is, the words have advice.
             (SessionEvent::Nearby { users, .. }, _) if !users.is_empty() => {
-                self.notices.remove(&NO_ONE_NEARBY.into())
+                self.notices.remove(&Sentence::words(NO_ONE_NEARBY))
             }
             // The first screen says how to begin.
             (SessionEvent::Ready { .. }, _)
@@ -239,7 +239,7 @@ impl App {
 }
 
 fn absence(user: Option<UserName>) -> Sentence {
-    let who = user.map_or("a receiver".into(), |user| sentence!("{user}"));
+    let who = user.map_or(Sentence::words("a receiver"), |user| sentence!("{user}"));
     sentence!("{who} is away; your messages wait until they are back")
 }
 

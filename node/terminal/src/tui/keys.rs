@@ -1,8 +1,8 @@
 //! What each key, paste and click does.
 
 use decury_model::messages::rows::Key;
-use decury_model::sanitise;
 use decury_model::timeline::Conversation;
+use decury_model::{Sentence, sanitise};
 use ratatui::layout::Position;
 use termina::event::{Event, KeyCode, KeyEvent, Modifiers, MouseButton, MouseEvent, MouseEventKind};
 use unicode_segmentation::UnicodeSegmentation as _;
@@ -165,7 +165,7 @@ impl App {
 
     fn insert(&mut self, text: &str) {
         if !self.draft.insert(text) {
-            self.complain("a message has at most 65536 bytes");
+            self.complain(Sentence::words("a message has at most 65536 bytes"));
         }
     }
 
@@ -181,9 +181,9 @@ impl App {
         self.overlay = None;
         self.drop_choice();
         if !self.draft.paste(text) {
-            self.complain(
+            self.complain(Sentence::words(
                 "nothing was pasted, because a message has at most 65536 bytes; send more as a file",
-            );
+            ));
         }
     }
 
@@ -205,7 +205,7 @@ impl App {
                 self.draft.erase(bytes);
                 self.insert(&sanitise(&text));
             }
-            Completion::Choice(all) => self.say(&*sanitise(&all.join("  "))),
+            Completion::Choice(all) => self.say(Sentence::words(&*sanitise(&all.join("  ")))),
         }
     }
 
@@ -266,7 +266,7 @@ impl App {
             |it: &&Conversation| (it.unread.mentions == 0 && it.chat.group().is_some(), Some(it.chat) < open);
         match unread.min_by_key(rank) {
             Some(next) => self.act(Action::Open(next.chat)),
-            None => self.say("no other conversation has unread messages"),
+            None => self.say(Sentence::words("no other conversation has unread messages")),
         }
     }
 

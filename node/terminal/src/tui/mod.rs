@@ -303,12 +303,12 @@ impl App {
         self.state.join_links = groups;
     }
 
-    fn say(&mut self, text: impl Into<Sentence>) {
-        self.flash = Some(Flash { text: text.into(), is_error: false });
+    fn say(&mut self, text: Sentence) {
+        self.flash = Some(Flash { text, is_error: false });
     }
 
-    fn complain(&mut self, text: impl Into<Sentence>) {
-        self.flash = Some(Flash { text: text.into(), is_error: true });
+    fn complain(&mut self, text: Sentence) {
+        self.flash = Some(Flash { text, is_error: true });
     }
 }
 

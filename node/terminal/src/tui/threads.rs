@@ -12,8 +12,8 @@ use decury::base::time;
 use decury::io::{SystemClock, Waker};
 use decury_cli::platform::{signals, terminal};
 use decury_model::FrontEnd;
-use decury_model::SessionEvent;
 use decury_model::timeline::{Request, Update};
+use decury_model::{Sentence, SessionEvent};
 use termina::Event;
 
 use super::display::{self, Display};
@@ -83,7 +83,7 @@ impl FullScreen {
 
     /// Shows a line of the program itself. Returns false if the screen has ended.
     pub fn note(&self, line: &str) -> bool {
-        self.app().notices.add(unix_micros(), line.into());
+        self.app().notices.add(unix_micros(), Sentence::words(line));
         _ = self.changed.try_send(());
         !self.display.has_ended()
     }

@@ -1,7 +1,7 @@
 //! The menu about the user's computers, key and backups, and the questions that it leads to.
 
 use decury_files::typed_path;
-use decury_model::{Command, PassPhrase, Upkeep};
+use decury_model::{Command, PassPhrase, Sentence, Upkeep};
 
 use super::App;
 use super::overlay::{Action, Kind, Menu, Question};
@@ -55,15 +55,15 @@ impl App {
             Some(Question::NewPassPhrase) => self.ask(Question::SameAgain(PassPhrase(text))),
             Some(Question::SameAgain(phrase)) if phrase.0 == text => self.back_up(phrase),
             Some(Question::SameAgain(_)) => {
-                self.complain("the two pass phrases differ, so no backup was made")
+                self.complain(Sentence::words("the two pass phrases differ, so no backup was made"))
             }
             Some(Question::BackupFile) => match typed_path::read_in(&self.directory, text.trim()) {
                 Ok(path) => self.ask(Question::PassPhraseOf(path)),
-                Err(error) => self.complain(error.to_string()),
+                Err(error) => self.complain(Sentence::words(error.to_string())),
             },
             Some(Question::PassPhraseOf(path)) => {
                 self.submit(Command::Upkeep(Upkeep::Restore(path, PassPhrase(text))));
-                self.say("checking the backup");
+                self.say(Sentence::words("checking the backup"));
             }
             None => {}
         }
@@ -72,11 +72,13 @@ impl App {
     fn back_up(&mut self, phrase: PassPhrase) {
         let folder = match (self.downloads)() {
             Ok(folder) => folder,
-            Err(error) => return self.complain(format!("cannot use the download folder: {error}")),
+            Err(error) => {
+                return self.complain(Sentence::words(format!("cannot use the download folder: {error}")));
+            }
         };
         let user = self.state.model.me().map(|user| user.to_string()).unwrap_or_default();
         let time = self.state.local(self.state.now).strftime("%Y-%m-%d-%H%M%S");
         self.submit(Command::Upkeep(Upkeep::Backup(folder.join(format!("{user}-{time}.decury")), phrase)));
-        self.say("writing the backup");
+        self.say(Sentence::words("writing the backup"));
     }
 }

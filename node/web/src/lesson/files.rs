@@ -2,6 +2,8 @@
 
 use std::sync::LazyLock;
 
+use decury_model::Language;
+
 use crate::site::Site;
 
 static FILES: &[(&str, &[u8])] = &[
@@ -23,4 +25,4 @@ static FILES: &[(&str, &[u8])] = &[
     ("supported.js", include_bytes!("../page/supported.js")),
 ];
 
-pub(super) static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(FILES));
+pub(super) static SITE: LazyLock<Site> = LazyLock::new(|| Site::new(FILES, [Language::ENGLISH].into_iter()));

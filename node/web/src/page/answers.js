@@ -2,26 +2,27 @@
 
 import { showDeviceCode, showVerifyCode } from './computers.js';
 import { showLink, showVisitors } from './invite.js';
+import { t } from './language.js';
 import { plainEvent } from './markup.js';
-import { named, titled, visitorMark } from './names.js';
+import { ORDER_NAMES, named, titled, visitorMark } from './names.js';
 import { notice } from './notices.js';
 import { personOf } from './scene.js';
 import { action, paragraph, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
-import { isolated } from './words.js';
+import { isolated, listed } from './words.js';
 
 /** @typedef {Record<string, any>} Answer An event of JSON mode. */
 /** @typedef {{ name: string, usage: string, brief: string, everyday: boolean, visitors: boolean, path: boolean }} Listed A command in the help. */
 
 const BASICS = [
-  ['Click or tap a message', 'reply, react, forward, edit, delete, or see who has it'],
-  ['↑ in an empty line', 'edit your last message'],
-  ['@name', 'mention a member'],
-  ['*bold* _italic_ `code`', 'style your text'],
-  ['Shift+Enter', 'begin a new line; on a touch screen, Enter does'],
-  ['Alt+↑, Alt+↓', 'switch conversations'],
-  ['Page Up, Page Down', 'scroll the conversation'],
-  ['/', 'search'],
+  [t('Click or tap a message'), t('reply, react, forward, edit, delete, or see who has it')],
+  [t('↑ in an empty line'), t('edit your last message')],
+  [t('@name'), t('mention a member')],
+  [t('*bold* _italic_ `code`'), t('style your text')],
+  [t('Shift+Enter'), t('begin a new line; on a touch screen, Enter does')],
+  ['Alt+↑, Alt+↓', t('switch conversations')],
+  [t('Page Up, Page Down'), t('scroll the conversation')],
+  ['/', t('search')],
 ];
 
 /**
@@ -35,12 +36,12 @@ export function showHelp({ command, text, commands }, isVisitor) {
   const useful = /** @type {Listed[]} */ (commands).filter(({ path, visitors }) => !path && (visitors || !isVisitor));
   const rows = useful.filter(({ everyday }) => everyday).map(({ usage, brief }) => [usage, brief]);
   const more = useful.filter(({ everyday }) => !everyday).map(({ name }) => `!${name}`);
-  const showCommands = () => showSheet('Commands', () => [
+  const showCommands = () => showSheet(t('Commands'), () => [
     table(rows),
-    paragraph(`More: ${more.join(' ')}`, 'soft'),
-    paragraph('!help COMMAND explains one. To send a text that begins with !, type it twice.', 'soft'),
+    paragraph(t('More: {commands}', { commands: more.join(' ') }), 'soft'),
+    paragraph(t('!help COMMAND explains one. To send a text that begins with !, type it twice.'), 'soft'),
   ]);
-  showSheet('Help', () => [table(BASICS), action('Commands', showCommands)]);
+  showSheet(t('Help'), () => [table(BASICS), action(t('Commands'), showCommands)]);
 }
 
 /** @param {Answer} fields */
@@ -51,13 +52,13 @@ const flat = (fields) => Object.entries(fields).filter(([name, value]) => !/^(ev
 
 /** @type {Record<string, [title: string, list: string, row: (item: Answer) => string[]]>} */
 const LISTS = {
-  members: ['Members', 'members', (member) => [named(member.name), [member.reached === 'self' ? 'you' : reach(personOf(member.name), true), visitorMark(member.name)].filter(Boolean).join(' · ')]],
-  groups: ['Groups', 'groups', ({ name, members, limit, order }) => [titled(`#${name}`), `${members} of ${limit} · ${order} order`]],
-  users: ['Users', 'users', ({ name, online }) => [named(name), online ? 'online' : 'away']],
-  files: ['Files', 'files', ({ number, name, from, state }) => [`${number}. ${isolated(name)}`, `from ${named(from)} · ${state}`]],
-  held: ['Waiting messages', 'waiting', ({ from, for: what }) => [`from ${named(from)}`, `waits for ${what}`]],
-  info: ['Who may lack the message', 'members', ({ name, state }) => [named(name), state]],
-  history: ['Messages', 'messages', (message) => [named(message.from), plainEvent({ text: message.text, parts: message.parts })]],
+  members: [t('Members'), 'members', (member) => [named(member.name), listed([member.reached === 'self' ? t('you') : reach(personOf(member.name), true), visitorMark(member.name)])]],
+  groups: [t('Groups'), 'groups', ({ name, members, limit, order }) => [titled(`#${name}`), listed([t('{members} of {limit}', { members, limit }), ORDER_NAMES[order]])]],
+  users: [t('Users'), 'users', ({ name, online }) => [named(name), online ? t('online') : t('away')]],
+  files: [t('Files'), 'files', ({ number, name, from, state }) => [`${number}. ${isolated(name)}`, listed([t('from {name}', { name: named(from) }), state])]],
+  held: [t('Waiting messages'), 'waiting', ({ from, for: what }) => [t('from {name}', { name: named(from) }), t('waits for {what}', { what })]],
+  info: [t('Who may lack the message'), 'members', ({ name, state }) => [named(name), state]],
+  history: [t('Messages'), 'messages', (message) => [named(message.from), plainEvent({ text: message.text, parts: message.parts })]],
 };
 
 /**
@@ -73,8 +74,8 @@ export function showAnswer(answer, isVisitor) {
   else if (kind === 'device_code') showDeviceCode(code);
   else if (kind === 'verify_code') showVerifyCode(/** @type {any} */ (answer));
   else if (kind === 'notify') notice({ kind, text: answer.page_text });
-  else if (event === 'stats') showRows('Statistics', flat(answer));
-  else if (event === 'fault') showRows('Simulated faults', flat(answer));
+  else if (event === 'stats') showRows(t('Statistics'), flat(answer));
+  else if (event === 'fault') showRows(t('Simulated faults'), flat(answer));
   else if (LISTS[event]) showRows(LISTS[event][0], answer[LISTS[event][1]].map(LISTS[event][2]));
 }
 
@@ -83,5 +84,5 @@ export function showAnswer(answer, isVisitor) {
  * @param {string[][]} rows
  */
 function showRows(title, rows) {
-  showSheet(title, () => [rows.length ? table(rows) : paragraph('None.', 'soft')]);
+  showSheet(title, () => [rows.length ? table(rows) : paragraph(t('None.'), 'soft')]);
 }

@@ -3,6 +3,7 @@
 import { keepUpload } from './copies.js';
 import { $, make, update } from './dom.js';
 import { icon } from './icons.js';
+import { t, tn } from './language.js';
 import { newId } from './link.js';
 import { duration, isVoice, kindByName, measure, typeOf } from './media.js';
 import { recall, remember } from './memory.js';
@@ -69,7 +70,7 @@ export const attachmentsOf = (chat) => attached.get(chat) ?? [];
  */
 export function attach(files, looks) {
   const { chat } = view;
-  if (!chat || !canWrite()) return notice({ text: 'Choose a conversation first. Nothing was sent.' });
+  if (!chat || !canWrite()) return notice({ text: t('Choose a conversation first. Nothing was sent.') });
   for (const original of files) {
     prepare(async () => {
       const about = { kind: 'file', user: original.name };
@@ -78,7 +79,7 @@ export function attach(files, looks) {
       } catch (error) {
         const asItIs = () => prepare(() => add(chat, original, original, looks));
         if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
-        else notice({ ...about, text: `${isolated(original.name)} was not attached: the browser cannot check it for a GPS position.`, choices: [['Attach the original', asItIs]] });
+        else notice({ ...about, text: t('{file} was not attached: the browser cannot check it for a GPS position.', { file: original.name }), choices: [[t('Attach the original'), asItIs]] });
       }
     });
   }
@@ -93,7 +94,7 @@ export async function add(chat, file, original, known) {
   const isVideo = (kindByName(file.name) === 'video' || file.type.startsWith('video/')) && !isVoice({ name: file.name, ...looks });
   if (!isVideo || recall('knowsAboutVideos')) return;
   remember('knowsAboutVideos', true);
-  notice({ kind: 'video', stays: true, text: 'Unlike a photo, a video keeps its location, if the camera has recorded one.' });
+  notice({ kind: 'video', text: t('Unlike a photo, a video keeps its location, if the camera has recorded one.') });
 }
 
 /**
@@ -133,7 +134,7 @@ export function drawAttachments() {
 
 /** @type {(chat: string, attachment: Attachment) => Item} */
 const thumbnail = (chat, { id, file, shape, preview }) => [id, () => {
-  const words = shape && isVoice({ name: file.name, shape }) ? `Voice message, ${duration(shape.millis)}` : file.name;
+  const words = shape && isVoice({ name: file.name, shape }) ? t('Voice message, {duration}', { duration: duration(shape.millis) }) : file.name;
   const picture = preview ? previewBlob(preview) : kindByName(file.name) === 'image' && new Blob([file], { type: typeOf(file.name) });
   const name = make('bdi', {}, words);
   const image = picture && make('img', { src: URL.createObjectURL(picture), alt: file.name, title: file.name });
@@ -145,7 +146,8 @@ const thumbnail = (chat, { id, file, shape, preview }) => [id, () => {
     setAttachments(chat, attachmentsOf(chat).filter((other) => other.id !== id));
     $('#line').focus();
   };
-  return make('li', {}, image || name, make('button', { class: 'icon', 'aria-label': `Remove ${words}`, onclick: remove }, icon('close')));
+  const label = isVoice({ name: file.name, shape }) ? t('Remove the voice message') : t('Remove {file}', { file: file.name });
+  return make('li', {}, image || name, make('button', { class: 'icon', 'aria-label': label, onclick: remove }, icon('close')));
 }];
 
 /**
@@ -162,8 +164,10 @@ export function fileSent(entry, number) {
   const sendOriginals = () => {
     for (const each of sent.splice(0)) postFile(entry.chat, each.original, { shape: each.shape, preview: each.preview });
   };
-  if (sent.length === 1) notice({ kind: 'position', title: isolated(original.name), text: 'was sent without its GPS position, if any, and other hidden details.', choices: [['Send the original', sendOriginals]] });
-  else notice({ kind: 'position', title: `${sent.length} photos`, text: 'were sent without their GPS positions, if any, and other hidden details.', choices: [['Send the originals', sendOriginals]] });
+  const text = sent.length === 1
+    ? t('{file} was sent without its GPS position, if any, and other hidden details.', { file: original.name })
+    : tn(['{count} photo was sent without its GPS position, if any, and other hidden details.', '{count} photos were sent without their GPS positions, if any, and other hidden details.'], sent.length);
+  notice({ kind: 'position', text, choices: [[sent.length === 1 ? t('Send the original') : t('Send the originals'), sendOriginals]] });
 }
 
 $('#attach').onclick = () => {

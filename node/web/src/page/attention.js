@@ -1,6 +1,7 @@
 // Whether the user looks at the page, and notifications for when not. The node decides which messages get one.
 
 import { worker } from './installation.js';
+import { t } from './language.js';
 import { newId, tell } from './link.js';
 import { recall, remember } from './memory.js';
 import { open } from './view.js';
@@ -23,9 +24,9 @@ export const isAttended = () => !document.hidden && document.hasFocus();
 
 /** @returns {string | undefined} Why this browser shows no notifications. */
 function obstacle() {
-  if (!window.isSecureContext) return 'Browsers show notifications only for a page on this computer, or over HTTPS.';
-  if (!window.Notification) return 'This browser shows no notifications. On an iPhone with iOS 16.4 or later, add the page to the Home Screen first.';
-  if (Notification.permission === 'denied') return 'The browser blocks notifications. Allow them in its settings for this page.';
+  if (!window.isSecureContext) return t('Browsers show notifications only for a page on this computer, or over HTTPS.');
+  if (!window.Notification) return t('This browser shows no notifications. On an iPhone with iOS 16.4 or later, add the page to the Home Screen first.');
+  if (Notification.permission === 'denied') return t('The browser blocks notifications. Allow them in its settings for this page.');
   return undefined;
 }
 
@@ -64,7 +65,7 @@ export async function notify({ title, body, key, id }) {
     // Without a worker, phones grant the permission, and still refuse.
     remember('notifies', false);
     offerNotifications();
-    return 'This browser shows no notifications, so they are off again.';
+    return t('This browser shows no notifications, so they are off again.');
   }
 }
 

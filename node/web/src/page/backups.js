@@ -3,12 +3,12 @@
 import { make } from './dom.js';
 import { showRestart } from './door.js';
 import { download } from './download.js';
+import { t } from './language.js';
 import { ask, newId } from './link.js';
 import { nameOf } from './names.js';
 import { me } from './scene.js';
 import { form, labelled, paragraph, showSheet } from './sheet.js';
 import { dropUpload, takeExport, upload } from './transfer.js';
-import { isolated } from './words.js';
 
 /** The node takes no larger file. */
 const BACKUP_MAX = 8 * 2 ** 30;
@@ -17,29 +17,29 @@ const SEALED = 'decury sealed backup';
 const GZIP = '\x1f\x8b';
 
 export function showBackup() {
-  showSheet('Make a backup', () => [
-    paragraph('The file has your key, groups and messages. Without a pass phrase, anyone who gets it can read them and act as you.'),
+  showSheet(t('Make a backup'), () => [
+    paragraph(t('The file has your key, groups and messages. Without a pass phrase, anyone who gets it can read them and act as you.')),
     ['form', backupForm],
   ]);
 }
 
 function backupForm() {
-  const [first, phrase] = labelled('Pass phrase', { type: 'password', autocomplete: 'new-password', autofocus: '' });
-  const [second, again] = labelled('Repeat the pass phrase', { type: 'password', autocomplete: 'new-password' });
-  const advice = make('p', { class: 'soft' }, 'No one can open the backup if you forget it.');
-  return form([first, second, advice], 'Save the backup', async () => {
-    if (phrase.value !== again.value) throw { text: 'The two pass phrases differ.' };
+  const [first, phrase] = labelled(t('Pass phrase'), { type: 'password', autocomplete: 'new-password', autofocus: '' });
+  const [second, again] = labelled(t('Repeat the pass phrase'), { type: 'password', autocomplete: 'new-password' });
+  const advice = make('p', { class: 'soft' }, t('No one can open the backup if you forget it.'));
+  return form([first, second, advice], t('Save the backup'), async () => {
+    if (phrase.value !== again.value) throw { text: t('The two pass phrases differ.') };
     const id = newId();
     const name = `${nameOf(me.user)}-${new Date().toLocaleDateString('sv')}.decury`;
     await ask(JSON.stringify({ upkeep: { backup: { export: id, pass_phrase: phrase.value } } }));
     download(await takeExport(id), name);
-    showSheet('Your backup is ready', () => [paragraph(`Your browser saves it as ${isolated(name)}. Keep a copy away from this computer, such as on a USB stick.`)]);
+    showSheet(t('Your backup is ready'), () => [paragraph(t('Your browser saves it as {file}. Keep a copy away from this computer, such as on a USB stick.', { file: name }))]);
   });
 }
 
 export function showRestore() {
-  showSheet('Restore a backup', () => [
-    paragraph('Decury restarts with the key, groups and messages of the backup. Your present data is moved aside, and stays on this computer.'),
+  showSheet(t('Restore a backup'), () => [
+    paragraph(t('Decury restarts with the key, groups and messages of the backup. Your present data is moved aside, and stays on this computer.')),
     ['form', () => restoreForm((restore) => ({ upkeep: { restore } }))],
   ]);
 }
@@ -49,9 +49,9 @@ export function showRestore() {
  * @param {(restore: { upload: string, pass_phrase: string }) => object} line Makes the line for the node.
  */
 export function restoreForm(line) {
-  const [fileLabel, chooser] = labelled('Backup file', { type: 'file', required: '' });
-  const [phraseLabel, phrase] = labelled('Pass phrase', { type: 'password' });
-  const bar = make('progress', { 'aria-label': 'Restoring', hidden: '' });
+  const [fileLabel, chooser] = labelled(t('Backup file'), { type: 'file', required: '' });
+  const [phraseLabel, phrase] = labelled(t('Pass phrase'), { type: 'password' });
+  const bar = make('progress', { 'aria-label': t('Restoring'), hidden: '' });
   /** The id of the file at the node, where it stays for another attempt at the pass phrase. */
   let id = '';
   phraseLabel.hidden = true;
@@ -63,16 +63,16 @@ export function restoreForm(line) {
   /** @param {File} file */
   const restore = async (file) => {
     const head = await headOf(file);
-    if (!head.startsWith(SEALED) && !head.startsWith(GZIP)) throw { text: 'This file is not a backup of Decury. Nothing was changed.' };
-    if (file.size > BACKUP_MAX) throw { text: 'This file is larger than 8 GiB. Nothing was changed.' };
+    if (!head.startsWith(SEALED) && !head.startsWith(GZIP)) throw { text: t('This file is not a backup of Decury. Nothing was changed.') };
+    if (file.size > BACKUP_MAX) throw { text: t('This file is larger than 8 GiB. Nothing was changed.') };
     bar.hidden = false;
     id ||= newId();
     await upload(id, file.name, file, { progress: (done, bytes) => { bar.value = done / bytes; } });
     bar.removeAttribute('value');
     await ask(JSON.stringify(line({ upload: id, pass_phrase: phrase.value })));
-    showRestart('Restoring your backup …');
+    showRestart(t('Restoring your backup …'));
   };
-  return form([fileLabel, phraseLabel, bar], 'Restore', () => restore(/** @type {FileList} */ (chooser.files)[0]).finally(() => { bar.hidden = true; }));
+  return form([fileLabel, phraseLabel, bar], t('Restore'), () => restore(/** @type {FileList} */ (chooser.files)[0]).finally(() => { bar.hidden = true; }));
 }
 
 /** @param {File | undefined} file */

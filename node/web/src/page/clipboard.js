@@ -1,6 +1,7 @@
 // Copies text, also outside of a secure context.
 
 import { make } from './dom.js';
+import { t } from './language.js';
 import { notice } from './notices.js';
 
 /**
@@ -13,10 +14,10 @@ export function copyButton(source) {
     getSelection()?.selectAllChildren(source());
     // The clipboard exists only in a secure context, and may be forbidden there.
     const isCopied = await navigator.clipboard?.writeText(source().textContent ?? '').then(() => true, () => false) || document.execCommand?.('copy');
-    if (!isCopied) return notice({ kind: 'clipboard', text: 'The browser does not let this page copy. The text is selected: copy it yourself.' });
+    if (!isCopied) return notice({ kind: 'clipboard', text: t('The browser does not let this page copy. The text is selected: copy it yourself.') });
     getSelection()?.removeAllRanges();
-    button.textContent = 'Copied';
+    button.textContent = t('Copied');
   };
-  const button = make('button', { onclick }, 'Copy');
+  const button = make('button', { onclick }, t('Copy'));
   return button;
 }

@@ -3,6 +3,7 @@
 import { make } from './dom.js';
 import { showRestart } from './door.js';
 import { copyable } from './invite.js';
+import { t } from './language.js';
 import { ask } from './link.js';
 import { named } from './names.js';
 import { close, takeOver } from './notices.js';
@@ -23,29 +24,29 @@ export async function addComputer() {
  * @param {string} [code]
  */
 export function showDeviceCode(code) {
-  const refuse = action('Cancel', afterClosing(() => command('!device off')));
-  showSheet('Add a computer', () => {
+  const refuse = action(t('Cancel'), afterClosing(() => command('!device off')));
+  showSheet(t('Add a computer'), () => {
     if (code && !scene.notices.some(({ kind }) => kind === 'device_asks')) {
       return [
-        paragraph('On the new computer, open Decury, choose “I already use Decury” or Settings → Devices, and paste this code under “Connect to my other computer”.'),
+        paragraph(t('On the new computer, open Decury, choose “I already use Decury” or Settings → Devices, and paste this code under “Connect to my other computer”.')),
         copyable(code),
-        paragraph('Both computers must be in the same network. The code works for ten minutes, and only after you confirm here.', 'soft'),
+        paragraph(t('Both computers must be in the same network. The code works for ten minutes, and only after you confirm here.'), 'soft'),
         refuse,
       ];
     }
     close(({ kind }) => kind === 'device_asks');
-    return [paragraph('A computer asks for your key and your messages. If it is yours, type the six digits that it shows.'), ['digits', digitsForm], refuse];
+    return [paragraph(t('A computer asks for your key and your messages. If it is yours, type the six digits that it shows.')), ['digits', digitsForm], refuse];
   });
 }
 
 /** Asks for the code of “Add a computer”, as the first start does. */
 export function showPairing() {
   const pairingForm = () => {
-    const [label, code] = labelled('Code', { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
-    return form([label], 'Connect', async () => {
+    const [label, code] = labelled(t('Code'), { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
+    return form([label], t('Connect'), async () => {
       try {
         await ask(JSON.stringify({ upkeep: { device: code.value } }));
-        showRestart('Getting your messages …');
+        showRestart(t('Getting your messages …'));
       } catch (error) {
         if (code.isConnected) throw error;
         // The digits have replaced this form.
@@ -54,33 +55,32 @@ export function showPairing() {
       }
     });
   };
-  showSheet('Connect to your other computer', () => [
-    paragraph('There, open Settings → Devices and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
-    paragraph('Decury then restarts with the key of that computer. Your messages stay.', 'soft'),
+  showSheet(t('Connect to your other computer'), () => [
+    paragraph(t('There, open Settings → Devices and choose “Add a computer”. Bring the code here, for example in a file or an email.')),
+    paragraph(t('Decury then restarts with the key of that computer. Your messages stay.'), 'soft'),
     ['form', pairingForm],
   ]);
 }
 
 /** @param {string} digits */
 export function showPairingDigits(digits) {
-  showSheet('Type these digits on your other computer', () => [paragraph(digits, 'digits')]);
+  showSheet(t('Type these digits on your other computer'), () => [paragraph(digits, 'digits')]);
 }
 
 function digitsForm() {
-  const [label, digits] = labelled('Six digits', { required: '', autofocus: '', inputmode: 'numeric' });
+  const [label, digits] = labelled(t('Six digits'), { required: '', autofocus: '', inputmode: 'numeric' });
   setTimeout(() => digits.focus());
-  return form([label], 'Confirm', async () => {
+  return form([label], t('Confirm'), async () => {
     const number = digits.value.normalize('NFKC').replace(/\s/g, '');
-    if (!/^\d{6}$/.test(number)) throw { text: 'Type the six digits that the new computer shows.' };
+    if (!/^\d{6}$/.test(number)) throw { text: t('Type the six digits that the new computer shows.') };
     await ask(`!device ${number}`);
-    showSheet('The computer is added', () => [paragraph('Keep both running until it has your messages.'), action('Done', closeSheet)]);
+    showSheet(t('The computer is added'), () => [paragraph(t('Keep both running until it has your messages.')), action(t('Done'), closeSheet)]);
   });
 }
 
 export function replaceKey() {
-  const text = 'Do this if a computer of yours was lost or stolen. You keep your name, groups and messages. '
-    + 'Your other computers, phones and visitors get nothing more until you add them again, and your friends must accept the new key.';
-  confirmFirst({ title: 'Replace your key?', text, yes: 'Replace my key' }, () => command('!newkey'));
+  const text = t('Do this if a computer of yours was lost or stolen. You keep your name, groups and messages. Your other computers, phones and visitors get nothing more until you add them again, and your friends must accept the new key.');
+  confirmFirst({ title: t('Replace your key?'), text, yes: t('Replace my key') }, () => command('!newkey'));
 }
 
 /** @param {string} user */
@@ -95,8 +95,8 @@ export function showComparison(answer) {
 /** @type {(user: string, choices: NoticeChoice[]) => void} */
 export function askWhoIs(user, choices) {
   takeOver(questionsAbout(user));
-  showSheet(`Who is ${named(user)}?`, () => [
-    paragraph('Someone who has lost a computer comes back with a new key. You compare a code before anything changes.'),
+  showSheet(t('Who is {name}?', { name: named(user) }), () => [
+    paragraph(t('Someone who has lost a computer comes back with a new key. You compare a code before anything changes.')),
     ...choices.map(({ label, command: line }) => action(label, afterClosing(() => run(line).then(showComparison)))),
   ]);
 }
@@ -110,8 +110,8 @@ export function showVerifyCode({ user, code, page_text: text, choices: [yes, oth
   const follow = (answer) => answer?.kind === 'verified' && answer.user !== user && view.chat === `@${user}` && open(`@${answer.user}`);
   /** @type {(choice: NoticeChoice, kind?: string) => HTMLElement} */
   const button = ({ label, command: line }, kind = '') => make('button', { class: kind, onclick: afterClosing(() => run(line).then(follow)) }, label);
-  const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, 'Cancel'));
-  showSheet(other ? 'Is it the same person?' : `Is this really ${named(user)}?`, () => {
+  const no = () => (other ? button(other) : make('button', { onclick: closeSheet }, t('Cancel')));
+  showSheet(other ? t('Is it the same person?') : t('Is this really {name}?', { name: named(user) }), () => {
     takeOver(questionsAbout(user));
     return [paragraph(text), paragraph(code, 'digits'), ['buttons', () => make('footer', {}, no(), button(yes, 'main'))]];
   });

@@ -2,6 +2,7 @@
 
 import { $, make } from './dom.js';
 import { download } from './download.js';
+import { t } from './language.js';
 import { ask } from './link.js';
 import { hasPictures, isSmall, isVoice, kindOf, load, typeOf, unload } from './media.js';
 import { isPlaying } from './player.js';
@@ -191,7 +192,7 @@ export function elementOf(copy) {
   if (copy.element) return copy.element;
   const { name } = copy.file;
   const kind = copy.isSound ? 'audio' : kindOf(copy.file);
-  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': isVoice(copy.file) ? 'Voice message' : name, controls: '', playsinline: '', preload: 'metadata' });
+  const element = kind === 'image' ? make('img', { alt: name }) : make(kind, { 'aria-label': isVoice(copy.file) ? t('Voice message') : name, controls: '', playsinline: '', preload: 'metadata' });
   /** @param {boolean} isBroken */
   const end = (isBroken) => {
     if (copy.element !== element) return;

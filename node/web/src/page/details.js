@@ -6,8 +6,9 @@ import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { askToErase, isErasable } from './erasing.js';
 import { canInvite, invite, inviteButton } from './invite.js';
+import { sentence, sentences, t, tn } from './language.js';
 import { isConnected } from './link.js';
-import { avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
+import { ORDER_NAMES, avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
 import { takeOver } from './notices.js';
 import { toggleOrder } from './order.js';
 import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
@@ -16,6 +17,7 @@ import { beginSearch } from './search.js';
 import { notifications } from './settings.js';
 import { action, actions, afterClosing, command, confirmFirst, field, heading, paragraph, run, showSheet, table } from './sheet.js';
 import { reach } from './sidebar.js';
+import { formatted, timeOfDay } from './times.js';
 import { open } from './view.js';
 import { capitalised, listed } from './words.js';
 
@@ -32,11 +34,11 @@ export function showDetails(chat) {
     ...questions(chat),
     ...(isGroup(chat) ? aboutGroup(chat) : aboutPrivate(chat)),
     !isFormer(chat) && notifications(chat),
-    actions(['Search', afterClosing(() => beginSearch(chat))], ['Export as text', () => exportChat(chat, 'text')], ['Advanced', () => showAdvanced(chat)]),
-    !isGroup(chat) && !me.host && action('Compare codes', () => compareCodes(chat.slice(1))),
+    actions([t('Search'), afterClosing(() => beginSearch(chat))], [t('Export as text'), () => exportChat(chat, 'text')], [t('Advanced'), () => showAdvanced(chat)]),
+    !isGroup(chat) && !me.host && action(t('Compare codes'), () => compareCodes(chat.slice(1))),
     !isGroup(chat) && recognising(chat.slice(1)),
-    isGroup(chat) ? isMember() && action('Leave', () => leave(chat), 'danger') : blocking(chat.slice(1)),
-    isErasable(chat) && action('Delete conversation', () => askToErase(chat), 'danger'),
+    isGroup(chat) ? isMember() && action(t('Leave'), () => leave(chat), 'danger') : blocking(chat.slice(1)),
+    isErasable(chat) && action(t('Delete conversation'), () => askToErase(chat), 'danger'),
     Boolean(me.host) && readersOfVisitor(named(me.host)),
   ]);
 }
@@ -60,23 +62,23 @@ function aboutGroup(chat) {
   const group = groupOf(chat);
   if (!group?.members.length) return [];
   const away = awayFrom(group);
-  const presence = isConnected() ? `${group.members.length} online` : 'Not connected';
+  const presence = isConnected() ? tn(['{count} online', '{count} online'], group.members.length) : t('Not connected');
   return [
-    field('Group name', { value: group.title ?? '', placeholder: titleOf(chat) }, (title) => command(`!topic ${title}`, chat)),
-    heading(`${presence} · ${group.is_secret ? 'by invitation' : 'open to all'}`),
+    field(t('Group name'), { value: group.title ?? '', placeholder: titleOf(chat) }, (title) => command(`!topic ${title}`, chat)),
+    heading(listed([presence, group.is_secret ? t('by invitation') : t('open to all')])),
     ...[...group.members].sort().map((user) => member(chat, user)),
-    away.length > 0 && heading(group.waits_for_room ? 'Not with you' : 'Away'),
+    away.length > 0 && heading(group.waits_for_room ? t('Not with you') : t('Away')),
     ...away.map((user) => member(chat, user)),
-    group.room !== null && paragraph(`${capitalised(group.room)}.`, 'soft'),
+    group.room !== null && paragraph(sentence(capitalised(group.room)), 'soft'),
     !me.host && [...group.members, ...away].some(visitorMark) && readersThroughVisitors(),
-    !me.host && action('Invite', () => invite(chat)),
+    !me.host && action(t('Invite'), () => invite(chat)),
   ];
 }
 
 /** @type {(chat: string) => MaybeItem[]} */
 function aboutPrivate(chat) {
   /** @type {(former: { chat: string }) => Item} */
-  const link = (former) => [former.chat, () => make('button', { onclick: afterClosing(() => open(former.chat)) }, 'Messages from before you accepted the new key')];
+  const link = (former) => [former.chat, () => make('button', { onclick: afterClosing(() => open(former.chat)) }, t('Messages from before you accepted the new key'))];
   return [summary(chat, chat.slice(1)), !me.host && paragraph(readersOfPrivate(chat.slice(1)), 'soft'), ...invitations(chat.slice(1)), ...earlierParts(chat).map(link)];
 }
 
@@ -93,18 +95,18 @@ function invitations(user) {
 /** @param {string} chat */
 function showAdvanced(chat) {
   const takeover = {
-    title: 'Continue this group as yours?',
-    text: 'Do this if its founder is gone, or to close an open group. Each member is asked to follow you, and then only you can remove people.',
-    yes: 'Continue as mine',
+    title: t('Continue this group as yours?'),
+    text: t('Do this if its founder is gone, or to close an open group. Each member is asked to follow you, and then only you can remove people.'),
+    yes: t('Continue as mine'),
   };
-  showSheet('Advanced', () => {
+  showSheet(t('Advanced'), () => {
     const group = groupOf(chat);
-    if (!group?.members.length) return [table([['Name in commands', chat]])];
+    if (!group?.members.length) return [table([[t('Name in commands'), chat]])];
     const others = [...group.members, ...awayFrom(group)].filter((user) => user !== me.user).sort();
     return [
-      table([['Name in commands', chat], ['Order', group.order], ...others.map((user) => [named(user), listed([`@${user}`, reach(personOf(user), true)])])]),
-      action('Order of messages', afterClosing(toggleOrder)),
-      !me.host && action('Continue as my group', () => confirmFirst(takeover, () => command('!secret', chat))),
+      table([[t('Name in commands'), chat], [t('Order'), ORDER_NAMES[group.order]], ...others.map((user) => [named(user), listed([`@${user}`, reach(personOf(user), true)])])]),
+      action(t('Order of messages'), afterClosing(toggleOrder)),
+      !me.host && action(t('Continue as my group'), () => confirmFirst(takeover, () => command('!secret', chat))),
     ];
   }, () => showDetails(chat));
 }
@@ -124,11 +126,11 @@ function member(chat, user) {
 
 /** @type {(chat: string, user: string) => string} */
 const factsAbout = (chat, user) => listed([
-  user === me.user && 'you',
-  groupOf(chat)?.roles?.admins.includes(user) && 'admin',
-  isOwnVisitor(user) ? 'your visitor' : visitorMark(user),
-  personOf(user)?.is_verified && 'verified',
-  personOf(user)?.is_blocked && 'blocked',
+  user === me.user && t('you'),
+  groupOf(chat)?.roles?.admins.includes(user) && t('admin'),
+  isOwnVisitor(user) ? t('your visitor') : visitorMark(user),
+  personOf(user)?.is_verified && t('verified'),
+  personOf(user)?.is_blocked && t('blocked'),
 ]);
 
 /** @type {(chat: string, user: string) => MaybeItem} */
@@ -141,10 +143,11 @@ function summary(chat, user) {
 function absence(chat, user) {
   if (groupOf(chat)?.waits_for_room) return '';
   const [, seen] = groupOf(chat)?.away.find(([away]) => away === user) ?? [];
-  if (seen === undefined) return personOf(user)?.route?.kind === 'lost' ? 'not responding' : '';
+  if (seen === undefined) return personOf(user)?.route?.kind === 'lost' ? t('not responding') : '';
   const then = new Date(seen / 1000);
   const isToday = then.toDateString() === new Date().toDateString();
-  return `last seen ${then.toLocaleString(undefined, isToday ? { timeStyle: 'short' } : { dateStyle: 'medium' })}`;
+  // Translators: this is a time of day, or a date.
+  return t('last seen {when}', { when: isToday ? timeOfDay(then) : formatted(then, { dateStyle: 'medium' }) });
 }
 
 /**
@@ -152,13 +155,13 @@ function absence(chat, user) {
  * @type {(chat: string, user: string) => void}
  */
 function showPerson(chat, user) {
-  const appointment = { title: `Make ${named(user)} an admin?`, text: 'An admin can remove other members. You cannot undo this, except by removing this person.', yes: 'Make admin' };
+  const appointment = { title: t('Make {name} an admin?', { name: named(user) }), text: t('An admin can remove other members. You cannot undo this, except by removing this person.'), yes: t('Make admin') };
   showSheet(nameOf(user), () => [
     summary(chat, user),
-    action('Message', afterClosing(() => open(`@${user}`)), 'main'),
+    action(t('Send a message'), afterClosing(() => open(`@${user}`)), 'main'),
     !me.host && !visitorMark(user) && actions(
-      ['Compare codes', () => compareCodes(user)],
-      Boolean(groupOf(chat)?.roles?.appointable.includes(user)) && ['Make admin', () => confirmFirst(appointment, () => run(`!admin ${user} ${chat}`))],
+      [t('Compare codes'), () => compareCodes(user)],
+      Boolean(groupOf(chat)?.roles?.appointable.includes(user)) && [t('Make admin'), () => confirmFirst(appointment, () => run(`!admin ${user} ${chat}`))],
     ),
     recognising(user),
     blocking(user),
@@ -169,41 +172,43 @@ function showPerson(chat, user) {
 /** @param {string} user */
 function recognising(user) {
   const choices = personOf(user)?.could_be ?? [];
-  return !me.host && choices.length > 0 && action('This is someone I know', () => askWhoIs(user, choices));
+  return !me.host && choices.length > 0 && action(t('This is someone I know'), () => askWhoIs(user, choices));
 }
 
 /** @param {string} user */
 function blocking(user) {
-  if (personOf(user)?.is_blocked) return action('Unblock', () => run(`!unblock ${user}`));
-  const text = 'You will see no messages or files from this person, who is not told, and still reads your groups.';
-  return action('Block', () => confirmFirst({ title: `Block ${named(user)}?`, text, yes: 'Block' }, () => run(`!block ${user}`)), 'danger');
+  if (personOf(user)?.is_blocked) return action(t('Unblock'), () => run(`!unblock ${user}`));
+  const text = t('You will see no messages or files from this person, who is not told, and still reads your groups.');
+  return action(t('Block'), () => confirmFirst({ title: t('Block {name}?', { name: named(user) }), text, yes: t('Block') }, () => run(`!block ${user}`)), 'danger');
 }
 
 /** @type {(chat: string, user: string) => MaybeItem} */
 function removing(chat, user) {
   const group = groupOf(chat);
   /** @type {(text: string, line: string) => () => void} */
-  const asking = (text, line) => () => confirmFirst({ title: `Remove ${named(user)}?`, text, yes: 'Remove' }, () => run(line));
+  const asking = (text, line) => () => confirmFirst({ title: t('Remove {name}?', { name: named(user) }), text, yes: t('Remove') }, () => run(line));
   if (isOwnVisitor(user)) {
     if (!group || ![...group.members, ...awayFrom(group)].includes(user)) return false;
-    if (!knockedHere.has(user)) return paragraph('You can end this visit on the computer that has let the visitor in.', 'soft');
-    return action('Remove visitor', asking('The visit ends in all your groups, and the visitor’s data is deleted.', `!deny ${user}`), 'danger');
+    if (!knockedHere.has(user)) return paragraph(t('You can end this visit on the computer that has let the visitor in.'), 'soft');
+    return action(t('Remove visitor'), asking(t('The visit ends in all your groups, and the visitor’s data is deleted.'), `!deny ${user}`), 'danger');
   }
   if (group?.roles) {
-    const text = 'This person gets no more messages of the group, and earlier invitations stop working.';
-    return group.roles.removable.includes(user) && action('Remove from the group', asking(text, `!remove ${user} ${chat}`), 'danger');
+    const text = t('This person gets no more messages of the group, and earlier invitations stop working.');
+    return group.roles.removable.includes(user) && action(t('Remove from the group'), asking(text, `!remove ${user} ${chat}`), 'danger');
   }
-  const why = group?.is_secret ? 'This group has no known founder' : 'Anyone can join this group under a new name';
-  const text = `${why}, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except ${named(user)}.`;
-  const question = { title: `Make ${titled(chat)} secret?`, text, yes: 'Make it secret' };
-  return action('Continue without this person', () => confirmFirst(question, () => command(`!secret ${user}`, chat)), 'danger');
+  const name = named(user);
+  const text = group?.is_secret
+    ? t('This group has no known founder, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except {name}.', { name })
+    : t('Anyone can join this group under a new name, so no one can be removed. You can continue it as a secret group of yours: all members get an invitation, except {name}.', { name });
+  const question = { title: t('Make {group} secret?', { group: titled(chat) }), text, yes: t('Make it secret') };
+  return action(t('Continue without this person'), () => confirmFirst(question, () => command(`!secret ${user}`, chat)), 'danger');
 }
 
 /** @param {string} chat */
 function leave(chat) {
   const group = groupOf(chat);
-  const visitors = group && [...group.members, ...awayFrom(group)].some(isOwnVisitor) ? ' Your visitors leave with you.' : '';
-  const back = group?.is_secret ? ' To come back, you need an invitation.' : '';
-  const text = me.host ? 'Your visit to this group ends. With your last group, your copy of the messages is deleted.' : `The messages that you have stay on this computer.${back}${visitors}`;
-  confirmFirst({ title: `Leave ${titled(chat)}?`, text, yes: 'Leave' }, () => command(`!e ${chat}`));
+  const visitors = group && [...group.members, ...awayFrom(group)].some(isOwnVisitor) && t('Your visitors leave with you.');
+  const back = group?.is_secret && t('To come back, you need an invitation.');
+  const text = me.host ? t('Your visit to this group ends. With your last group, your copy of the messages is deleted.') : sentences(t('The messages that you have stay on this computer.'), back, visitors);
+  confirmFirst({ title: t('Leave {group}?', { group: titled(chat) }), text, yes: t('Leave') }, () => command(`!e ${chat}`));
 }

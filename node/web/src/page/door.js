@@ -1,11 +1,12 @@
 // The screens outside of the messenger: a visitor's first one, the wait for the host or for a restart, and the ends.
 
 import { $, make, update } from './dom.js';
+import { t } from './language.js';
 import { knock } from './link.js';
 import { avatar } from './names.js';
 import { readersOfVisitor } from './privacy.js';
 import { isScanned } from './secrets.js';
-import { capitalised, isolated } from './words.js';
+import { capitalised } from './words.js';
 
 /** @typedef {{ group: string, title?: string | null, host?: string | null, knocked: boolean }} Door */
 
@@ -39,13 +40,14 @@ export function hideDoor() {
  */
 export function showDoor(event) {
   door = event;
-  const [title, host] = [event.title ?? `#${event.group}`, isolated(event.host ?? 'the host')];
+  // Translators: this stands in for a name that is not known.
+  const [title, host] = [event.title ?? `#${event.group}`, event.host ?? t('the host')];
   const [, makeReaders] = readersOfVisitor(host);
   document.title = title;
   showOutside(`${event.group} ${event.knocked}`, () => [
     avatar(`#${event.group}`, title),
-    make('h2', {}, event.knocked ? `Waiting for ${host} to let you in` : `Join ${isolated(title)}`),
-    event.knocked ? make('p', {}, 'The conversation opens here by itself.') : nameForm(),
+    make('h2', {}, event.knocked ? t('Waiting for {host} to let you in', { host }) : t('Join {group}', { group: title })),
+    event.knocked ? make('p', {}, t('The conversation opens here by itself.')) : nameForm(),
     makeReaders(),
   ]);
 }
@@ -55,9 +57,9 @@ function nameForm() {
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    if (name.value.trim()) complain({ text: knock(name.value.trim()) ? '' : 'waiting for the connection' });
+    if (name.value.trim()) complain({ text: knock(name.value.trim()) ? '' : t('waiting for the connection') });
   };
-  return make('form', { onsubmit }, make('label', {}, 'Your name', name), make('p', { class: 'wrong', role: 'alert' }), make('button', { class: 'main' }, 'Ask to join'));
+  return make('form', { onsubmit }, make('label', {}, t('Your name'), name), make('p', { class: 'wrong', role: 'alert' }), make('button', { class: 'main' }, t('Ask to join')));
 }
 
 export function showKnocked() {
@@ -85,35 +87,35 @@ function showEnd(title, text, choice) {
 /** @param {boolean} wasInside */
 export function showDenied(wasInside) {
   const [title, text] = wasInside
-    ? ['Your visit has ended', 'You or the host have left the group, the host has ended your visit, or it continues in another browser.']
-    : ['You were not let in', 'The host has declined, or has not answered within ten minutes.'];
-  showEnd(title, text, ['Ask again', askAgain]);
+    ? [t('Your visit has ended'), t('You or the host have left the group, the host has ended your visit, or it continues in another browser.')]
+    : [t('You were not let in'), t('The host has declined, or has not answered within ten minutes.')];
+  showEnd(title, text, [t('Ask again'), askAgain]);
 }
 
 /** A host without codes or visitors no longer answers phones, and a reload would end at the browser's own error. */
 async function askAgain() {
   const answer = await fetch('.', { method: 'HEAD', cache: 'no-store' }).catch(() => null);
   if (answer?.ok) location.reload();
-  else showEnd('The host does not answer', 'Ask the host for a new code.', ['Try again', askAgain]);
+  else showEnd(t('The host does not answer'), t('Ask the host for a new code.'), [t('Try again'), askAgain]);
 }
 
 export function showRefused() {
-  if (isScanned) showEnd('This code no longer works', 'Scan a new one at the computer that showed it.');
-  else showEnd('Open this page at its new address', 'Start Decury again by its icon, or at the address that it prints. Unsent text waits there. As a visitor, scan the host’s code.');
+  if (isScanned) showEnd(t('This code no longer works'), t('Scan a new one at the computer that showed it.'));
+  else showEnd(t('Open this page at its new address'), t('Start Decury again by its icon, or at the address that it prints. Unsent text waits there. As a visitor, scan the host’s code.'));
 }
 
 /** @param {() => void} resume */
 export function showElsewhere(resume) {
-  showEnd('This page is open elsewhere', 'Too many are open at once, so this one has made room.', ['Use it here', resume]);
+  showEnd(t('This page is open elsewhere'), t('Too many are open at once, so this one has made room.'), [t('Use it here'), resume]);
 }
 
 /** @param {string} title What happens until the node is ready. */
 export function showRestart(title) {
   isAwaitingNode = true;
-  showEnd(title, 'Decury opens here by itself. If it does not within a minute, start it again.');
+  showEnd(title, t('Decury opens here by itself. If it does not within a minute, start it again.'));
 }
 
 export function showQuit() {
   isAwaitingNode = true;
-  showEnd('Decury has quit', 'You get no messages until you start it again. You can close this tab.');
+  showEnd(t('Decury has quit'), t('You get no messages until you start it again. You can close this tab.'));
 }

@@ -1,6 +1,7 @@
 // Hands files and exports to the browser.
 
 import { make } from './dom.js';
+import { t } from './language.js';
 import { newId } from './link.js';
 import { titleOf } from './names.js';
 import { notice } from './notices.js';
@@ -29,7 +30,7 @@ export async function downloadExport(name, savedAs = name) {
   try {
     download(await takeExport(name), savedAs);
   } catch (error) {
-    notice({ text: `The export failed: ${/** @type {{ text: string }} */ (error).text}` });
+    notice({ text: t('The export failed: {reason}', { reason: /** @type {{ text: string }} */ (error).text }) });
   }
 }
 

@@ -1,6 +1,7 @@
 // What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
 import { $, make, setText } from './dom.js';
+import { t } from './language.js';
 import { plain } from './markup.js';
 import { fileInWords } from './media.js';
 import { recall, remember } from './memory.js';
@@ -132,16 +133,17 @@ export function drawDraft() {
   $('#closed').hidden = !isClosed;
   setText($('#closed'), whyClosed(chat));
   $('#write').hidden = isClosed || (!chat && !view.reason);
-  line.placeholder = chat ? 'Message' : 'Choose a conversation first';
-  line.setAttribute('aria-label', chat ? `Message ${titled(chat)}` : 'Command');
+  line.placeholder = chat ? t('Message') : t('Choose a conversation first');
+  // Translators: this names the field in which one writes to a group or a person.
+  line.setAttribute('aria-label', chat ? t('Message {conversation}', { conversation: titled(chat) }) : t('Command'));
   const { answers, edits } = draftOf(chat);
   const chosen = edits ?? answers;
   $('#context').hidden = !chosen || isClosed;
   if (!chosen) return;
   const { author, file, text = '', parts = [] } = findMessage(chosen.key) ?? chosen;
   const summary = excerpt(file ? fileInWords(file) : plain({ text, parts }), 200);
-  $('#context q').replaceChildren(make('b', {}, edits ? 'Edit message' : `Reply to ${named(author)}`), make('bdi', { dir: direction(summary) }, summary));
-  $('#drop-context').setAttribute('aria-label', edits ? 'Cancel the edit' : 'Cancel the reply');
+  $('#context q').replaceChildren(make('b', {}, edits ? t('Edit message') : t('Reply to {name}', { name: named(author) })), make('bdi', { dir: direction(summary) }, summary));
+  $('#drop-context').setAttribute('aria-label', edits ? t('Cancel the edit') : t('Cancel the reply'));
 }
 
 line.addEventListener('beforeinput', ({ inputType, data }) => {
@@ -159,7 +161,7 @@ completeMentions(() => {
 /** @param {string} chat */
 function whyClosed(chat) {
   const present = conversationOf(chat)?.continues_in;
-  if (present && !conversationOf(chat)?.latest) return `These messages are now in your conversation with ${titled(present)}.`;
-  if (present) return `These messages came before you accepted the new key. To reply, open your conversation with ${titled(present)}.`;
-  return `${groupOf(chat) ? 'You were removed from' : 'You are no longer in'} this group. Its messages stay here.`;
+  if (present && !conversationOf(chat)?.latest) return t('These messages are now in your conversation with {name}.', { name: titled(present) });
+  if (present) return t('These messages came before you accepted the new key. To reply, open your conversation with {name}.', { name: titled(present) });
+  return groupOf(chat) ? t('You were removed from this group. Its messages stay here.') : t('You are no longer in this group. Its messages stay here.');
 }

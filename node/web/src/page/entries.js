@@ -1,6 +1,7 @@
 // What the entries of the list and the results of a search have in common.
 
 import { make } from './dom.js';
+import { t } from './language.js';
 import { faceOf, named, titleOf } from './names.js';
 import { isGroup, me } from './scene.js';
 
@@ -15,6 +16,6 @@ export function entry(chat, onclick, below, end) {
  * @type {(chat: string, author: string | undefined, name?: string) => string}
  */
 export function speaker(chat, author, name = author && named(author)) {
-  if (author === me.user) return 'You: ';
+  if (author === me.user) return `${t('You')}: `;
   return name && isGroup(chat) ? `${name}: ` : '';
 }

@@ -5,6 +5,7 @@ import { closeNotification } from './attention.js';
 import { dropCopies } from './copies.js';
 import { draftOf, dropDraft, setContext } from './drafts.js';
 import { stopForwarding } from './forwarding.js';
+import { sentences, t } from './language.js';
 import { recall, remember } from './memory.js';
 import { titled } from './names.js';
 import { discardAll } from './outbox.js';
@@ -21,10 +22,13 @@ export const isErasable = (chat) => Boolean(goesOn(chat) ? conversationOf(chat)?
 
 /** @param {string} chat */
 export function askToErase(chat) {
-  const where = me.host ? 'for you' : 'on all your computers';
-  const others = isGroup(chat) ? 'The members keep their copies' : `${titled(chat)} keeps a copy`;
-  const text = `All its messages are deleted ${where}, even those that have not been sent yet. ${others}${goesOn(chat) ? ', and you stay in the group' : ''}. Files that no one has downloaded yet are no longer offered.`;
-  confirmFirst({ title: 'Delete this conversation?', text, yes: 'Delete' }, () => {
+  const where = me.host
+    ? t('All its messages are deleted for you, even those that have not been sent yet.')
+    : t('All its messages are deleted on all your computers, even those that have not been sent yet.');
+  const members = goesOn(chat) ? t('The members keep their copies, and you stay in the group.') : t('The members keep their copies.');
+  const others = isGroup(chat) ? members : t('{name} keeps a copy.', { name: titled(chat) });
+  const text = sentences(where, others, t('Files that no one has downloaded yet are no longer offered.'));
+  confirmFirst({ title: t('Delete this conversation?'), text, yes: t('Delete') }, () => {
     discardAll(chat);
     run(`!erase ${chat}`);
   });
@@ -63,6 +67,6 @@ export function erased(event) {
   forgetWindow(chat);
   if (recall('last') === chat) remember('last', '');
   if (chat !== view.chat) return;
-  shut({ title: 'The conversation is deleted', text: 'Choose another one.' });
+  shut({ title: t('The conversation is deleted'), text: t('Choose another one.') });
   showList();
 }

@@ -3,12 +3,12 @@
 import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, replaceOwn, save, shownAs, want } from './copies.js';
 import { make } from './dom.js';
 import { icon } from './icons.js';
+import { size, t } from './language.js';
 import { duration, isSmall, kindOf } from './media.js';
 import { named } from './names.js';
 import { me } from './scene.js';
 import { action, paragraph, report } from './sheet.js';
 import { showPhoto } from './viewer.js';
-import { isolated, size } from './words.js';
 
 /** @import { File, Transfer } from 'timeline' */
 /** @import { Copy } from './copies.js' */
@@ -24,21 +24,29 @@ export const progressBar = (name, done, bytes) => ['progress', () => make('progr
 /** @type {(message: KeyedMessage, file: File) => MaybeItem[]} */
 export function fileParts({ key, at, author }, file) {
   const [here, ...others] = file.transfers;
-  if (file.number === null || !here) return at ? [paragraph('Not available here')] : [];
+  if (file.number === null || !here) return at ? [paragraph(t('Not available here'))] : [];
   const copy = copyOf(key, file, file.number);
   if (isReceived(author, file)) return receivedParts(copy, here);
-  const receivers = others.filter(({ by }) => by !== me.user).map((other) => paragraph(named(other.by ?? '') + (other.state === 'complete' ? ' has it' : `: ${progress(file, other)}`)));
-  if (here.state === 'cancelled') return [paragraph('No longer offered'), ...receivers];
-  const again = action('Get it from the others', () => fetchToNode(copy).catch(report));
-  if (here.state === 'failed') return [paragraph(`No longer offered: ${here.why ?? 'send it again'}`), again, ...receivers];
+  const receivers = others.filter(({ by }) => by !== me.user).map((other) => paragraph(receiverInWords(file, other)));
+  if (here.state === 'cancelled') return [paragraph(t('No longer offered')), ...receivers];
+  const again = action(t('Get it from the others'), () => fetchToNode(copy).catch(report));
+  if (here.state === 'failed') return [paragraph(t('No longer offered: {reason}', { reason: here.why ?? t('send it again') })), again, ...receivers];
   if (copy.isGone) {
     replaceOwn(copy);
-    return [paragraph('Moved or deleted'), again];
+    return [paragraph(t('Moved or deleted')), again];
   }
   // A visitor's own files come from the same device.
   const isLinked = !me.isLocal && !me.host;
-  // The ticks say enough about a picture.
-  return mediaParts(copy) ?? [...(isLinked ? downloadParts(copy) : []), ...receivers];
+  const media = mediaParts(copy);
+  // The ticks say enough about what comes with its message.
+  if (media) return isSmall(file) ? media : [...media, ...receivers];
+  return [...(isLinked ? downloadParts(copy) : []), ...receivers];
+}
+
+/** @type {(file: File, transfer: Transfer) => string} */
+function receiverInWords(file, transfer) {
+  const name = named(transfer.by ?? '');
+  return transfer.state === 'complete' ? t('{name} has it', { name }) : `${name}: ${progress(file, transfer)}`;
 }
 
 /** @type {(copy: Copy, here: Transfer) => MaybeItem[]} */
@@ -46,24 +54,24 @@ function receivedParts(copy, here) {
   const { file } = copy;
   advance(copy);
   if (here.state === 'running') {
-    return [progressBar(file.name, here.done, file.bytes), paragraph(progress(file, here)), action('Cancel', () => cancel(copy))];
+    return [progressBar(file.name, here.done, file.bytes), paragraph(progress(file, here)), action(t('Cancel'), () => cancel(copy))];
   }
   // On the node's computer, the node saves a file itself, which works for any size.
   const isForBrowser = !me.isLocal || isSmall(file) || file.is_in_store;
   const accept = () => fetchToNode(copy, `!accept ${copy.number}`).catch(report);
-  const get = isPlayable(copy)
-    ? playButton(copy, () => want(copy, play).catch(report))
-    : action('Download', isForBrowser ? () => want(copy, save).catch(report) : accept);
+  let get = action(t('Download'), isForBrowser ? () => want(copy, save).catch(report) : accept);
+  if (isPlayable(copy)) get = playButton(copy, () => want(copy, play).catch(report));
+  else if (kindOf(file) === 'image' && !copy.isBroken) get = action(t('Show'), () => fetchToNode(copy).catch(report));
   if (here.state === 'offered') return [get];
-  if (here.state === 'cancelled') return [paragraph('Cancelled'), get];
-  if (here.state === 'failed') return [paragraph(here.why ? `Failed: ${here.why}` : 'Failed'), get];
+  if (here.state === 'cancelled') return [paragraph(t('Cancelled')), get];
+  if (here.state === 'failed') return [paragraph(here.why ? t('Failed: {reason}', { reason: here.why }) : t('Failed')), get];
   const media = mediaParts(copy);
   if (media) return media;
   if (isForBrowser) return copy.isGone ? [get] : downloadParts(copy);
-  if (copy.isGone) return [paragraph('Moved or deleted'), action('Download again', accept)];
+  if (copy.isGone) return [paragraph(t('Moved or deleted')), action(t('Download again'), accept)];
   // The whole path is in the message's details.
   const [folder] = file.path?.split(/[/\\]/).slice(-2) ?? [];
-  return [paragraph(folder ? `Saved in ${isolated(folder)}` : 'Saved'), ...(file.bytes <= COPYABLE_MAX ? downloadParts(copy, 'Save a copy') : [])];
+  return [paragraph(folder ? t('Saved in {folder}', { folder }) : t('Saved')), ...(file.bytes <= COPYABLE_MAX ? downloadParts(copy, t('Save a copy')) : [])];
 }
 
 /**
@@ -72,14 +80,14 @@ function receivedParts(copy, here) {
  */
 export function savedAt(file) {
   const isSaved = me.isLocal && file.transfers[0]?.state === 'complete' && !file.is_in_store;
-  return isSaved && file.path ? `Saved as ${file.path}` : '';
+  return isSaved && file.path ? t('Saved as {path}', { path: file.path }) : '';
 }
 
 /** @type {(copy: Copy, words?: string) => MaybeItem[]} */
-function downloadParts(copy, words = 'Download') {
+function downloadParts(copy, words = t('Download')) {
   const { file, reading } = copy;
-  if (!reading) return [copy.isBroken && paragraph('This browser cannot open it'), action(words, () => save(copy))];
-  return [progressBar(file.name, reading.done, file.bytes), action('Cancel', () => reading.stop.abort())];
+  if (!reading) return [copy.isBroken && paragraph(t('This browser cannot open it')), action(words, () => save(copy))];
+  return [progressBar(file.name, reading.done, file.bytes), action(t('Cancel'), () => reading.stop.abort())];
 }
 
 /**
@@ -97,18 +105,15 @@ export function downloading(message) {
  * @type {(file: File, transfer: Transfer) => string}
  */
 function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author, follows }) {
-  if (author) return `No one in reach has it. ${isolated(author)} may be away, or have deleted it`;
-  if (follows) return `${isolated(follows)} gets it first, and passes it on`;
-  const percent = `${Math.floor((100 * done) / (bytes || 1))} %`;
-  if (!speed) return percent;
+  if (author) return t('No one in reach has it. {name} may be away, or have deleted it', { name: author });
+  if (follows) return t('{name} gets it first, and passes it on', { name: follows });
+  const percent = Math.floor((100 * done) / (bytes || 1));
+  if (!speed) return `${percent} %`;
   const seconds = Math.ceil((bytes - done) / speed);
-  return `${percent}, ${size(speed)}/s, ${timeInWords(seconds)} left`;
-}
-
-/** @param {number} seconds */
-function timeInWords(seconds) {
-  if (seconds < 120) return `${seconds} s`;
-  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
+  const values = { percent, size: size(speed) };
+  if (seconds < 120) return t('{percent} %, {size}/s, {seconds} s left', { ...values, seconds });
+  if (seconds < 7200) return t('{percent} %, {size}/s, {minutes} min left', { ...values, minutes: Math.round(seconds / 60) });
+  return t('{percent} %, {size}/s, {hours} h left', { ...values, hours: Math.round(seconds / 3600) });
 }
 
 /**
@@ -127,4 +132,4 @@ function mediaParts(copy) {
 }
 
 /** @type {(copy: Copy, onclick: () => unknown) => Item} */
-const playButton = ({ file: { shape } }, onclick) => ['play', () => make('button', { class: 'play', onclick }, icon('play'), shape?.millis ? `Play ${duration(shape.millis)}` : 'Play')];
+const playButton = ({ file: { shape } }, onclick) => ['play', () => make('button', { class: 'play', onclick }, icon('play'), shape?.millis ? t('Play {duration}', { duration: duration(shape.millis) }) : t('Play'))];

@@ -4,6 +4,7 @@ import { attach } from './attachments.js';
 import { COPYABLE_MAX, copies, isReceived, obtain, withContent } from './copies.js';
 import { $, make } from './dom.js';
 import { draftOf, setContext, setDraft } from './drafts.js';
+import { t } from './language.js';
 import { faceOf, titleOf } from './names.js';
 import { close, notice } from './notices.js';
 import { previewText } from './previews.js';
@@ -11,11 +12,10 @@ import { isFormer } from './scene.js';
 import { afterClosing, closeSheet, showSheet } from './sheet.js';
 import { byTime, otherPeople } from './sidebar.js';
 import { open, view } from './view.js';
-import { isolated } from './words.js';
 
 /** @import { KeyedMessage } from './scene.js' */
 
-const TITLE = 'Forward to';
+const TITLE = t('Forward to');
 /** The message for which the user has last chosen a conversation. */
 let latest = { chat: '', key: '' };
 
@@ -33,7 +33,7 @@ export function forward(message) {
   const copy = message.file && copies.get(message.key);
   if (!copy) return choose(view.chat, message);
   if (isReceived(message.author, copy.file) && copy.file.transfers[0].state !== 'complete') {
-    notice({ kind: 'forward', title: isolated(copy.file.name), text: 'must arrive first. Then you choose who gets it.' });
+    notice({ kind: 'forward', text: t('{file} must arrive first. Then you choose who gets it.', { file: copy.file.name }) });
   }
   // The message may have been deleted meanwhile.
   obtain(copy, message.author, () => withContent(copy, (content) => copies.has(copy.key) && choose(copy.chat, message, content)));

@@ -1,6 +1,7 @@
 // The ways into a group: starting one, joining an open one, and accepting an invitation.
 
-import { make } from './dom.js';
+import { $, make } from './dom.js';
+import { t } from './language.js';
 import { ask, query } from './link.js';
 import { titleOf } from './names.js';
 import { close } from './notices.js';
@@ -12,11 +13,12 @@ import { isolated } from './words.js';
 /** @import { Item } from './sheet.js' */
 /** @typedef {{ name: string, members: number, limit: number }} Listed */
 
+// Translators: these four follow the label “Messages appear”.
 const ORDERS = [
-  ['causal', 'an answer never before its question'],
-  ['total', 'in the same sequence for everyone'],
-  ['safe', 'in the same sequence, once everyone has them'],
-  ['fifo', 'as soon as they arrive'],
+  ['causal', t('an answer never before its question')],
+  ['total', t('in the same sequence for everyone')],
+  ['safe', t('in the same sequence, once everyone has them')],
+  ['fifo', t('as soon as they arrive')],
 ];
 
 /**
@@ -56,30 +58,31 @@ export async function acceptInvitation(code) {
 }
 
 export function askForNewGroup() {
-  showSheet('New group', () => [['form', newGroupForm]]);
+  showSheet(t('New group'), () => [['form', newGroupForm]]);
 }
 
 function newGroupForm() {
-  const [label, name] = labelled('Group name', { required: '', autofocus: '', placeholder: 'Summer camp' });
+  const [label, name] = labelled(t('Group name'), { required: '', autofocus: '', placeholder: t('Summer camp') });
   const invited = make('input', { type: 'radio', name: 'access', checked: '' });
   const access = make(
     'fieldset',
     {},
-    make('legend', {}, 'Who can join?'),
-    make('label', { class: 'check' }, invited, 'Only people with an invitation'),
-    make('label', { class: 'check' }, make('input', { type: 'radio', name: 'access' }), 'Anyone on the same network'),
-    make('p', { class: 'soft' }, 'An open group is open on public Wi-Fi too. New members see recent messages.'),
+    make('legend', {}, t('Who can join?')),
+    make('label', { class: 'check' }, invited, t('Only people with an invitation')),
+    make('label', { class: 'check' }, make('input', { type: 'radio', name: 'access' }), t('Anyone on the same network')),
+    make('p', { class: 'soft' }, t('An open group is open on public Wi-Fi too. New members see recent messages.')),
   );
-  const order = make('select', {}, ...ORDERS.map(([value, words]) => make('option', { value }, words)));
-  const advanced = make('details', {}, make('summary', {}, 'Advanced'), make('label', {}, 'Messages appear', order));
-  return form([label, access, advanced], 'Create', async () => {
-    if (!name.value.replace('#', '').trim()) throw { text: 'Give the group a name.' };
-    if (mayBeInvitation(name.value)) throw { text: 'This looks like an invitation. Paste it under “Join a group”.' };
+  // A phone would cut these words off in a list that drops down.
+  const orders = ORDERS.map(([value, words], index) => make('label', { class: 'check' }, make('input', { type: 'radio', name: 'order', value, checked: index ? null : '' }), words));
+  const advanced = make('details', {}, make('summary', {}, t('Advanced')), make('fieldset', {}, make('legend', {}, t('Messages appear')), ...orders));
+  return form([label, access, advanced], t('Create'), async () => {
+    if (!name.value.replace('#', '').trim()) throw { text: t('Give the group a name.') };
+    if (mayBeInvitation(name.value)) throw { text: t('This looks like an invitation. Paste it under “Join a group”.') };
     const namesake = await findGroup(name.value);
-    if (namesake && isMember(namesake)) throw { text: 'You are in a group with this name already. Choose another name.' };
-    if (namesake && !invited.checked) throw { text: 'An open group has this name already. Choose another name, or go to “Join a group”.' };
+    if (namesake && isMember(namesake)) throw { text: t('You are in a group with this name already. Choose another name.') };
+    if (namesake && !invited.checked) throw { text: t('An open group has this name already. Choose another name, or go to “Join a group”.') };
     const typed = name.value.trim();
-    const chat = await enter(`!j "${typed}" ${order.value}${invited.checked ? ' --secret' : ''}`);
+    const chat = await enter(`!j "${typed}" ${$(':checked', advanced).value}${invited.checked ? ' --secret' : ''}`);
     // The node makes a title only of a name that commands cannot use, so "Camp" would lose its capital.
     if (typed !== typed.toLowerCase() && /^[\w.-]+$/.test(typed)) await command(`!topic ${typed}`, chat);
   });
@@ -88,10 +91,10 @@ function newGroupForm() {
 export async function askToJoin() {
   /** @type {Listed[]} */
   let groups = [];
-  showSheet('Join a group', () => [
-    paragraph('Ask a member to invite you. If you are in the same network, the invitation appears here by itself.', 'soft'),
+  showSheet(t('Join a group'), () => [
+    paragraph(t('Ask a member to invite you. If you are in the same network, the invitation appears here by itself.'), 'soft'),
     ['form', joinForm],
-    groups.length > 0 && heading('Open groups that you can join'),
+    groups.length > 0 && heading(t('Open groups that you can join')),
     ...groups.map(listed),
   ]);
   groups = (await openGroups()).filter(({ name }) => !isMember(name));
@@ -105,17 +108,17 @@ const listed = ({ name, members, limit }) => [`group ${name}`, () => {
     closeSheet();
     open(`#${name}`);
   };
-  return make('button', { onclick }, `${isolated(titleOf(`#${name}`))} `, make('small', {}, `${members} of ${limit}`));
+  return make('button', { onclick }, `${isolated(titleOf(`#${name}`))} `, make('small', {}, t('{members} of {limit}', { members, limit })));
 }];
 
 function joinForm() {
-  const [label, input] = labelled('Invitation, or the name of an open group', { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
-  return form([label], 'Join', async () => {
+  const [label, input] = labelled(t('Invitation, or the name of an open group'), { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
+  return form([label], t('Join'), async () => {
     if (mayBeInvitation(input.value)) return enter(`!j ${input.value.trim()}`);
     const name = await findGroup(input.value);
     // The node would start a group of this name, and the user would wait there for friends who are in another one.
     if (!name) {
-      throw { text: 'No open group has this name. If your friends’ group is secret, ask them for an invitation.' };
+      throw { text: t('No open group has this name. If your friends’ group is secret, ask them for an invitation.') };
     }
     return enter(`!j #${name}`);
   });

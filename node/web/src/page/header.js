@@ -5,8 +5,9 @@ import { showDetails } from './details.js';
 import { $, make, setText, update } from './dom.js';
 import { askForNewGroup, askToJoin } from './groups.js';
 import { invite } from './invite.js';
+import { joined, t, tn } from './language.js';
 import { isConnected } from './link.js';
-import { faceOf, named, titleOf, titled, visitorMark } from './names.js';
+import { ORDER_NAMES, faceOf, named, titleOf, titled, visitorMark } from './names.js';
 import { readersOfPrivate } from './privacy.js';
 import { awayFrom, groupOf, isFormer, isGroup, me, personOf, scene, shown } from './scene.js';
 import { showSettings } from './settings.js';
@@ -37,26 +38,35 @@ export function drawHeader() {
 
 /** @param {string} chat */
 function readersOf(chat) {
-  if (!isConnected()) return 'not connected';
+  if (!isConnected()) return t('not connected');
   if (!isGroup(chat)) {
     const user = chat.slice(1);
-    if (personOf(user)?.is_blocked) return 'private · blocked';
-    if (isFormer(chat)) return 'private · from before you accepted this key';
-    if (isDoubtful(user)) return 'private · may not be the person you know';
-    return listed(['private', reach(personOf(user), false), visitorMark(user)]);
+    if (personOf(user)?.is_blocked) return listed([t('private'), t('blocked')]);
+    if (isFormer(chat)) return listed([t('private'), t('from before you accepted this key')]);
+    if (isDoubtful(user)) return listed([t('private'), t('may not be the person you know')]);
+    return listed([t('private'), reach(personOf(user), false), visitorMark(user)]);
   }
   const group = groupOf(chat);
-  if (!group?.members.length) return isJoining(chat) ? 'joining …' : 'you are not in this group';
-  const access = group.is_secret ? 'by invitation' : 'open to all';
-  if (group.membership === 'invited') return `invitation pending · ${access}`;
-  if (group.waits_for_room) return `waiting for room · ${access}`;
-  const order = group.order !== 'causal' && `${group.order} order`;
+  if (!group?.members.length) return isJoining(chat) ? t('joining …') : t('you are not in this group');
+  const access = group.is_secret ? t('by invitation') : t('open to all');
+  if (group.membership === 'invited') return listed([t('invitation pending'), access]);
+  if (group.waits_for_room) return listed([t('waiting for room'), access]);
+  const order = group.order !== 'causal' && ORDER_NAMES[group.order];
   const silent = scene.notices.flatMap((notice) => (notice.kind === 'peer_suspected' && notice.chat === chat ? notice.user ?? [] : []));
-  return listed([[...group.members].sort().map(named).join(', '), those(silent, 'not responding'), those(awayFrom(group), 'away'), access, order]);
+  return listed([joined([...group.members].sort().map(named)), silentInWords(silent), awayInWords(awayFrom(group)), access, order]);
 }
 
-/** @type {(users: string[], state: string) => string | false} */
-const those = (users, state) => users.length > 0 && (users.length === 1 ? `${named(users[0])} is ${state}` : `${users.length} are ${state}`);
+/** @param {string[]} users */
+function silentInWords(users) {
+  if (users.length === 1) return t('{name} is not responding', { name: named(users[0]) });
+  return users.length > 1 && tn(['{count} is not responding', '{count} are not responding'], users.length);
+}
+
+/** @param {string[]} users */
+function awayInWords(users) {
+  if (users.length === 1) return t('{name} is away', { name: named(users[0]) });
+  return users.length > 1 && tn(['{count} is away', '{count} are away'], users.length);
+}
 
 /** @param {string} chat */
 const isJoining = (chat) => Boolean(me.host) || !shown() || groupOf(chat)?.membership === 'joining';
@@ -71,27 +81,27 @@ const empty = (title, text, ...buttons) => [title + text, () => make(
 )];
 
 /** @type {[string, () => unknown][]} */
-const BEGINNINGS = [['New group', askForNewGroup], ['Join a group', askToJoin]];
+const BEGINNINGS = [[t('New group'), askForNewGroup], [t('Join a group'), askToJoin]];
 
 /** Returns what the log shows in place of messages. */
 export function welcome() {
   const { chat, reason } = view;
   const group = groupOf(chat);
-  if (reason) return me.host ? empty(reason.title, 'Choose a conversation.') : empty(reason.title, reason.text, ...BEGINNINGS);
+  if (reason) return me.host ? empty(reason.title, t('Choose a conversation.')) : empty(reason.title, reason.text, ...BEGINNINGS);
   if (!chat) {
-    const text = 'Talk with friends directly, from computer to computer. Start a group and invite them, or join theirs.';
-    return empty(`Welcome, ${named(me.user)}`, text, ...BEGINNINGS);
+    const text = t('Talk with friends directly, from computer to computer. Start a group and invite them, or join theirs.');
+    return empty(t('Welcome, {name}', { name: named(me.user) }), text, ...BEGINNINGS);
   }
   if (!isGroup(chat)) {
-    const readers = me.host ? `Other members cannot read this, but the computer of ${named(me.host)} can.` : readersOfPrivate(chat.slice(1));
-    return empty(`You and ${named(chat.slice(1))}`, readers);
+    const readers = me.host ? t('Other members cannot read this, but the computer of {host} can.', { host: named(me.host) }) : readersOfPrivate(chat.slice(1));
+    return empty(t('You and {name}', { name: named(chat.slice(1)) }), readers);
   }
-  if (group && group.members.length > 1) return empty(`This is ${titled(chat)}`, 'Say hello.');
-  if (isJoining(chat)) return empty('Joining the group …', 'The conversation appears here by itself.');
-  if (!group?.members.length) return empty(`You are not in ${titled(chat)}`, 'Join it to read and write here.', BEGINNINGS[1]);
-  if (group.membership === 'invited') return empty('Your invitation is pending', 'No member has answered yet, and Decury keeps trying. What you write reaches them when one does. If someone was removed since, you need a new invitation.');
-  if (group.waits_for_room) return empty('The group is full', 'You get in automatically when one of its ten connected members goes.');
-  return empty('No one else is here', 'Invite your friends, or write something for them to find.', ['Invite', () => invite(view.chat)]);
+  if (group && group.members.length > 1) return empty(t('This is {group}', { group: titled(chat) }), t('Say hello.'));
+  if (isJoining(chat)) return empty(t('Joining the group …'), t('The conversation appears here by itself.'));
+  if (!group?.members.length) return empty(t('You are not in {group}', { group: titled(chat) }), t('Join it to read and write here.'), BEGINNINGS[1]);
+  if (group.membership === 'invited') return empty(t('Your invitation is pending'), t('No member has answered yet, and Decury keeps trying. What you write reaches them when one does. If someone was removed since, you need a new invitation.'));
+  if (group.waits_for_room) return empty(t('The group is full'), t('You get in automatically when one of its ten connected members goes.'));
+  return empty(t('No one else is here'), t('Invite your friends, or write something for them to find.'), [t('Invite'), () => invite(view.chat)]);
 }
 
 $('#new-group').onclick = askForNewGroup;

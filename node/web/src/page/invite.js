@@ -2,6 +2,7 @@
 
 import { copyButton } from './clipboard.js';
 import { make, shape } from './dom.js';
+import { sentences, t } from './language.js';
 import { avatar, nameOf, named } from './names.js';
 import { isReadable } from './privacy.js';
 import { awayFrom, groupOf, me, scene } from './scene.js';
@@ -11,8 +12,10 @@ import { action, closeSheet, command, explained, heading, paragraph, run, showSh
 /** @import { Item, MaybeItem } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
 
-const ABOUT_HTTPS = 'HTTPS stops others on the network from listening. It does not stop an attacker who redirects the traffic. '
-  + 'The phone’s browser warns that the connection is not private, because this computer has made its own certificate: choose to go on.';
+const ABOUT_HTTPS = sentences(
+  t('HTTPS stops others on the network from listening. It does not stop an attacker who redirects the traffic.'),
+  t('The phone’s browser warns that the connection is not private, because this computer has made its own certificate: choose to go on.'),
+);
 
 /**
  * @param {string} text
@@ -31,7 +34,7 @@ export const copyable = (text) => [text, () => {
 const qrCode = (rows) => ['code', () => {
   const squares = rows.flatMap((row, y) => [...row].map((square, x) => (square === '#' ? `M${x + 4} ${y + 4}h1v1h-1z` : '')));
   const viewBox = `0 0 ${rows.length + 8} ${rows.length + 8}`;
-  return shape('svg', { id: 'code', role: 'img', 'aria-label': 'QR code', 'shape-rendering': 'crispEdges', viewBox }, shape('path', { d: squares.join('') }));
+  return shape('svg', { id: 'code', role: 'img', 'aria-label': t('QR code'), 'shape-rendering': 'crispEdges', viewBox }, shape('path', { d: squares.join('') }));
 }];
 
 /**
@@ -49,10 +52,10 @@ export function inviteButton(chat, user) {
   const onclick = async () => {
     button.disabled = true;
     if (!await run(`!invite ${chat} @${user}`)) return void (button.disabled = false);
-    button.textContent = 'Invited';
-    button.setAttribute('aria-label', `${named(user)} is invited`);
+    button.textContent = t('Invited');
+    button.setAttribute('aria-label', t('{name} is invited', { name: named(user) }));
   };
-  const button = make('button', { class: 'invite', 'aria-label': `Invite ${named(user)}`, onclick }, 'Invite');
+  const button = make('button', { class: 'invite', 'aria-label': t('Invite {name}', { name: named(user) }), onclick }, t('Invite'));
   return button;
 }
 
@@ -71,15 +74,15 @@ export function showInvitation(text, chat) {
     const who = make('span', { class: 'entry' }, avatar(user), make('span', { class: 'lines' }, make('bdi', {}, nameOf(user))));
     return make('div', { class: 'row' }, who, inviteButton(chat, user));
   }];
-  showSheet('Invite friends', () => [
-    people().length > 0 && heading('People who have Decury'),
+  showSheet(t('Invite friends'), () => [
+    people().length > 0 && heading(t('People who have Decury')),
     ...people().map(row),
-    heading(people().length ? 'Anyone else who has Decury' : 'Friends who have Decury'),
-    paragraph('Send them this invitation, and they paste it under “Join a group”. It works while they can reach this computer.', 'soft'),
+    heading(people().length ? t('Anyone else who has Decury') : t('Friends who have Decury')),
+    paragraph(t('Send them this invitation, and they paste it under “Join a group”. It works while they can reach this computer.'), 'soft'),
     copyable(text),
-    Boolean(chat) && heading('Friends without Decury'),
-    Boolean(chat) && paragraph('People in your network scan a code and join through this computer. They install nothing.', 'soft'),
-    Boolean(chat) && action('Phones and browsers', () => command('!visitors on', chat).then((answer) => answer && showVisitors(answer))),
+    Boolean(chat) && heading(t('Friends without Decury')),
+    Boolean(chat) && paragraph(t('People in your network scan a code and join through this computer. They install nothing.'), 'soft'),
+    Boolean(chat) && action(t('Phones and browsers'), () => command('!visitors on', chat).then((answer) => answer && showVisitors(answer))),
   ]);
 }
 
@@ -100,7 +103,7 @@ function encryption(url, { on, off }, show) {
   };
   // With a certificate or a proxy of the user's own, there is nothing to choose.
   if (isEncrypted && location.protocol === 'https:' && me.isLocal) return false;
-  return toggle('Encrypt the connection (HTTPS)', isEncrypted, change);
+  return toggle(t('Encrypt the connection (HTTPS)'), isEncrypted, change);
 }
 
 /**
@@ -108,21 +111,21 @@ function encryption(url, { on, off }, show) {
  * @param {Entrance} entrance
  */
 export function showVisitors({ url, qr, group }) {
-  if (!url) return showSheet('The code is turned off', () => [paragraph('No one else can ask to join with it. Admitted visitors stay.')]);
+  if (!url) return showSheet(t('The code is turned off'), () => [paragraph(t('No one else can ask to join with it. Admitted visitors stay.'))]);
   const lines = { on: `!visitors on #${group}`, off: `!visitors off #${group}` };
   const https = encryption(url, lines, showVisitors);
   const readers = explained(
-    isReadable(new URL(url)) ? 'With a visitor, others on this network can read the group.' : 'This computer can read its visitors’ messages.',
-    'This computer can read all that its visitors write and get, private messages too, and must stay on for them.',
+    isReadable(new URL(url)) ? t('With a visitor, others on this network can read the group.') : t('This computer can read its visitors’ messages.'),
+    t('This computer can read all that its visitors write and get, private messages too, and must stay on for them.'),
     Boolean(https) && ABOUT_HTTPS,
   );
-  showSheet('Phones and browsers', () => [
+  showSheet(t('Phones and browsers'), () => [
     qr && qrCode(qr),
-    paragraph('Friends scan this code, and you let them in.', 'centred'),
+    paragraph(t('Friends scan this code, and you let them in.'), 'centred'),
     copyable(url),
     readers,
     https,
-    action('Turn off this code', () => command(lines.off).then((answer) => answer && showVisitors(answer))),
+    action(t('Turn off this code'), () => command(lines.off).then((answer) => answer && showVisitors(answer))),
   ]);
 }
 
@@ -131,18 +134,18 @@ export function showVisitors({ url, qr, group }) {
  * @param {Entrance} entrance
  */
 export function showLink({ url, qr }) {
-  if (!url) return showSheet('The link is turned off', () => [paragraph('Phones that had it are disconnected.'), action('Done', closeSheet)]);
+  if (!url) return showSheet(t('The link is turned off'), () => [paragraph(t('Phones that had it are disconnected.')), action(t('Done'), closeSheet)]);
   const lines = { on: '!link', off: '!link off' };
   // On the phone, a new link would end the page's own.
   const https = me.isLocal && encryption(url, lines, showLink);
   const isOpen = isReadable(new URL(url));
-  showSheet('Open on my phone', () => [
+  showSheet(t('Open on my phone'), () => [
     qr && qrCode(qr),
     copyable(url),
-    paragraph('Anyone with this link can read and write as you.', 'wrong'),
-    isOpen && explained('Others on this network can read along, and take the link.', ABOUT_HTTPS),
-    !isOpen && https && explained('Your phone may warn about the certificate.', ABOUT_HTTPS),
+    paragraph(t('Anyone with this link can read and write as you.'), 'wrong'),
+    isOpen && explained(t('Others on this network can read along, and take the link.'), ABOUT_HTTPS),
+    !isOpen && https && explained(t('Your phone may warn about the certificate.'), ABOUT_HTTPS),
     https,
-    action('Turn off this link', () => command(lines.off).then((answer) => answer && showLink(answer))),
+    action(t('Turn off this link'), () => command(lines.off).then((answer) => answer && showLink(answer))),
   ]);
 }

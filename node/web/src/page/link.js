@@ -1,6 +1,7 @@
 // The socket to the node: lines go out, events come in. It connects again by itself, and then repeats the lines that
 // have no answer. Each has an id, so the node executes it once.
 
+import { language, t } from './language.js';
 import { forgetSecret, hasVisitEnded, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
 /** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string }} Failure */
@@ -86,7 +87,7 @@ export function connect(given = handlers) {
   if (socket) return;
   secret = nextSecret() ?? '';
   if (!secret) return handlers.closed('refused', '');
-  const address = new URL('DecompressionStream' in window ? 'socket?lean&gzip' : 'socket?lean', location.href);
+  const address = new URL(`socket?lean&lang=${language}${'DecompressionStream' in window ? '&gzip' : ''}`, location.href);
   const own = new WebSocket(address.href.replace(/^http/, 'ws'));
   let hasOpened = false;
   let isAccepted = false;
@@ -272,7 +273,7 @@ function flush() {
  */
 export function submit(line) {
   if (new Blob([JSON.stringify(line.line)]).size > MESSAGE_MAX) {
-    queueMicrotask(() => line.reject({ code: 'too_long', text: 'longer than 65536 bytes; message not sent' }));
+    queueMicrotask(() => line.reject({ code: 'too_long', text: t('longer than 65536 bytes; message not sent') }));
     return;
   }
   unsent.push(line);

@@ -1,7 +1,24 @@
+// Follows the user's choice of a language, before the page loads in another one.
+try {
+  const ITEM = 'decury/language';
+  const address = new URL(location.href);
+  const named = address.searchParams.get('lang');
+  const chosen = localStorage.getItem(ITEM);
+  if (named !== null) localStorage.setItem(ITEM, named);
+  if (named === null && chosen) {
+    address.searchParams.set('lang', chosen);
+    location.replace(address);
+  }
+} catch {
+  // Without a storage, the address keeps the choice.
+}
+
 // Loads the page again if a part of it is lost on the way. The files that have arrived are in the browser's cache, so
 // each attempt gets further. The node puts this script into the page itself, and a comment at the page's end.
 {
   const STALLED_MS = 20000;
+  // The node translates the literal, as in language.js.
+  const t = String;
   let hasFailed = false;
   let files = 0;
   let progressAt = Date.now();
@@ -26,7 +43,7 @@
     clearInterval(timer);
     if (isComplete && !hasFailed && document.lastChild instanceof Comment) return;
     window.stop();
-    if (document.body) document.body.textContent = 'The connection broke while Decury was loading. Trying again …';
+    if (document.body) document.body.textContent = t('The connection broke while Decury was loading. Trying again …');
     reload();
   }, 1000);
 }

@@ -3,12 +3,14 @@
 import { isPhoto } from './copies.js';
 import { $, make, setText, update } from './dom.js';
 import { welcome } from './header.js';
+import { sentence, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { albumRow, messageRow, waitingRow } from './message.js';
 import { pastOfPicked } from './order.js';
 import { waiting } from './outbox.js';
 import { drawReading } from './reading.js';
 import { groupOf, isGroup, look, me, position, shown } from './scene.js';
+import { formatted } from './times.js';
 import { changed, view } from './view.js';
 
 /** @import { Item as TimelineItem } from 'timeline' */
@@ -29,10 +31,10 @@ const SOUGHT_MS = 2000;
 const BLOCK_US = 5 * 60 * 1e6;
 /** @type {Record<string, string>} */
 const RULES = {
-  fifo: 'each person’s messages appear in the sequence in which they were written',
-  causal: 'a message appears only after everything that its author had read. So no answer comes before its question',
-  total: 'all members agree on a message’s place before it appears',
-  safe: 'a message appears only once all members have it, and agree on its place',
+  fifo: t('In this group, each person’s messages appear in the sequence in which they were written.'),
+  causal: t('In this group, a message appears only after everything that its author had read. So no answer comes before its question.'),
+  total: t('In this group, all members agree on a message’s place before it appears.'),
+  safe: t('In this group, a message appears only once all members have it, and agree on its place.'),
 };
 
 /** @type {HTMLElement} */
@@ -144,8 +146,8 @@ function drawHeld() {
   const group = isConnected() ? groupOf(view.chat) : null;
   update($('#held'), group?.held.map(([, words], index) => [
     `${index} ${group.order}`,
-    () => make('details', {}, make('summary', {}, make('span', {}), make('u', {}, 'Why?')), `In this group, ${RULES[group.order]}.`),
-    (/** @type {Element} */ element) => setText($('span', element), `${words}.`),
+    () => make('details', {}, make('summary', {}, make('span', {}), make('u', {}, t('Why?'))), RULES[group.order]),
+    (/** @type {Element} */ element) => setText($('span', element), sentence(words)),
   ]) ?? []);
 }
 
@@ -188,7 +190,8 @@ function itemRows(items) {
       else rows.push(messageRow(message, place));
       previous = message;
     } else if (content.kind === 'unread_marker') {
-      addLine(key, shown()?.window.has_end ? `${items.slice(index).filter(isNews).length} new` : 'New', { class: 'new soft' });
+      // Translators: this counts new messages.
+      addLine(key, shown()?.window.has_end ? tn(['{count} new', '{count} new'], items.slice(index).filter(isNews).length) : t('New'), { class: 'new soft' });
     } else {
       addLine(key, content.value, { 'data-key': at && key });
     }
@@ -209,7 +212,7 @@ function isSameBlock(one, next) {
 function dayName(date) {
   const days = Math.round((new Date().setHours(12, 0, 0, 0) - date.setHours(12, 0, 0, 0)) / 864e5);
   const year = date.getFullYear() === new Date().getFullYear() ? undefined : 'numeric';
-  return ['Today', 'Yesterday'][days] ?? date.toLocaleDateString(undefined, { weekday: 'long', day: 'numeric', month: 'long', year });
+  return [t('Today'), t('Yesterday')][days] ?? formatted(date, { weekday: 'long', day: 'numeric', month: 'long', year });
 }
 
 // A growing line or a phone's keyboard must not cover the latest message.

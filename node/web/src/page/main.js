@@ -9,6 +9,7 @@ import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import { followVersion } from './installation.js';
 import './keys.js';
+import { sentences, t } from './language.js';
 import './layers.js';
 import { connect, isBlocked, query } from './link.js';
 import { drawLog } from './log.js';
@@ -33,8 +34,14 @@ import { drawRecording } from './voice.js';
 import { showDigits, showWelcome } from './welcome.js';
 import { answered, refused, understood } from './writing.js';
 
-const CHOOSE = 'Choose a conversation, or join a group.';
-const NO_STORAGE = 'The browser stores nothing for this page, perhaps because cookies are blocked. Drafts and waiting messages are lost when it closes.';
+const CHOOSE = t('Choose a conversation, or join a group.');
+const NO_STORAGE = t('The browser stores nothing for this page, perhaps because cookies are blocked. Drafts and waiting messages are lost when it closes.');
+/** Why a node may close a socket again and again. Its other reasons concern a faulty program. */
+const REASONS = new Map([
+  ['the host is starting', t('the host is starting')],
+  ['the node has ended', t('the node has ended')],
+  ['too many pages are open', t('too many pages are open')],
+]);
 const DAY_MS = 86_400_000;
 const { classList } = document.body;
 /** The group to which a visitor was admitted last. */
@@ -63,7 +70,7 @@ const INSIDE = {
     applyTheme();
     hideDoor();
     openOutbox(user, { changed, understood, answered, refused });
-    if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: `Your visit to ${titled(view.chat)} has ended`, text: CHOOSE });
+    if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: t('Your visit to {group} has ended', { group: titled(view.chat) }), text: CHOOSE });
     subscribe();
     offerNotifications();
     keepCodeForInstalledPage(false);
@@ -76,7 +83,7 @@ const INSIDE = {
     const title = titled(view.chat);
     apply(update);
     takePreviews(update.previews ?? []);
-    if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: `You have left ${title}`, text: CHOOSE });
+    if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: t('You have left {group}', { group: title }), text: CHOOSE });
     // Someone may have knocked before this page was opened.
     scene.notices.forEach(noteKnock);
     showStanding();
@@ -90,8 +97,9 @@ const INSIDE = {
   bye() {
     dispatchEvent(new Event('bye'));
     hasEnded = !me.host;
+    const text = me.isLocal ? t('What you write waits until you open Decury again, by its icon or with decury open.') : t('What you write waits until it runs again.');
     if (me.host) showAdvice({ text: absenceInWords() });
-    else if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: 'Decury has ended.', text: `What you write waits until ${me.isLocal ? 'you open Decury again, by its icon or with decury open' : 'it runs again'}.` });
+    else if (!isAwaitingNode) notice({ kind: 'link', stays: true, user: me.user, title: t('Decury has ended.'), text });
   },
   notification: announce,
   private: askAboutInvitation,
@@ -167,24 +175,25 @@ function showAdvice(advice) {
 
 /** @returns {Advice} */
 function connectionAdvice(reason = '') {
-  if (isBlocked()) return { text: 'Decury answers, but its WebSocket does not get through. Probably a proxy does not pass WebSockets on, or --web-url does not name this address.' };
-  if (reason) return { text: `Connecting to Decury … It answers: ${reason}.` };
+  if (isBlocked()) return { text: t('Decury answers, but its WebSocket does not get through. Probably a proxy does not pass WebSockets on, or --web-url does not name this address.') };
+  if (reason) return { text: t('Connecting to Decury … It answers: {reason}.', { reason: REASONS.get(reason) ?? reason }) };
   if (location.protocol !== 'https:') return { text: absenceInWords() };
   // Chrome forgets its consent to a certificate after a week. A script cannot tell that from a computer that is off,
   // and only a reload makes the browser ask again.
   return {
-    text: `${absenceInWords()} If it is on, reload the page: your browser may no longer accept its certificate.`,
-    choices: [['Reload', () => location.reload()]],
+    text: sentences(absenceInWords(), t('If it is on, reload the page: your browser may no longer accept its certificate.')),
+    choices: [[t('Reload'), () => location.reload()]],
   };
 }
 
 function absenceInWords() {
-  if (!me.user) return 'Connecting to Decury … The computer that runs it is off or out of reach.';
-  if (!me.host && me.isLocal) return 'Connecting to Decury … Is it running?';
-  const whose = me.host ? `${named(me.host)}’s` : 'Your';
+  if (!me.user) return t('Connecting to Decury … The computer that runs it is off or out of reach.');
+  if (!me.host && me.isLocal) return t('Connecting to Decury … Is it running?');
+  if (!me.host) return t('Your computer is off or out of reach. Your messages are sent when it is back.');
+  const host = named(me.host);
   // A host stops listening for a former visitor after a while, and its address can change.
-  if (me.host && failures && Date.now() - lostAt > DAY_MS) return `${whose} computer is off or out of reach, or your visit has ended. If it is on, ask for a new code.`;
-  return `${whose} computer is off or out of reach. Your messages are sent when it is back.`;
+  if (failures && Date.now() - lostAt > DAY_MS) return t('{host}’s computer is off or out of reach, or your visit has ended. If it is on, ask for a new code.', { host });
+  return t('{host}’s computer is off or out of reach. Your messages are sent when it is back.', { host });
 }
 
 addEventListener('draw', () => {

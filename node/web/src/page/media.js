@@ -1,6 +1,7 @@
 // Which files the page shows or plays, and the room that they need.
 
 import { make } from './dom.js';
+import { t } from './language.js';
 import { plain } from './markup.js';
 import { makePreview } from './previews.js';
 
@@ -54,9 +55,9 @@ export const isVoice = ({ name, shape }) => /^voice-.*\.(webm|m4a)$/i.test(name)
 /** @param {Pick<File, 'name'> & Partial<File>} file Returns what stands for it where there is room for one line. */
 export function fileInWords({ name, shape, caption, caption_parts: parts = [] }) {
   if (caption) return plain({ text: caption, parts });
-  if (isVoice({ name, shape })) return 'Voice message';
-  if (kindByName(name) === 'image') return 'Photo';
-  return kindByName(name) === 'video' && shape?.width !== 0 ? 'Video' : name;
+  if (isVoice({ name, shape })) return t('Voice message');
+  if (kindByName(name) === 'image') return t('Photo');
+  return kindByName(name) === 'video' && shape?.width !== 0 ? t('Video') : name;
 }
 
 /** @param {Blob} content A video file. A browser that lacks the codec for its pictures treats it like one that has none. */

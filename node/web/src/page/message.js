@@ -6,6 +6,7 @@ import { setContext } from './drafts.js';
 import { fileParts, progressBar, savedAt } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
+import { joined, size, t } from './language.js';
 import { isConnected } from './link.js';
 import { markup } from './markup.js';
 import { duration, frameStyle, hasPreview, isVoice } from './media.js';
@@ -26,29 +27,29 @@ import { direction, isolated, listed } from './words.js';
 
 /** @type {Record<Delivery, { glyph: string, words: string }>} */
 const MARKS = {
-  pending: { glyph: 'waiting', words: 'Sending' },
-  sent: { glyph: 'sent', words: 'Sent' },
-  stored: { glyph: 'sent', words: 'Kept for them' },
-  delivered: { glyph: 'delivered', words: 'Delivered' },
-  failed: { glyph: 'failed', words: 'Not confirmed' },
-  unknown: { glyph: 'sent', words: 'Sent' },
+  pending: { glyph: 'waiting', words: t('Sending') },
+  sent: { glyph: 'sent', words: t('Sent') },
+  stored: { glyph: 'sent', words: t('Kept for them') },
+  delivered: { glyph: 'delivered', words: t('Delivered') },
+  failed: { glyph: 'failed', words: t('Not confirmed') },
+  unknown: { glyph: 'sent', words: t('Sent') },
 };
-/** @type {Record<Receipt, string>} */
+/** @type {Record<Receipt, (name: string) => string>} */
 const RECEIPTS = {
-  sent: 'does not have it yet',
-  failed: 'has not confirmed it',
-  held: 'has received it, and it waits there',
-  stored: 'is away, and it is stored',
-  delivered: 'has it',
+  sent: (name) => t('{name} does not have it yet', { name }),
+  failed: (name) => t('{name} has not confirmed it', { name }),
+  held: (name) => t('{name} has received it, and it waits there', { name }),
+  stored: (name) => t('{name} is away, and it is stored', { name }),
+  delivered: (name) => t('{name} has it', { name }),
 };
 
 /** @type {Partial<Record<Flag, string>>} What stands beside the time of a message. */
-const WARNINGS = { unproven: 'unproven', not_uniform: 'others may lack this' };
+const WARNINGS = { unproven: t('unproven'), not_uniform: t('others may lack this') };
 /** @type {Partial<Record<Flag, string>>} What the details of a message say about its way here. */
 const REMARKS = {
-  caught_up: 'Written while you were away.',
-  unproven: 'Unproven: another member passed this on, and could have changed it.',
-  not_uniform: 'Members who were cut off may lack it.',
+  caught_up: t('Written while you were away.'),
+  unproven: t('Unproven: another member passed this on, and could have changed it.'),
+  not_uniform: t('Members who were cut off may lack it.'),
 };
 
 /** A flag, a keycap, or pictures with their skin tones, which may be joined into one. A bare © is text. */
@@ -115,7 +116,7 @@ function drawBubble(bubble, message, { first, tile }) {
   const { at, author, text, parts, quote, flags, delivery, file, invitation } = message;
   const isDeleted = flags.includes('withdrawn');
   const warnings = isDeleted ? [] : flags.map((flag) => WARNINGS[flag]);
-  const label = listed([...warnings, flags.includes('edited') && 'edited', at && timeOfDay(new Date(at / 1000))]);
+  const label = listed([...warnings, flags.includes('edited') && t('edited'), at && timeOfDay(new Date(at / 1000))]);
   const words = deliveryInWords(message);
   bubble.classList.toggle('stacked', Boolean((first && needsName(author)) || quote || file || invitation));
   update(bubble, [
@@ -155,35 +156,45 @@ const needsName = (author) => isGroup(view.chat) && author !== me.user;
 
 /** @param {string} author */
 function authorName(author) {
-  if (!needsName(author)) return make('span', { class: 'unseen' }, `${author === me.user ? 'You' : nameOf(author)}:`);
+  if (!needsName(author)) return make('span', { class: 'unseen' }, `${author === me.user ? t('You') : nameOf(author)}:`);
   const remark = visitorMark(author);
   return make('div', { class: 'name person', style: hue(author) }, make('bdi', {}, nameOf(author)), remark && make('small', {}, ` ${remark}`));
 }
 
 /** @param {string} author */
 function authorButton(author) {
-  return needsName(author) && make('button', { class: 'author', 'aria-label': `Write to ${nameOf(author)}`, onclick: () => open(`@${author}`) }, avatar(author));
+  return needsName(author) && make('button', { class: 'author', 'aria-label': t('Write to {name}', { name: named(author) }), onclick: () => open(`@${author}`) }, avatar(author));
 }
 
-/** @param {string} user Says where a message waits for a visitor whose node runs without a page. */
-function atHost(user) {
+/** @param {string} user Returns the host at which a message waits for a visitor whose node runs without a page. */
+function keeperFor(user) {
   const { host, route } = personOf(user) ?? {};
-  if (!host || !route) return '';
-  return host === me.user ? ' on your computer' : ` on ${named(host)}’s computer`;
+  return route && host;
+}
+
+/** @type {(user: string, receipt: Receipt, file: File | null) => string} */
+function receiptInWords(user, receipt, file) {
+  const [name, host] = [named(user), receipt === 'stored' && keeperFor(user)];
+  if (host === me.user) return t('{name} is away, and it is stored on your computer', { name });
+  if (host) return t('{name} is away, and it is stored on {host}’s computer', { name, host: named(host) });
+  // Its file may be yet to come.
+  return file && receipt === 'delivered' ? t('{name} has the message', { name }) : RECEIPTS[receipt](name);
 }
 
 /** @param {KeyedMessage} message */
-function deliveryInWords({ at, delivery, receipts, clock, flags }) {
+function deliveryInWords({ at, delivery, receipts, clock, flags, file }) {
   if (!isGroup(view.chat)) {
-    if (delivery === 'pending' && at) return 'Waiting until they can be reached';
-    if (delivery === 'stored') return `${MARKS.stored.words}${atHost(view.chat.slice(1))}`;
+    const host = delivery === 'stored' && keeperFor(view.chat.slice(1));
+    if (delivery === 'pending' && at) return t('Waiting until they can be reached');
+    if (host) return host === me.user ? t('Kept for them on your computer') : t('Kept for them on {host}’s computer', { host: named(host) });
     return delivery ? MARKS[delivery].words : '';
   }
-  const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && `${named(user)} ${RECEIPTS[receipt]}${receipt === 'stored' ? atHost(user) : ''}`));
+  const each = listed(Object.entries(receipts).map(([user, receipt]) => receipt && receiptInWords(user, receipt, file)));
   if (delivery) return each ? `${MARKS[delivery].words}: ${each}` : MARKS[delivery].words;
   // The clock names the members of its time. Nothing is known about those who came later.
   const wereAllThere = !flags.includes('caught_up') && groupOf(view.chat)?.members.every((user) => user in clock);
-  return each || (wereAllThere ? 'Everyone here has it' : '');
+  if (each || !wereAllThere) return each;
+  return file ? t('Everyone here has the message') : t('Everyone here has it');
 }
 
 /** @type {(key: string, at: boolean) => Element} `at` says whether the message is stored. */
@@ -215,11 +226,11 @@ function row(key, at) {
 
 /** @param {Quote} quote */
 function quotation({ key, said, has_preview: isPreviewed }) {
-  if (!said) return make('q', {}, 'An earlier message');
+  if (!said) return make('q', {}, t('An earlier message'));
   const [author, text] = said;
   const words = [make('b', { dir: 'auto' }, nameOf(author)), make('span', { class: 'unseen' }, ': '), make('bdi', { dir: direction(text) }, text)];
   const box = make('q', { class: isPreviewed ? 'previewed' : null }, isPreviewed && previewOf(key), ...words);
-  return make('button', { class: 'quote', title: 'Show this message', onclick: () => seek(key, 'center') }, box);
+  return make('button', { class: 'quote', title: t('Show this message'), onclick: () => seek(key, 'center') }, box);
 }
 
 /**
@@ -228,19 +239,19 @@ function quotation({ key, said, has_preview: isPreviewed }) {
  */
 function body(message) {
   const { author, text, flags, invitation } = message;
-  if (flags.includes('withdrawn')) return [() => make('div', { class: 'text' }, 'This message was deleted.')];
+  if (flags.includes('withdrawn')) return [() => make('div', { class: 'text' }, t('This message was deleted.'))];
   if (!invitation) return [() => make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
-  const words = `${author === me.user ? 'You have sent an invitation' : `${named(author)} invites you`} to ${isolated(invitation.name)}.`;
+  const group = invitation.name;
+  const words = author === me.user ? t('You have sent an invitation to {group}.', { group }) : t('{name} invites you to {group}.', { name: named(author), group });
   const mayJoin = author !== me.user && !me.host && !invitation.is_spent;
-  const join = () => make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, 'Join');
+  const join = () => make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, t('Join'));
   return [() => make('div', { class: 'text' }, words), ...(mayJoin ? [join] : [])];
 }
 
 /** @type {(message: KeyedMessage, file: File) => MaybeItem} */
 function frame(message, file) {
   const create = () => {
-    const [firstLine] = message.text.split('\n', 1);
-    const [name, detail] = isVoice(file) ? ['Voice message', duration(file.shape?.millis ?? 0)] : [file.name, firstLine.slice(firstLine.lastIndexOf('('))];
+    const [name, detail] = isVoice(file) ? [t('Voice message'), duration(file.shape?.millis ?? 0)] : [file.name, `(${size(file.bytes)})`];
     const title = make('div', { class: 'text about-file' }, icon('file'), make('span', {}, make('bdi', {}, name), make('small', {}, ` ${detail}`)));
     return make('div', { class: 'frame' }, hasPreview(file) && previewOf(message.key), title, make('div', { class: 'file', 'aria-live': 'off' }));
   };
@@ -255,7 +266,7 @@ function caption({ caption: text, caption_parts: parts }) {
 /** @param {KeyedMessage} message */
 function about(message) {
   const { reactions, flags, file } = message;
-  const reactors = listed(reactions.map(([emoji, users]) => `${isolated(emoji)} ${users.map(named).join(', ')}`));
+  const reactors = listed(reactions.map(([emoji, users]) => `${isolated(emoji)} ${joined(users.map(named))}`));
   const remarks = [...flags.map((flag) => REMARKS[flag]), file && savedAt(file), reactors].map((text) => text && make('p', { class: 'soft' }, text));
   return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), ...remarks);
 }
@@ -265,22 +276,22 @@ function about(message) {
  * @type {(entry: Entry) => Item}
  */
 export function waitingRow({ id, text: typed, how, file, state }) {
-  const text = file && isVoice({ name: typed, shape: how.shape }) ? 'Voice message' : typed;
+  const text = file && isVoice({ name: typed, shape: how.shape }) ? t('Voice message') : typed;
   const isUnsure = state === 'unsure';
   const isStuck = isUnsure || !isConnected();
-  const why = isUnsure ? 'Decury may not have sent this; perhaps it has restarted.' : 'Waiting for the connection';
+  const why = isUnsure ? t('Decury may not have sent this; perhaps it has restarted.') : t('Waiting for the connection');
   const create = () => make('div', { class: 'msg own sending' }, make(
     'div',
     { class: file || isStuck ? 'body bubble stacked' : 'body bubble' },
     make('div', { class: 'text', dir: direction(text) }, text),
     make('div', { class: 'file', 'aria-live': 'off' }),
     how.caption && make('div', { class: 'text caption', dir: direction(how.caption) }, how.caption),
-    make('small', { class: 'meta mark' }, isUnsure ? mark('failed', 'Not confirmed') : mark('waiting', 'Sending')),
+    make('small', { class: 'meta mark' }, isUnsure ? mark('failed', t('Not confirmed')) : mark('waiting', t('Sending'))),
   ));
   return [`waiting ${id} ${isStuck} ${isUnsure}`, create, (element) => update($('.file', element), [
     file && !isUnsure && progressBar(text, file.done, file.bytes),
     isStuck && paragraph(why),
-    isUnsure && action('Send again', () => resend(id)),
-    (file || isStuck) && state !== 'sending' && action(isUnsure ? 'Discard' : 'Cancel', () => discard(id)),
+    isUnsure && action(t('Send again'), () => resend(id)),
+    (file || isStuck) && state !== 'sending' && action(isUnsure ? t('Discard') : t('Cancel'), () => discard(id)),
   ])];
 }

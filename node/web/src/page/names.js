@@ -1,10 +1,14 @@
 // What people and conversations are called, and their avatars.
 
 import { make } from './dom.js';
+import { t } from './language.js';
 import { recall } from './memory.js';
 import { awayFrom, conversationOf, groupOf, isFormer, isGroup, personOf, scene } from './scene.js';
 import { view } from './view.js';
 import { isolated } from './words.js';
+
+/** @type {Record<string, string>} */
+export const ORDER_NAMES = { fifo: t('fifo order'), causal: t('causal order'), total: t('total order'), safe: t('safe order') };
 
 /** @param {string} user */
 export const nameOf = (user) => personOf(user)?.name ?? user;
@@ -23,7 +27,7 @@ function groupTitle(chat) {
   const known = conversationOf(chat) ?? scene.nearby.find((group) => group.chat === chat);
   // Release 0.4 kept the title of a former group only in the browser.
   const remembered = isFormer(chat) ? recall(`title ${chat}`) : undefined;
-  return known?.title ?? remembered ?? (HASHED.test(chat) ? 'Group' : undefined);
+  return known?.title ?? remembered ?? (HASHED.test(chat) ? t('Group') : undefined);
 }
 
 /** @param {string} chat */
@@ -58,7 +62,7 @@ export function hue(key, chat = view.chat) {
  */
 export function visitorMark(user) {
   const host = personOf(user)?.host;
-  return host && `visitor of ${named(host)}`;
+  return host && t('visitor of {host}', { host: named(host) });
 }
 
 /**

@@ -5,11 +5,11 @@ import { showPairingDigits } from './computers.js';
 import { closeNotification, notify } from './attention.js';
 import { erased } from './erasing.js';
 import { acceptInvitation } from './groups.js';
+import { t } from './language.js';
 import { query } from './link.js';
 import { named } from './names.js';
 import { close, hide, notice } from './notices.js';
 import { conversationOf, me, personOf, scene } from './scene.js';
-import { isolated } from './words.js';
 
 /** @import { Conversation, Standing } from 'timeline' */
 /** @import { Notice } from './notices.js' */
@@ -101,6 +101,7 @@ export function askAboutInvitation({ from, id, display_name: name, invitation })
     if (conversationOf(`@${from}`)?.unread.count === 1) query(JSON.stringify({ read: id, in: `@${from}` }));
     acceptInvitation(invitation.code);
   };
-  const choices = [['Join', join], ['Not now', () => {}]];
-  notice({ kind: 'invitation', stays: true, user: from, title: name && !personOf(from) ? isolated(name) : named(from), text: `invites you to ${isolated(invitation.name)}.`, choices });
+  const choices = [[t('Join'), join], [t('Not now'), () => {}]];
+  const text = t('{name} invites you to {group}.', { name: name && !personOf(from) ? name : named(from), group: invitation.name });
+  notice({ kind: 'invitation', stays: true, user: from, text, choices });
 }

@@ -3,6 +3,7 @@
 import { isAttended } from './attention.js';
 import { $, make } from './dom.js';
 import { icon } from './icons.js';
+import { t } from './language.js';
 
 /** @import { Severity, Standing } from 'timeline' */
 /** @typedef {{ event?: string, kind?: string, user?: string, number?: number, state?: string, standing?: boolean, stays?: boolean, severity?: Severity, title?: string, text: string, choices?: any[] }} Notice */
@@ -24,7 +25,7 @@ export function notice({ event = 'error', kind = event, user, number, state, sta
     'div',
     { class: severity === 'warning' ? 'warning' : null },
     make('p', {}, title && make('b', {}, `${title} `), text, buttons.length > 0 && make('span', { class: 'choices' }, ...buttons)),
-    kind !== 'knock' && kind !== 'playing' && make('button', { class: 'icon', onclick: end, 'aria-label': 'Dismiss' }, icon('close')),
+    kind !== 'knock' && kind !== 'playing' && make('button', { class: 'icon', onclick: end, 'aria-label': t('Dismiss') }, icon('close')),
   );
   $('#notices').append(Object.assign(element, { kind, user, number, state }));
   if (!standing && !stays) element.secondsLeft = SHOWN_S;

@@ -1,6 +1,7 @@
 // How the order came about: what the author of a message had read, and a diagram of the latest messages.
 
 import { $, make, shape, update } from './dom.js';
+import { joined, t, tn } from './language.js';
 import { plain } from './markup.js';
 import { recall, remember } from './memory.js';
 import { hue, nameOf, named } from './names.js';
@@ -89,17 +90,18 @@ function diagram(all, messages, names, picked) {
 
 /** Returns sentences about the chosen message, or about the diagram. */
 function explain(all, picked) {
-  if (groupOf(view.chat)?.order === 'fifo') return ['In this group, messages do not show what their author had read.'];
-  if (!picked) return ['Time runs down. Each large dot is a message, and its lines lead to the people who get it.', 'Choose a message to see what its author had read.'];
+  if (groupOf(view.chat)?.order === 'fifo') return [t('In this group, messages do not show what their author had read.')];
+  if (!picked) return [t('Time runs down. Each large dot is a message, and its lines lead to the people who get it.'), t('Choose a message to see what its author had read.')];
   const { crossing } = relate(all, picked);
-  const names = [...new Set(crossing.map(({ author }) => named(author)))].join(' and ');
-  const what = crossing.length === 1 ? `a message from ${names}` : `${crossing.length} messages from ${names}`;
-  return [
-    `${named(picked.author)}: “${isolated(excerpt(plain(picked), 60))}”`,
-    crossing.length
-      ? `It crossed ${what} on the way: neither author had read the other’s words.`
-      : isCaughtUp(picked) ? 'It was written while you were away, so what its author had read is not known here.'
-      : all.slice(0, all.indexOf(picked)).some(isCaughtUp) ? `${named(picked.author)} had read the marked messages above. That is not known for those written while you were away.`
-      : `${named(picked.author)} had read everything above when writing this.`,
-  ];
+  const name = named(picked.author);
+  const quotation = t('{name}: “{text}”', { name, text: excerpt(plain(picked), 60) });
+  if (crossing.length) {
+    const names = joined([...new Set(crossing.map(({ author }) => named(author)))], 'long');
+    return [quotation, tn(['It crossed a message from {names} on the way: neither author had read the other’s words.', 'It crossed {count} messages from {names} on the way: neither author had read the other’s words.'], crossing.length, { names })];
+  }
+  if (isCaughtUp(picked)) return [quotation, t('It was written while you were away, so what its author had read is not known here.')];
+  if (all.slice(0, all.indexOf(picked)).some(isCaughtUp)) {
+    return [quotation, t('{name} had read the marked messages above. That is not known for those written while you were away.', { name })];
+  }
+  return [quotation, t('{name} had read everything above when writing this.', { name })];
 }

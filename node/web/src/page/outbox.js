@@ -4,6 +4,7 @@
 // lock, which browsers offer only over HTTPS. After a line that may be a join, the next one waits until the node has
 // understood it. Files have a queue of their own.
 
+import { t } from './language.js';
 import { isConnected, newId, submit } from './link.js';
 import { OutboxStore } from './outbox-store.js';
 import { upload } from './transfer.js';
@@ -40,7 +41,7 @@ import { upload } from './transfer.js';
 const HANDOVER_MS = 5000;
 /** Lines that leave together. They cannot be cancelled, and if the node restarts, the user is asked about each. */
 const IN_FLIGHT_MAX = 8;
-const NO_COPY = { text: 'the page was reloaded before it was sent. Attach it again.' };
+const NO_COPY = { text: t('the page was reloaded before it was sent. Attach it again.') };
 
 /** @type {OutboxStore} */
 let store;

@@ -3,9 +3,9 @@
 import { attach } from './attachments.js';
 import { $ } from './dom.js';
 import { insertPasted } from './drafts.js';
+import { t } from './language.js';
 import { notice } from './notices.js';
 import { canWrite, open } from './view.js';
-import { isolated } from './words.js';
 
 /** @param {EventTarget | null} target Whether it takes text by itself. */
 export const isField = (target) => target instanceof Element && target.matches('textarea, input:not([type=radio], [type=checkbox], [type=file])');
@@ -23,7 +23,7 @@ function filesOf(transfer) {
     const file = item.getAsFile();
     if (!file) continue;
     if (!item.webkitGetAsEntry()?.isDirectory) files.push(file);
-    else notice({ kind: 'file', user: file.name, text: `${isolated(file.name)} is a folder, and was not sent. Pack it into one file first, such as a zip file.` });
+    else notice({ kind: 'file', user: file.name, text: t('{file} is a folder, and was not sent. Pack it into one file first, such as a zip file.', { file: file.name }) });
   }
   return files;
 }

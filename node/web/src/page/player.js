@@ -1,9 +1,9 @@
 // The one recording that plays. It goes on out of sight, and a notice then offers to stop it.
 
 import { $ } from './dom.js';
+import { t } from './language.js';
 import { close, notice } from './notices.js';
 import { changed } from './view.js';
-import { isolated } from './words.js';
 
 /** @type {HTMLMediaElement | undefined} */
 let player;
@@ -28,7 +28,8 @@ export function drawPlayer() {
   const name = player?.getAttribute('aria-label') ?? '';
   close(({ kind, user }) => kind === 'playing' && (!isUnseen || user !== name));
   if (isUnseen && ![...$('#notices').children].some(({ kind }) => kind === 'playing')) {
-    notice({ kind: 'playing', user: name, standing: true, title: isolated(name), text: 'is playing.', choices: [['Stop', stopPlayer]] });
+    const text = name === t('Voice message') ? t('A voice message is playing.') : t('{file} is playing.', { file: name });
+    notice({ kind: 'playing', user: name, standing: true, text, choices: [[t('Stop'), stopPlayer]] });
   }
 }
 

@@ -2,8 +2,9 @@
 
 import { isAttended } from './attention.js';
 import { $, update } from './dom.js';
+import { tn } from './language.js';
 import { conversationOf, markAllRead, markRead, position, shown } from './scene.js';
-import { badge, counted } from './sidebar.js';
+import { COUNTED_MAX, badge, counted } from './sidebar.js';
 import { seek, toEnd, view } from './view.js';
 
 /** The pixels of a message that must be on the screen. */
@@ -40,7 +41,9 @@ function drawJumps() {
   const isAbove = row ? row.offsetTop + row.offsetHeight < box.scrollTop + VISIBLE_MIN : !isBelowWindow();
   const hasSkipped = count > 0 && isAbove && !view.reveal;
   $('#skipped').hidden = !hasSkipped;
-  $('#unread').textContent = `${counted(count)} unread${row || shown()?.window.has_end ? ' ↑' : ''}`;
+  // Translators: this counts messages.
+  const words = tn(['{count} unread', '{count} unread'], Math.min(count, COUNTED_MAX), { count: counted(count) });
+  $('#unread').textContent = row || shown()?.window.has_end ? `${words} ↑` : words;
   $('#jumps').hidden = !position?.around || Boolean(view.reveal);
   update($('#latest span'), badge(hasSkipped ? 0 : count));
 }

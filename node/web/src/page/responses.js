@@ -7,6 +7,7 @@ import { USUAL, chooseEmoji } from './emoji.js';
 import { downloading } from './files.js';
 import { canForward, forward } from './forwarding.js';
 import { icon } from './icons.js';
+import { joined, t } from './language.js';
 import { named } from './names.js';
 import { isFormer, me } from './scene.js';
 import { command, confirmFirst } from './sheet.js';
@@ -31,7 +32,7 @@ function react(chat, { key, reactions }, emoji) {
  */
 export function reactionsTo(message) {
   const chips = message.reactions.map(([emoji, users]) => {
-    const words = `${emoji} from ${users.map(named).join(', ')}`;
+    const words = t('{emoji} from {names}', { emoji, names: joined(users.map(named)) });
     const chip = make('span', {}, make('bdi', {}, emoji), users.length > 1 && ` ${users.length}`);
     return make('button', { title: words, 'aria-label': words, 'aria-pressed': users.includes(me.user), onclick: () => react(view.chat, message, emoji) }, chip);
   });
@@ -46,10 +47,10 @@ export function shortcutsFor(message) {
   const { chat } = view;
   /** @type {(glyph: string, label: string, onclick: () => void) => HTMLElement} */
   const button = (glyph, label, onclick) => make('button', { class: `icon ${glyph}`, tabindex: -1, title: label, 'aria-label': label, onclick }, icon(glyph));
-  const reacting = button('emoji', 'React', () => chooseEmoji(reacting, (emoji) => react(chat, message, emoji)));
-  const replying = button('reply', 'Reply', () => setContext({ answers: message }));
+  const reacting = button('emoji', t('React'), () => chooseEmoji(reacting, (emoji) => react(chat, message, emoji)));
+  const replying = button('reply', t('Reply'), () => setContext({ answers: message }));
   const responses = isFormer(chat) || message.flags.includes('withdrawn') ? [] : [reacting, replying];
-  return make('div', { class: 'shortcuts', 'aria-live': 'off' }, ...responses, button('more', 'More', () => pick(message.key)));
+  return make('div', { class: 'shortcuts', 'aria-live': 'off' }, ...responses, button('more', t('More'), () => pick(message.key)));
 }
 
 /**
@@ -70,24 +71,25 @@ export function choicesFor(message) {
   };
   /** @param {HTMLElement} pressed */
   const other = (pressed) => chooseEmoji(pressed, (emoji) => react(chat, message, emoji));
-  const question = { title: `Delete this message${message.file?.caption ? ' and its caption' : ''} for everyone?`, text: 'People may have read or copied it already.', yes: 'Delete' };
+  const title = message.file?.caption ? t('Delete this message and its caption for everyone?') : t('Delete this message for everyone?');
+  const question = { title, text: t('People may have read or copied it already.'), yes: t('Delete') };
   const isText = !message.file && !message.invitation;
   const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.text' : '.caption', $('.picked').closest('#log > *')));
   const save = downloading(message);
-  const download = save && button('Download', save);
+  const download = save && button(t('Download'), save);
   if (isFormer(chat)) return [make('div', { class: 'choices' }, copy, download)];
   const isOwn = message.author === me.user;
   return [
-    make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, emoji), `React with ${emoji}`)), button('+', other, 'Another reaction')),
+    make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, emoji), t('React with {emoji}', { emoji }))), button('+', other, t('Another reaction'))),
     make(
       'div',
       { class: 'choices' },
-      button('Reply', () => setContext({ answers: message })),
+      button(t('Reply'), () => setContext({ answers: message })),
       copy,
       download,
-      canForward(message) && button('Forward', () => forward(message)),
-      isOwn && isText && button('Edit', () => setContext({ edits: message })),
-      isOwn && button('Delete for everyone', () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
+      canForward(message) && button(t('Forward'), () => forward(message)),
+      isOwn && isText && button(t('Edit'), () => setContext({ edits: message })),
+      isOwn && button(t('Delete for everyone'), () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
     ),
   ];
 }

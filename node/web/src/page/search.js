@@ -2,6 +2,7 @@
 
 import { $, make, update } from './dom.js';
 import { entry, speaker } from './entries.js';
+import { t } from './language.js';
 import { ask, isConnected } from './link.js';
 import { titleOf, titled } from './names.js';
 import { personOf } from './scene.js';
@@ -50,7 +51,7 @@ export function searchAgain() {
 
 export function drawSearch() {
   $('#scope').hidden = !scope;
-  $('#scope span').textContent = scope && `Search in ${titled(scope)}`;
+  $('#scope span').textContent = scope && t('Search in {conversation}', { conversation: titled(scope) });
   const words = soughtWords();
   if (!words.length) found = NOTHING;
   const isAnswered = words.join(' ') === found.words.join(' ');
@@ -76,11 +77,11 @@ async function search(words) {
 /** @param {boolean} isAnswered */
 function outcome(isAnswered) {
   const { messages, failure } = found;
-  if (!isAnswered && !isConnected()) return 'The search waits for the connection.';
-  if (!isAnswered) return messages.length ? '' : 'Searching …';
+  if (!isAnswered && !isConnected()) return t('The search waits for the connection.');
+  if (!isAnswered) return messages.length ? '' : t('Searching …');
   if (failure) return failure.page_text ?? capitalised(failure.text);
-  if (!messages.length) return 'No messages found';
-  return messages.length < FOUND_MAX ? '' : `These are the latest ${FOUND_MAX}. Add a word to find earlier ones.`;
+  if (!messages.length) return t('No messages found');
+  return messages.length < FOUND_MAX ? '' : t('These are the latest {number}. Add a word to find earlier ones.', { number: FOUND_MAX });
 }
 
 /** @type {(message: NodeEvent) => Item} */

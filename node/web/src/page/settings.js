@@ -9,21 +9,21 @@ import { showQuit } from './door.js';
 import { exportChat } from './download.js';
 import { icon } from './icons.js';
 import { showLink } from './invite.js';
+import { LANGUAGES, chooseLanguage, chosenLanguage, sentences, size, t } from './language.js';
 import { ask, query } from './link.js';
 import { recall, remember } from './memory.js';
 import { nameOf, named, titleOf } from './names.js';
 import { explain } from './news.js';
-import { notice } from './notices.js';
 import { readersOfOwner, readersOfVisitor } from './privacy.js';
 import { conversationOf, me, scene } from './scene.js';
-import { action, actions, choice, command, confirmFirst, drawSheet, field, heading, paragraph, run, showSheet, table, toggle } from './sheet.js';
+import { action, actions, choice, command, confirmFirst, drawSheet, field, heading, paragraph, report, run, showSheet, table, toggle } from './sheet.js';
 import { view } from './view.js';
-import { size } from './words.js';
+import { capitalised } from './words.js';
 
 /** @import { Item, MaybeItem } from './sheet.js' */
 
-const THEMES = [['', 'System'], ['light', 'Light'], ['dark', 'Dark']];
-const ALERTS = [['all', 'All'], ['mentions', 'Mentions'], ['off', 'Off']];
+const THEMES = [['', t('System')], ['light', t('Light')], ['dark', t('Dark')]];
+const ALERTS = [['all', t('All')], ['mentions', t('Mentions')], ['off', t('Off')]];
 
 /** @type {boolean | undefined} Unknown where the node cannot do that. */
 let startsAtLogin;
@@ -37,22 +37,23 @@ export function applyTheme() {
  * @param {string} [chat]
  */
 export function notifications(chat = '') {
-  return choice('Notifications', ALERTS, conversationOf(chat)?.alerts ?? scene.alerts, (alerts) => run(`!notify ${alerts} ${chat}`));
+  return choice(t('Notifications'), ALERTS, conversationOf(chat)?.alerts ?? scene.alerts, (alerts) => run(`!notify ${alerts} ${chat}`));
 }
 
 export function showSettings() {
   if (me.isLocal) query(JSON.stringify({ upkeep: { start_at_login: null } })).then(noteStart);
-  showSheet('Settings', () => [
+  showSheet(t('Settings'), () => [
     // The brackets that tell namesakes apart are no part of the name.
-    field('Your name', { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => command(`!nick ${name}`)),
+    field(t('Your name'), { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => command(`!nick ${name}`)),
     ['theme', theme],
-    startsAtLogin !== undefined && toggle('Start at login', startsAtLogin, setStartAtLogin),
-    section('Notifications', 'Which messages alert you', notificationItems),
-    !me.host && section('Devices', 'Your phone and other computers', deviceItems),
-    section('Security', me.isLocal ? 'Backups, your key and blocked people' : 'Privacy and blocked people', securityItems),
-    section('Storage', `Files take ${size(Object.values(scene.file_room).reduce((sum, bytes) => sum + bytes))}`, storageItems),
-    section('Advanced', 'Exports and technical details', advancedItems),
-    actions(['Help', help], !me.host && ['Quit', quit, 'danger']),
+    ['language', languages],
+    startsAtLogin !== undefined && toggle(t('Start at login'), startsAtLogin, setStartAtLogin),
+    section(t('Notifications'), t('Which messages alert you'), notificationItems),
+    !me.host && section(t('Devices'), t('Your phone and other computers'), deviceItems),
+    section(t('Security'), me.isLocal ? t('Backups, your key and blocked people') : t('Privacy and blocked people'), securityItems),
+    section(t('Storage'), t('Files take {size}', { size: size(Object.values(scene.file_room).reduce((sum, bytes) => sum + bytes)) }), storageItems),
+    section(t('Advanced'), t('Exports and technical details'), advancedItems),
+    actions([t('Help'), help], !me.host && [t('Quit'), quit, 'danger']),
   ]);
 }
 
@@ -67,17 +68,17 @@ const section = (title, about, items) => [`${title} ${about}`, () => make(
 /** @returns {MaybeItem[]} */
 const notificationItems = () => [
   notifications(),
-  paragraph('Private messages count as mentions. Each conversation can have its own setting, in its details.', 'soft'),
-  toggle('Show notifications in this browser', isNotifying(), () => switchNotifications().then(explain)),
-  !me.isLocal && paragraph('A closed page gets no notifications, and a phone may pause one that is not on its screen.', 'soft'),
+  paragraph(t('Private messages count as mentions. Each conversation can have its own setting, in its details.'), 'soft'),
+  toggle(t('Show notifications in this browser'), isNotifying(), () => switchNotifications().then(explain)),
+  !me.isLocal && paragraph(t('A closed page gets no notifications, and a phone may pause one that is not on its screen.'), 'soft'),
 ];
 
 /** @returns {MaybeItem[]} */
 const deviceItems = () => [
-  paragraph('Use your name, groups and messages on another device.', 'soft'),
-  actions(['Add a computer', addComputer], ['Open on my phone', () => command('!link').then((answer) => answer && showLink(answer))]),
-  me.isLocal && heading('If this is the new computer'),
-  me.isLocal && action('Connect to my other computer', showPairing),
+  paragraph(t('Use your name, groups and messages on another device.'), 'soft'),
+  actions([t('Add a computer'), addComputer], [t('Open on my phone'), () => command('!link').then((answer) => answer && showLink(answer))]),
+  me.isLocal && heading(t('If this is the new computer')),
+  me.isLocal && action(t('Connect to my other computer'), showPairing),
 ];
 
 /** @returns {MaybeItem[]} */
@@ -85,13 +86,13 @@ function securityItems() {
   const blocked = scene.people.filter(({ is_blocked }) => is_blocked);
   return [
     me.host ? readersOfVisitor(named(me.host)) : paragraph(readersOfOwner(me.isLocal), 'soft'),
-    me.isLocal && heading('Backups'),
-    me.isLocal && actions(['Make a backup', showBackup], ['Restore a backup', showRestore]),
-    !me.host && heading('If a computer is lost or stolen'),
-    !me.host && action('Replace my key', replaceKey),
-    heading('Blocked people'),
-    !blocked.length && paragraph('You have blocked no one.', 'soft'),
-    ...blocked.map(({ user }) => action(`Unblock ${named(user)}`, () => run(`!unblock ${user}`))),
+    me.isLocal && heading(t('Backups')),
+    me.isLocal && actions([t('Make a backup'), showBackup], [t('Restore a backup'), showRestore]),
+    !me.host && heading(t('If a computer is lost or stolen')),
+    !me.host && action(t('Replace my key'), replaceKey),
+    heading(t('Blocked people')),
+    !blocked.length && paragraph(t('You have blocked no one.'), 'soft'),
+    ...blocked.map(({ user }) => action(t('Unblock {name}', { name: named(user) }), () => run(`!unblock ${user}`))),
   ];
 }
 
@@ -99,17 +100,17 @@ function securityItems() {
 function storageItems() {
   const { own, opened, unopened } = scene.file_room;
   return [
-    table([['Files that you have sent from this page', size(own)], ['Files that you have seen or opened', size(opened)], ['Files fetched in advance', size(unopened)]]),
-    paragraph('Your own files stay until you delete their messages, which deletes them for everyone.', 'soft'),
-    paragraph('Decury deletes other people’s files when it needs the room. You can get them again from anyone who has them.', 'soft'),
+    table([[t('Files that you have sent from this page'), size(own)], [t('Files that you have seen or opened'), size(opened)], [t('Files fetched in advance'), size(unopened)]]),
+    paragraph(t('Your own files stay until you delete their messages, which deletes them for everyone.'), 'soft'),
+    paragraph(t('Decury deletes other people’s files when it needs the room. You can get them again from anyone who has them.'), 'soft'),
   ];
 }
 
 /** @returns {MaybeItem[]} */
 const advancedItems = () => [
   scene.conversations.length > 0 && ['export', exporter],
-  !me.host && field('Look for a friend’s computer at an address', { value: '', placeholder: '192.0.2.7:7467' }, (address) => command(`!peer ${address}`), 'Connect'),
-  table([['Your name in commands', `@${me.user}`]]),
+  !me.host && field(t('Look for a friend’s computer at an address'), { value: '', placeholder: '192.0.2.7:7467' }, (address) => command(`!peer ${address}`), t('Connect')),
+  table([[t('Your name in commands'), `@${me.user}`]]),
 ];
 
 /** @param {{ kind?: string }} answer */
@@ -119,14 +120,14 @@ function noteStart({ kind }) {
 }
 
 /** @param {boolean} isOn */
-const setStartAtLogin = (isOn) => ask(JSON.stringify({ upkeep: { start_at_login: isOn } })).then(noteStart, notice);
+const setStartAtLogin = (isOn) => ask(JSON.stringify({ upkeep: { start_at_login: isOn } })).then(noteStart, report);
 
 const help = () => command('!help').then((answer) => answer && showHelp(answer, Boolean(me.host)));
 
 function quit() {
-  const visitors = scene.people.some(({ host }) => host === me.user) ? ' Neither do your visitors.' : '';
-  const where = me.isLocal ? '' : ' on its computer';
-  confirmFirst({ title: 'Quit Decury?', text: `You get no messages until you start it again${where}.${visitors}`, yes: 'Quit' }, () => {
+  const visitors = scene.people.some(({ host }) => host === me.user) && t('Neither do your visitors.');
+  const own = me.isLocal ? t('You get no messages until you start it again.') : t('You get no messages until you start it again on its computer.');
+  confirmFirst({ title: t('Quit Decury?'), text: sentences(own, visitors), yes: t('Quit') }, () => {
     query('!q');
     addEventListener('bye', showQuit, { once: true });
   });
@@ -139,13 +140,21 @@ function theme() {
   };
   const select = make('select', { onchange }, ...THEMES.map(([value, words]) => make('option', { value }, words)));
   select.value = recall('theme') ?? '';
-  return make('label', {}, 'Theme', select);
+  return make('label', {}, t('Theme'), select);
+}
+
+function languages() {
+  /** @param {string} tag Each language has its own name, for a reader who knows no other. */
+  const option = (tag) => make('option', { value: tag, lang: tag }, capitalised(new Intl.DisplayNames(tag, { type: 'language' }).of(tag) ?? tag));
+  const select = make('select', { onchange: () => chooseLanguage(select.value) }, make('option', { value: '' }, t('System')), ...LANGUAGES.map(option));
+  select.value = chosenLanguage();
+  return make('label', {}, t('Language'), select);
 }
 
 function exporter() {
   const select = make('select', {}, ...[...scene.conversations, ...scene.former].map(({ chat }) => make('option', { value: chat, dir: 'auto' }, titleOf(chat))));
   select.selectedIndex = Math.max(0, [...select.options].findIndex(({ value }) => value === view.chat));
-  const buttons = /** @type {const} */ ([['text', 'Text'], ['json', 'JSON']])
-    .map(([format, words]) => make('button', { 'aria-label': `Export as ${words}`, onclick: () => exportChat(select.value, format) }, words));
-  return make('div', { class: 'row' }, make('label', {}, 'Export a conversation', select), ...buttons);
+  const buttons = /** @type {const} */ ([['text', t('Text'), t('Export as text')], ['json', 'JSON', t('Export as JSON')]])
+    .map(([format, words, label]) => make('button', { 'aria-label': label, onclick: () => exportChat(select.value, format) }, words));
+  return make('div', { class: 'row' }, make('label', {}, t('Export a conversation'), select), ...buttons);
 }

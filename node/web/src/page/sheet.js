@@ -1,6 +1,7 @@
 // The one dialog for everything that is shown on request: settings, details, codes, answers and questions.
 
 import { $, make, update } from './dom.js';
+import { t } from './language.js';
 import { ask } from './link.js';
 import { notice } from './notices.js';
 import { capitalised, direction } from './words.js';
@@ -56,7 +57,7 @@ export const paragraph = (text, style) => [text, () => make('p', { class: style 
 export const explained = (sentence, ...more) => [sentence, () => make(
   'details',
   { class: 'explained' },
-  make('summary', {}, `${sentence} `, make('b', {}, 'Learn more')),
+  make('summary', {}, `${sentence} `, make('b', {}, t('Learn more'))),
   ...more.map((text) => text && make('p', { class: 'soft' }, text)),
 )];
 
@@ -84,7 +85,7 @@ export const table = (rows) => [
  * @param {string} [words] Those of the button.
  * @returns {Item}
  */
-export const field = (label, { value, placeholder }, save, words = 'Save') => [`${label} ${value}`, () => {
+export const field = (label, { value, placeholder }, save, words = t('Save')) => [`${label} ${value}`, () => {
   const input = make('input', { value, placeholder, dir: 'auto', autocomplete: 'off' });
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
@@ -173,7 +174,7 @@ export function form(fields, words, act) {
 }
 
 /** @type {(yes: string, act: () => unknown) => Item} */
-export const yesOrCancel = (yes, act) => ['buttons', () => make('footer', {}, make('button', { onclick: closeSheet }, 'Cancel'), make('button', { class: 'main', onclick: afterClosing(act) }, yes))];
+export const yesOrCancel = (yes, act) => ['buttons', () => make('footer', {}, make('button', { onclick: closeSheet }, t('Cancel')), make('button', { class: 'main', onclick: afterClosing(act) }, yes))];
 
 /**
  * Asks before something that cannot be taken back.

@@ -6,6 +6,7 @@ import { draftOf } from './drafts.js';
 import { entry, speaker } from './entries.js';
 import { icon } from './icons.js';
 import { canInvite, inviteButton } from './invite.js';
+import { language, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { fileInWords } from './media.js';
 import { avatar, nameOf, named, titleOf } from './names.js';
@@ -15,16 +16,24 @@ import { endSearch, scope, soughtWords } from './search.js';
 import { run } from './sheet.js';
 import { briefTime } from './times.js';
 import { narrow, open, view } from './view.js';
-import { contains, excerpt, isRightToLeft, isolated } from './words.js';
+import { contains, excerpt, isRightToLeft, isolated, listed } from './words.js';
 
 /** @import { Conversation, NearbyGroup, Person } from 'timeline' */
 /** @import { Item } from './sheet.js' */
 
+export const COUNTED_MAX = 999;
+
 /** @param {number} unread */
-export const counted = (unread) => (unread > 999 ? '999+' : `${unread}`);
+export const counted = (unread) => (unread > COUNTED_MAX ? `${COUNTED_MAX}+` : `${unread}`);
 
 /** @type {(unread: number) => Item[]} */
-export const badge = (unread) => (unread ? [[`${unread}`, () => make('span', { class: 'count' }, counted(unread), make('span', { class: 'unseen' }, ' new'))]] : []);
+export function badge(unread) {
+  // A screen reader says the words around the number too.
+  const [before, after] = tn(['{count} new', '{count} new'], Math.min(unread, COUNTED_MAX), { count: '\n' }).split('\n');
+  /** @param {string} [words] */
+  const unseen = (words) => words && make('span', { class: 'unseen' }, words);
+  return unread ? [[`${unread}`, () => make('span', { class: 'count' }, unseen(before), counted(unread), unseen(after))]] : [];
+}
 
 /** @param {Conversation} conversation A person has one entry, which leads to an earlier part while that is unread. */
 const leadingPart = (conversation) => earlierParts(conversation.chat).find(({ unread }) => unread.count > 0) ?? conversation;
@@ -90,7 +99,7 @@ function conversationEntry(conversation) {
   const { chat } = conversation;
   const { latest, latest_at: at } = leadingPart(conversation);
   const unread = earlierParts(chat).reduce((sum, part) => sum + part.unread.count, conversation.unread.count);
-  const [author, last = ''] = isFormer(chat) ? [undefined, 'You are no longer a member'] : latest?.said ?? [];
+  const [author, last = ''] = isFormer(chat) ? [undefined, t('You are no longer a member')] : latest?.said ?? [];
   // News matter more than a draft.
   const draft = unread ? '' : leftDraft(chat);
   const text = draft || last;
@@ -102,13 +111,13 @@ function conversationEntry(conversation) {
   return [`${chat} ${titleOf(chat)}`, create, (element) => {
     refreshEntry(element, chat);
     const [who, words] = $('.said', element).children;
-    who.dataset.latest = draft ? 'Draft: ' : speaker(chat, author);
+    who.dataset.latest = draft ? `${t('Draft')}: ` : speaker(chat, author);
     who.classList.toggle('draft', Boolean(draft));
     words.dataset.latest = text;
     words.dir = isRightToLeft(text) ? 'rtl' : 'ltr';
     $('.end small', element).dataset.latest = at ? briefTime(new Date(at / 1000)) : '';
     element.classList.toggle('muted', conversation.is_muted);
-    const sign = () => make('span', { role: 'img', 'aria-label': 'Muted', title: 'Muted' }, icon('muted'));
+    const sign = () => make('span', { role: 'img', 'aria-label': t('Muted'), title: t('Muted') }, icon('muted'));
     update($('.end > span', element), [conversation.is_muted && ['muted', sign], ...badge(unread)]);
   }];
 }
@@ -116,7 +125,8 @@ function conversationEntry(conversation) {
 /** @type {(group: NearbyGroup) => Item} */
 function nearbyEntry({ chat, members }) {
   const enter = () => run(`!j ${chat}`).then((answer) => answer && choose(chat));
-  const create = () => entry(chat, enter, make('small', {}, `Open group · ${members} online`), make('b', { class: 'invite' }, 'Join'));
+  // Translators: this is a group that is open to all.
+  const create = () => entry(chat, enter, make('small', {}, listed([t('Open group'), tn(['{count} online', '{count} online'], members)])), make('b', { class: 'invite' }, t('Join')));
   return [`nearby ${chat} ${titleOf(chat)} ${members}`, create];
 }
 
@@ -132,7 +142,7 @@ function personEntry(person) {
   return [`${chat} ${person.name} ${group}`, create, (element) => {
     refreshEntry(element, chat);
     const draft = leftDraft(chat);
-    $('small', element).textContent = draft ? `Draft: ${isolated(draft)}` : reach(person, document.body.matches('.order')) || absence(person);
+    $('small', element).textContent = draft ? `${t('Draft')}: ${isolated(draft)}` : reach(person, document.body.matches('.order')) || absence(person);
   }];
 }
 
@@ -142,7 +152,7 @@ function personEntry(person) {
  */
 function absence({ user }) {
   const isInFull = scene.conversations.some(({ group }) => group?.waits_for_room && awayFrom(group).includes(user));
-  return isInFull ? 'not with you' : 'away';
+  return isInFull ? t('not with you') : t('away');
 }
 
 /**
@@ -150,11 +160,13 @@ function absence({ user }) {
  * @type {(person: Person | undefined, isDetailed: boolean) => string}
  */
 export function reach(person, isDetailed) {
-  if (!person?.route) return person?.is_nearby ? 'nearby' : '';
+  if (!person?.route) return person?.is_nearby ? t('nearby') : '';
   const { route, rtt_us: rtt } = person;
-  if (route.kind === 'lost') return isDetailed && route.value ? `away: ${route.value}` : 'away';
-  if (!isDetailed) return 'online';
-  if (route.kind === 'tracker') return 'over the tracker';
-  if (route.kind === 'via') return `via ${named(route.value)}`;
-  return rtt === null ? 'online' : `${Math.max(0.1, rtt / 1000).toFixed(rtt < 10_000 ? 1 : 0)} ms`;
+  if (route.kind === 'lost') return isDetailed && route.value ? t('away: {reason}', { reason: route.value }) : t('away');
+  if (!isDetailed) return t('online');
+  if (route.kind === 'tracker') return t('over the tracker');
+  if (route.kind === 'via') return t('via {name}', { name: named(route.value) });
+  if (rtt === null) return t('online');
+  const digits = rtt < 10_000 ? 1 : 0;
+  return Math.max(0.1, rtt / 1000).toLocaleString(language, { style: 'unit', unit: 'millisecond', minimumFractionDigits: digits, maximumFractionDigits: digits });
 }

@@ -1,13 +1,17 @@
 // Times in the user's language and zone.
 
+import { chosenLanguage, language } from './language.js';
+
+/** The browser knows the user's region. One whose language Decury lacks keeps its own dates and its own clock. */
+const locale = navigator.languages.find((tag) => tag.split('-')[0] === language) ?? (chosenLanguage() || language !== 'en' ? language : undefined);
 /** @type {Map<string, Intl.DateTimeFormat>} Making a format takes much longer than using it. */
 const formats = new Map();
 
 /** @type {(then: Date, options: Intl.DateTimeFormatOptions) => string} */
-function formatted(then, options) {
+export function formatted(then, options) {
   // A format keeps its zone, and the user may travel.
   const key = JSON.stringify([then.getTimezoneOffset(), options]);
-  const format = formats.get(key) ?? new Intl.DateTimeFormat(undefined, options);
+  const format = formats.get(key) ?? new Intl.DateTimeFormat(locale, options);
   formats.set(key, format);
   // An author's clock may show anything.
   return Number.isNaN(then.getTime()) ? '' : format.format(then);

@@ -3,6 +3,7 @@
 // In each direction one part travels at a time, sized to take about a second. So text never queues behind more than
 // that, and a break loses no more. The secret is in a header, so no address opens a file, and the page assembles a download itself.
 
+import { language, t } from './language.js';
 import { currentSecret, isConnected, linkEvents } from './link.js';
 
 /** @typedef {{ type?: string, progress?: (done: number, bytes: number) => void, signal?: AbortSignal }} Options */
@@ -18,8 +19,8 @@ const RETRY_MS = 500;
 /** What a proxy or the node answers while the node is not there yet. */
 const UNAVAILABLE = [502, 503, 504];
 
-export const UNREADABLE = 'the browser cannot read it; perhaps it is a folder, or has changed or moved. It was not sent.';
-const CANCELLED = { code: 'cancelled', text: 'cancelled' };
+export const UNREADABLE = t('the browser cannot read it; perhaps it is a folder, or has changed or moved. It was not sent.');
+const CANCELLED = { code: 'cancelled', text: t('cancelled') };
 
 /** One direction of the connection. Transfers take turns on it. */
 class Lane {
@@ -59,7 +60,7 @@ class Lane {
     const timer = setTimeout(abort, STALLED_MS);
     linkEvents.addEventListener('lost', abort);
     try {
-      const headers = { ...part.headers, 'Decury-Secret': currentSecret() };
+      const headers = { ...part.headers, 'Decury-Secret': currentSecret(), 'Accept-Language': language };
       // Under the page's own referrer policy, some browsers send `Origin: null`.
       const response = await fetch(path, { ...part, headers, cache: 'no-store', referrerPolicy: 'same-origin', signal: controller.signal });
       const content = await response.arrayBuffer();
@@ -84,7 +85,7 @@ const down = new Lane();
 /** @param {Answer} answer */
 function failure({ status, headers, content }) {
   const isFromNode = headers.get('Content-Type')?.startsWith('text/plain');
-  const text = isFromNode ? new TextDecoder().decode(content) : `a proxy on the way has answered with status ${status}`;
+  const text = isFromNode ? new TextDecoder().decode(content) : t('a proxy on the way has answered with status {status}', { status });
   return { code: status === 404 ? 'no_such_file' : undefined, text };
 }
 
@@ -112,7 +113,7 @@ async function read(path, { type = 'application/octet-stream', progress, signal 
     const range = answer.headers.get('Content-Range');
     if (!range) throw failure(answer);
     const total = Number(range.split('/')[1]);
-    if (answer.status !== 206 || (done && total !== bytes)) throw { text: 'the file has changed meanwhile; try again' };
+    if (answer.status !== 206 || (done && total !== bytes)) throw { text: t('the file has changed meanwhile; try again') };
     // A browser can move a blob to the disk.
     parts.push(new Blob([answer.content]));
     bytes = total;

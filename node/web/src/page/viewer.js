@@ -3,6 +3,7 @@
 import { copies, isPhoto } from './copies.js';
 import { $, make } from './dom.js';
 import { forward } from './forwarding.js';
+import { t } from './language.js';
 import { plain } from './markup.js';
 import { findMessage, look, messages, shown } from './scene.js';
 import { draw, seek, view } from './view.js';
@@ -114,7 +115,7 @@ function stage({ key, file }) {
   const src = copies.get(key)?.element?.src ?? '';
   if (!file || src === staged || (staged && !src)) return;
   staged = src;
-  const caption = src ? plain({ text: file.caption, parts: file.caption_parts }) : 'This photo is not here yet.';
+  const caption = src ? plain({ text: file.caption, parts: file.caption_parts }) : t('This photo is not here yet.');
   $('h2', viewer).textContent = file.name;
   $('#stage').replaceChildren(make('img', { src: src || undefined, alt: src && file.name, draggable: 'false' }));
   Object.assign($('figcaption', viewer), { textContent: caption, dir: direction(caption), hidden: !caption });

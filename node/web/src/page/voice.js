@@ -5,6 +5,7 @@
 import { add, sendFiles } from './attachments.js';
 import { $, setText } from './dom.js';
 import { draftOf } from './drafts.js';
+import { t } from './language.js';
 import { newId } from './link.js';
 import { notice } from './notices.js';
 import { stopPlayer } from './player.js';
@@ -18,8 +19,8 @@ const LONGEST_MS = 5 * 60_000;
 const TICK_MS = 200;
 /** @type {Record<string, string>} */
 const REFUSALS = {
-  NotAllowedError: 'The browser blocks the microphone. Allow it in the browser’s settings for this page, and try again.',
-  NotFoundError: 'This device has no microphone. Connect one, and try again.',
+  NotAllowedError: t('The browser blocks the microphone. Allow it in the browser’s settings for this page, and try again.'),
+  NotFoundError: t('This device has no microphone. Connect one, and try again.'),
 };
 
 /** Browsers have a microphone only for a page on their own computer, or over HTTPS. */
@@ -51,7 +52,7 @@ async function begin() {
     $('#send-voice').focus();
   } catch (error) {
     if (stream) switchOff(stream);
-    notice({ kind: 'microphone', text: REFUSALS[/** @type {Error} */ (error).name] ?? 'The microphone does not work. Perhaps another program uses it.' });
+    notice({ kind: 'microphone', text: REFUSALS[/** @type {Error} */ (error).name] ?? t('The microphone does not work. Perhaps another program uses it.') });
   } finally {
     isAsking = false;
   }
@@ -72,7 +73,7 @@ function end(fate, content) {
   /** @param {Blob} data */
   const finish = (data) => {
     if (fate === 'discard') return;
-    if (!data.size) return notice({ kind: 'microphone', text: 'The recording was too short, and is empty.' });
+    if (!data.size) return notice({ kind: 'microphone', text: t('The recording was too short, and is empty.') });
     const file = new File([data], `voice-${newId().slice(0, 8)}.${format?.[1]}`);
     if (fate === 'send') sendFiles(chat, [{ id: newId(), file, original: file, shape }], { reply_to });
     else add(chat, file, file, { shape });
@@ -107,6 +108,8 @@ const pressed = (fate) => () => {
   end(fate);
   $('#record').focus();
 };
+// A reload would lose what has been said.
+addEventListener('beforeunload', (event) => recording && event.preventDefault());
 $('#record').onclick = begin;
 $('#send-voice').onclick = pressed('send');
 $('#discard-voice').onclick = pressed('discard');

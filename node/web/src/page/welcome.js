@@ -3,6 +3,7 @@
 import { restoreForm } from './backups.js';
 import { make } from './dom.js';
 import { showOutside, showRestart } from './door.js';
+import { t } from './language.js';
 import { ask } from './link.js';
 import { form, labelled } from './sheet.js';
 
@@ -14,17 +15,17 @@ const button = (words, onclick, style = 'quiet') => make('button', { class: styl
 export function showWelcome() {
   document.title = 'Decury';
   showOutside('welcome', () => {
-    const [label, name] = labelled('Your name', { required: '', autocomplete: 'name', placeholder: 'First and last name', enterkeyhint: 'go' });
+    const [label, name] = labelled(t('Your name'), { required: '', autocomplete: 'name', placeholder: t('First and last name'), enterkeyhint: 'go' });
     const begin = async () => {
       await ask(JSON.stringify({ name: name.value }));
-      showRestart('Starting …');
+      showRestart(t('Starting …'));
     };
     return [
       logo(),
-      make('h2', {}, 'Welcome to Decury'),
-      make('p', {}, 'Chat from computer to computer, without an account. People in your network will see your name.'),
-      form([label], 'Start', begin),
-      button('I already use Decury', showWaysBack),
+      make('h2', {}, t('Welcome to Decury')),
+      make('p', {}, t('Chat from computer to computer, without an account. People in your network will see your name.')),
+      form([label], t('Start'), begin),
+      button(t('I already use Decury'), showWaysBack),
     ];
   });
 }
@@ -32,22 +33,22 @@ export function showWelcome() {
 function showWaysBack() {
   showOutside('ways', () => [
     logo(),
-    make('h2', {}, 'Welcome back'),
-    make('p', {}, 'Bring your name, groups and messages to this computer.'),
-    button('Connect to my other computer', () => showPairing(), 'main wide'),
-    button('Restore a backup', showRestore, 'main wide'),
-    button('Back', showWelcome),
+    make('h2', {}, t('Welcome back')),
+    make('p', {}, t('Bring your name, groups and messages to this computer.')),
+    button(t('Connect to my other computer'), () => showPairing(), 'main wide'),
+    button(t('Restore a backup'), showRestore, 'main wide'),
+    button(t('Back'), showWelcome),
   ]);
 }
 
 /** @param {string} [failure] Why the last attempt has failed. */
 function showPairing(failure = '') {
   showOutside(`pairing ${failure}`, () => {
-    const [label, code] = labelled('Code', { required: '', autocapitalize: 'none', spellcheck: 'false' });
+    const [label, code] = labelled(t('Code'), { required: '', autocapitalize: 'none', spellcheck: 'false' });
     const pair = async () => {
       try {
         await ask(JSON.stringify({ device: code.value }));
-        showRestart('Getting your messages …');
+        showRestart(t('Getting your messages …'));
       } catch (error) {
         // The digits have replaced this form.
         if (!code.isConnected && document.querySelector('#door .digits')) showPairing(/** @type {{ text: string }} */ (error).text);
@@ -55,11 +56,11 @@ function showPairing(failure = '') {
       }
     };
     return [
-      make('h2', {}, 'Connect to your other computer'),
-      make('p', {}, 'There, open Settings → Devices and choose “Add a computer”. Bring the code here, for example in a file or an email.'),
-      make('p', { class: 'wrong' }, failure && `That has not worked: ${failure}.`),
-      form([label], 'Connect', pair),
-      button('Back', showWaysBack),
+      make('h2', {}, t('Connect to your other computer')),
+      make('p', {}, t('There, open Settings → Devices and choose “Add a computer”. Bring the code here, for example in a file or an email.')),
+      make('p', { class: 'wrong' }, failure && t('That has not worked: {reason}.', { reason: failure })),
+      form([label], t('Connect'), pair),
+      button(t('Back'), showWaysBack),
     ];
   });
 }
@@ -67,13 +68,13 @@ function showPairing(failure = '') {
 /** @param {{ digits: string }} event */
 export function showDigits({ digits }) {
   showOutside(digits, () => [
-    make('h2', {}, 'Type these digits on your other computer'),
+    make('h2', {}, t('Type these digits on your other computer')),
     make('p', { class: 'digits' }, digits),
-    make('p', { class: 'soft' }, 'Decury then opens here by itself.'),
-    button('Back', showWaysBack),
+    make('p', { class: 'soft' }, t('Decury then opens here by itself.')),
+    button(t('Back'), showWaysBack),
   ]);
 }
 
 function showRestore() {
-  showOutside('restore', () => [make('h2', {}, 'Restore a backup'), restoreForm((restore) => ({ restore })), button('Back', showWaysBack)]);
+  showOutside('restore', () => [make('h2', {}, t('Restore a backup')), restoreForm((restore) => ({ restore })), button(t('Back'), showWaysBack)]);
 }

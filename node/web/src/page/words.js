@@ -2,6 +2,8 @@
 
 const LETTER = /\p{L}/u;
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+/** A part that is isolated already, such as a name in a list. */
+const ISOLATED = /[\u2067\u2068][^\u2069]*\u2069/g;
 /** Characters that decide a direction. */
 const SAMPLE = 1000;
 /** Takes letters for the same that differ only in case, accents or width. */
@@ -43,12 +45,12 @@ export const excerpt = (text, length) => (text.length <= length ? text : `${text
  * @returns {string}
  */
 export function isolated(text) {
-  if (!RIGHT_TO_LEFT.test(text)) return text;
+  if (!RIGHT_TO_LEFT.test(text.replace(ISOLATED, ''))) return text;
   return `${direction(text) === 'rtl' ? '\u2067' : '\u2068'}${text}\u2069`;
 }
 
 /** @param {string} text */
-export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+export const capitalised = (text) => text.replace(/^[¿¡]?./u, (start) => start.toUpperCase());
 
 /**
  * Joins the parts that are there into one line.
@@ -70,9 +72,3 @@ export function beginsWith(name, typed) {
 
 /** @type {(name: string, typed: string) => boolean} */
 export const contains = (name, typed) => name.split('').some((_, start) => beginsWith(name.slice(start), typed));
-
-/** @param {number} bytes */
-export function size(bytes) {
-  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
-  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(1)} GB`;
-}

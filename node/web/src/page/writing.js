@@ -7,6 +7,7 @@ import { downloadExport } from './download.js';
 import { draftOf, insert, setContext, setDraft } from './drafts.js';
 import { chooseEmoji } from './emoji.js';
 import { showInvitation } from './invite.js';
+import { t } from './language.js';
 import { named, titled } from './names.js';
 import { close, notice } from './notices.js';
 import { post } from './outbox.js';
@@ -64,7 +65,7 @@ export function understood(entry, meaning) {
   if (meaning !== 'change' || entry.chat !== view.chat) return;
   const rest = draftOf(entry.chat).text;
   setDraft(entry.chat, '');
-  shut({ title: 'Joining …', text: 'Lines that you type now wait, and go to that group.' });
+  shut({ title: t('Joining …'), text: t('Lines that you type now wait, and go to that group.') });
   setDraft('', rest);
 }
 
@@ -94,10 +95,10 @@ function show({ chat, text }, answer) {
   const [, first, rest = ''] = text.trim().match(/^\S+\s*(\S*)\s*(.*)/s) ?? [];
   if (event === 'invite') showInvitation(answer.text, first ? `#${first.replace(/^#/, '')}` : chat);
   else if (kind === 'exported') downloadExport(rest.replace(/^(["'])(.*)\1$/, '$2'));
-  else if (user && text.startsWith('!invite ')) notice({ text: `The invitation goes to ${named(user)}.` });
+  else if (user && text.startsWith('!invite ')) notice({ text: t('The invitation goes to {name}.', { name: named(user) }) });
   else if (user && `@${user}` !== chat) open(`@${user}`);
   // Opening the group would send it the next line, which may be meant for one person.
-  else if (event === 'sent' && group && `#${group}` !== chat) notice({ text: `Sent to ${titled(`#${group}`)}.` });
+  else if (event === 'sent' && group && `#${group}` !== chat) notice({ text: t('Sent to {group}.', { group: titled(`#${group}`) }) });
   else showAnswer(answer, Boolean(me.host));
 }
 
@@ -113,7 +114,7 @@ export function refused(entry, error) {
     return notice({ kind: 'file', user: text, text: `${isolated(text)}: ${error.page_text ?? error.text}` });
   }
   const isShut = entry.as === 'change' && !view.chat;
-  if (isShut) shut({ title: 'No conversation is open', text: 'So your next line cannot reach the wrong people. Correct the line, or choose a conversation.' });
+  if (isShut) shut({ title: t('No conversation is open'), text: t('So your next line cannot reach the wrong people. Correct the line, or choose a conversation.') });
   const back = isShut ? '' : chat;
   giveBack(entry, back);
   /** @type {(line: string, again: Entry['how']) => () => void} */
@@ -123,10 +124,10 @@ export function refused(entry, error) {
     if (chat) open(chat);
     post(chat, line, again);
   };
-  const send = chat && [`Send to ${titled(chat)} as text`, instead(text, { ...how, as_text: true })];
+  const send = chat && [t('Send to {conversation} as text', { conversation: titled(chat) }), instead(text, { ...how, as_text: true })];
   if (error.code === 'looks_like_invitation') {
-    const warning = 'This looks like an invitation, and was not sent. Everyone who reads it can join its group.';
-    notice({ kind: 'question', stays: true, text: warning, choices: [!me.host && ['Join', instead(`!j ${text}`, {})], send] });
+    const warning = t('This looks like an invitation, and was not sent. Everyone who reads it can join its group.');
+    notice({ kind: 'question', stays: true, text: warning, choices: [!me.host && [t('Join'), instead(`!j ${text}`, {})], send] });
   } else if (send && (error.code === 'looks_like_command' || (how.pasted && error.code === 'bad_command'))) {
     notice({ kind: 'question', stays: true, text: error.typed_text ?? error.text, choices: [send] });
   } else if (/^[!/]/.test(text)) {
@@ -141,7 +142,7 @@ export function refused(entry, error) {
  */
 function giveBack({ text, how }, chat) {
   const draft = draftOf(chat);
-  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', stays: true, severity: 'warning', user: text, title: 'Not sent:', text: isolated(text) });
+  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', stays: true, severity: 'warning', user: text, title: t('Not sent:'), text: isolated(text) });
   const earlier = draft.returned && draft.text.startsWith(draft.returned) ? draft.returned : '';
   const since = earlier ? draft.text.slice(earlier.length).replace(/^\n/, '') : draft.text;
   draft.returned = inLines(earlier, text);

@@ -4,8 +4,8 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury_model::base::line_number::LineNumber;
 use decury_model::{
-    Command, DoorRequest, Encryption, ErrorCode, InputLine, Notice, PeopleNotice, Sentence, SessionEvent,
-    fold,
+    Command, DoorRequest, Encryption, ErrorCode, InputLine, Language, Notice, PeopleNotice, Sentence,
+    SessionEvent, fold,
 };
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
@@ -90,8 +90,8 @@ impl PageServer {
         }
     }
 
-    pub(crate) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: impl Into<Sentence>) {
-        self.report(SessionEvent::Error { re, code, id: None, text: text.into() });
+    pub(crate) fn report_error(&mut self, re: Option<u64>, code: ErrorCode, text: Sentence) {
+        self.report(SessionEvent::Error { re, code, id: None, text });
     }
 
     pub(crate) fn notify(&mut self, re: Option<u64>, notice: PeopleNotice) {
@@ -250,8 +250,10 @@ impl PageServer {
             self.connections
                 .insert(stream, Connection::Caller { socket, until: now + ANSWER_WITHIN, group, name });
         }
+        let language = self.language_of(stream);
         let host = self.seats.get(&HOST).map(|host| &host.snapshot);
-        let (title, host) = (host.and_then(|host| host.title(group)), host.and_then(|host| host.own_name()));
+        let (title, host) =
+            (host.and_then(|host| host.title(group, language)), host.and_then(|host| host.own_name()));
         self.say(stream, &json!({ "event": "door", "group": group, "title": title, "host": host, "knocked": name.is_some() }));
     }
 
@@ -264,7 +266,8 @@ impl PageServer {
         let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
         match self.reception.knock(now, group, &knock, seat, is_taken) {
             Err((code, text)) => {
-                self.say(stream, &json!({ "event": "error", "code": code, "text": text.to_string() }))
+                let text = text.worded(&self.language_of(stream));
+                self.say(stream, &json!({ "event": "error", "code": code, "text": text }))
             }
             Ok(Visitor { name, display_name, secret, .. }) => {
                 if let Some(Connection::Caller { name: its, until, .. }) = self.connections.get_mut(&stream) {
@@ -278,6 +281,11 @@ impl PageServer {
                 self.notify(None, notice);
             }
         }
+    }
+
+    fn language_of(&mut self, stream: StreamId) -> Language {
+        let socket = self.connections.get_mut(&stream).and_then(Connection::socket);
+        socket.map(|socket| socket.options.language).unwrap_or_default()
     }
 
     /// Sends one line at once.

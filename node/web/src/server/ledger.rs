@@ -7,6 +7,7 @@
 
 use std::collections::VecDeque;
 
+use decury_model::Language;
 use decury_model::base::line_number::LineNumber;
 
 use super::PAGES_MAX;
@@ -31,6 +32,8 @@ pub(super) struct Entry {
     pub(super) line: LineNumber,
     /// What it means, if a person has typed it.
     pub(super) meaning: Option<&'static str>,
+    /// That of the page which has sent it.
+    language: Language,
     /// The first event that has answered it, as a line without `re`.
     pub(super) answer: Option<Vec<u8>>,
     /// The latest other attempts, which wait for that.
@@ -73,12 +76,30 @@ impl Ledger {
         Attempt::Repeat(entry)
     }
 
-    pub(super) fn record(&mut self, id: LineId, line: LineNumber, meaning: Option<&'static str>) {
+    pub(super) fn record(
+        &mut self,
+        id: LineId,
+        line: LineNumber,
+        meaning: Option<&'static str>,
+        language: Language,
+    ) {
         if self.entries.len() == ENTRIES_MAX {
             self.entries.pop_front();
             self.first += 1;
         }
-        self.entries.push_back(Entry { id: Some(id), line, meaning, answer: None, repeats: Vec::new() });
+        self.entries.push_back(Entry {
+            id: Some(id),
+            line,
+            meaning,
+            language,
+            answer: None,
+            repeats: Vec::new(),
+        });
+    }
+
+    /// Returns the language in which a line wants its answer, also if its page has gone.
+    pub(super) fn language_of(&self, line: LineNumber) -> Option<Language> {
+        self.entries.iter().rfind(|entry| entry.line == line).map(|entry| entry.language)
     }
 
     /// Notes an answer to a line. Returns the repeats that have waited for it.

@@ -20,11 +20,7 @@ impl PageServer {
     }
 
     pub(crate) fn handle_notification(&mut self, seat: SeatId, notification: &Notification) {
-        let Notification { chat, title, body, messages } = notification;
-        let latest = messages.last().map(ToString::to_string);
-        let line = page_json::line_of(
-            &json!({ "event": "notification", "chat": chat, "title": title, "body": body, "id": latest }),
-        );
+        let (chat, latest) = (notification.chat, notification.messages.last().map(ToString::to_string));
         let pages = self.connections.values_mut().filter_map(Connection::as_page);
         let mut pages: Vec<_> = pages.filter(|page| page.seat == seat).collect();
         // A phone may have left an older connection behind.
@@ -35,7 +31,10 @@ impl PageServer {
             // All browsers on this computer share its desktop.
             let desktop = if page.is_local { None } else { Some(browser.0.clone()) };
             if notified.insert(desktop) {
-                page.unsent.extend(&line);
+                let (title, body) = notification.worded(page.language());
+                page.unsent.extend(page_json::line_of(
+                    &json!({ "event": "notification", "chat": chat, "title": title, "body": body, "id": latest }),
+                ));
             }
         }
     }

@@ -5,9 +5,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use decury_model::SessionEvent;
 use decury_model::base::line_number::LineNumber;
 use decury_model::records::files::CopyNews;
+use decury_model::{SessionEvent, translatable};
 
 /// The size of all files that a visitor keeps at the host. One may take a quarter of it.
 pub const VISITOR_FILES: u64 = 1 << 30;
@@ -27,17 +27,17 @@ impl Quota {
     /// Counts an upload or an export that has grown to this size, or says why it does not fit.
     pub(super) fn hold(&mut self, path: &Path, size: u64) -> Result<(), &'static str> {
         if size > VISITOR_FILES / 4 {
-            return Err("a visitor's files have at most 256 MiB each");
+            return Err(translatable("a visitor's files have at most 256 MiB each"));
         }
         let held = self.held.iter().filter(|(its, _)| *its != path).map(|(_, bytes)| bytes);
         let coming: u64 = held.chain(self.offered.values()).sum();
         if self.own + size > VISITOR_FILES {
-            return Err(
+            return Err(translatable(
                 "your own files fill your 1 GiB at the host; delete some of your messages with files",
-            );
+            ));
         }
         if self.own + coming + size > VISITOR_FILES {
-            return Err("the rest of your 1 GiB is on its way; wait for a file, or cancel it");
+            return Err(translatable("the rest of your 1 GiB is on its way; wait for a file, or cancel it"));
         }
         let bytes = self.held.entry(path.to_owned()).or_default();
         *bytes = size.max(*bytes);

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use decury::base::id::{GroupName, UserName};
 use decury_model::base::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId};
-use decury_model::{Command, ErrorCode, InputLine, SessionEvent};
+use decury_model::{Command, ErrorCode, InputLine, Language, Sentence, SessionEvent, translatable};
 use serde_json::Value;
 
 use super::Page;
@@ -16,6 +16,7 @@ use super::quota::Quota;
 use crate::files::SITE;
 use crate::page_files::{ABSENT, PageFileTask, PageUploads};
 use crate::page_lines::{self, LineId, PagePlaces};
+use crate::request::SocketOptions;
 use crate::routing::OWN_LINE;
 use crate::snapshot::Snapshot;
 use crate::transfer::{Action, Resource, Transfer};
@@ -82,22 +83,23 @@ impl Seat {
     }
 
     /// Returns the line that this user's pages get for an event, if they get one.
-    pub(super) fn line(&self, at: u64, event: &SessionEvent) -> Vec<u8> {
-        let Some(groups) = &self.groups else { return page_json::event(&self.snapshot, at, event) };
+    pub(super) fn line(&self, at: u64, event: &SessionEvent, language: Language) -> Vec<u8> {
+        let Some(groups) = &self.groups else { return page_json::event(&self.snapshot, at, event, language) };
         let home = self.directories.uploads.parent().unwrap_or(&self.directories.uploads);
         let allowed = visitor_rules::event(groups, home, event.clone());
-        allowed.map(|event| page_json::event(&self.snapshot, at, &event)).unwrap_or_default()
+        allowed.map(|event| page_json::event(&self.snapshot, at, &event, language)).unwrap_or_default()
     }
 
     /// Returns the first lines for a page, once the session is ready. `about` has further fields of `ready`.
-    pub(super) fn beginning(&self, mut about: Value, is_lean: bool) -> Vec<u8> {
+    pub(super) fn beginning(&self, mut about: Value, options: SocketOptions) -> Vec<u8> {
+        let SocketOptions { is_lean, language, .. } = options;
         let mut events = self.snapshot.events();
         let Some((at, ready @ SessionEvent::Ready { .. })) = events.next() else { return Vec::new() };
-        about["page"] = SITE.version.as_str().into();
+        about["page"] = SITE.version(language).into();
         about["mark"] = self.ledger.mark().into();
         let mut lines = page_json::ready(&self.snapshot, at, &ready, about, is_lean);
         if !is_lean {
-            lines.extend(events.flat_map(|(at, event)| self.line(at, &event)));
+            lines.extend(events.flat_map(|(at, event)| self.line(at, &event, language)));
         }
         lines
     }
@@ -125,7 +127,7 @@ impl Seat {
     ) {
         let line = page.next_line();
         let (first, meaning, answer) = match self.ledger.attempt(&id, mark, line) {
-            Attempt::Unsure => return page.unsent.extend(page_json::unsure(at, line.line)),
+            Attempt::Unsure => return page.unsent.extend(page_json::unsure(at, line.line, page.language())),
             Attempt::Repeat(entry) => (entry.line, entry.meaning, entry.answer.clone()),
             Attempt::First => {
                 let downloads = page.is_local.then_some(self.directories.downloads);
@@ -134,7 +136,7 @@ impl Seat {
                     return;
                 };
                 let meaning = meaning.as_ref().map(Into::into);
-                self.ledger.record(id, line, meaning);
+                self.ledger.record(id, line, meaning, page.language());
                 self.execute(line, command);
                 (line, meaning, None)
             }
@@ -158,7 +160,7 @@ impl Seat {
         let command = visitor_rules::command(groups, command);
         match self.reserve(line, &command) {
             Ok(()) => command,
-            Err(why) => Command::Refuse { code: ErrorCode::TooLong, text: why.into() },
+            Err(why) => Command::Refuse { code: ErrorCode::TooLong, text: Sentence::words(why) },
         }
     }
 
@@ -195,9 +197,10 @@ impl Seat {
                 self.uploads.take(Path::new(key)).ok_or(ABSENT)
             }
             (Resource::Export(name), _) => self.uploads.find(name).ok_or(ABSENT),
-            (Resource::Upload(LineId(id), name), _) => {
-                self.uploads.place(id, name).ok_or("too many uploads are unfinished; try again in an hour")
-            }
+            (Resource::Upload(LineId(id), name), _) => self
+                .uploads
+                .place(id, name)
+                .ok_or(translatable("too many uploads are unfinished; try again in an hour")),
         };
         let task = match (path, transfer.action) {
             (Err(why), _) => PageFileTask::Refuse { why },

@@ -202,7 +202,11 @@ fn files_come_with_a_strict_policy_and_without_cookies() {
         let (_, answer, is_closed) = test.request(path, &[("Host", HOST)]);
         assert!(answer.starts_with("HTTP/1.1 200 OK\r\n") && is_closed, "{answer}");
         assert!(answer.contains(&format!("Content-Type: {kind}")));
-        let loader = if path == "/" { format!(" 'sha256-{}'", SITE.loader_hash) } else { String::new() };
+        let loader = if path == "/" {
+            format!(" 'sha256-{}'", SITE.find("/", decury_model::Language::ENGLISH).unwrap().0.loader_hash)
+        } else {
+            String::new()
+        };
         let policy = format!(
             "Content-Security-Policy: default-src 'none'; script-src 'self'{loader}; style-src 'self'; "
         );

@@ -33,6 +33,16 @@ fn the_longest_messages_arrive_and_longer_ones_are_rejected() {
 }
 
 #[test]
+fn a_script_gets_english_whatever_the_locale_says() {
+    let mut node = crate::process::program("node");
+    node.envs([("LANG", "de_DE.UTF-8"), ("LC_ALL", "de_DE.UTF-8"), ("LANGUAGE", "de")]);
+    let world = TestWorld::new();
+    let mut ann = world.start_as(node, ":memory:", "ann", &["--ui", "json", "--no-tracker"]);
+    let line = ann.types("!block ann");
+    assert_eq!(ann.answer(line)["text"], "you are ann, and can only block others");
+}
+
+#[test]
 fn unicode_text_arrives_except_deceptive_control_characters() {
     let world = TestWorld::new();
     let tracker = world.tracker();

@@ -1,7 +1,7 @@
 //! Deletes the user's account at the tracker.
 
 use decury::base::id::UserName;
-use decury_model::{AccountNotice, ErrorCode, Sentence};
+use decury_model::{AccountNotice, ErrorCode, Sentence, sentence};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
@@ -28,14 +28,14 @@ impl AccountDeletion {
         let user = core.config.name;
         if name != user {
             let text = Sentence::advising(
-                format!("you are {user}, and can only delete your own account"),
-                "to delete a conversation, type !erase and its name",
+                sentence!("you are {user:#}, and can only delete your own account"),
+                sentence!("to delete a conversation, type !erase and its name"),
             );
             core.error(re, ErrorCode::BadCommand, text);
         } else if !is_confirmed {
             core.notice(re, AccountNotice::DeletionAsked { user });
         } else if self.pending.is_some() {
-            core.error(re, ErrorCode::Busy, "the deletion of your account is already under way");
+            core.error(re, ErrorCode::Busy, sentence!("the deletion of your account is already under way"));
         } else {
             self.pending = Some(DeletionRequest { re, is_deferred: true });
         }
@@ -62,15 +62,17 @@ impl AccountDeletion {
                 core.phase.finish(core.now);
             }
             Err(QuestionFailure::Refused(TrackerRefusal::NoAccount)) => {
-                let text = format!("{user} has no account at this tracker");
+                let text = sentence!("{user:#} has no account at this tracker");
                 core.error(re, ErrorCode::NoSuchUser, text);
             }
             Err(QuestionFailure::Unavailable) => {
-                let text = "no tracker has confirmed that your account is deleted; try again later";
+                let text =
+                    sentence!("no tracker has confirmed that your account is deleted; try again later");
                 core.error(re, ErrorCode::TrackerUnavailable, text);
             }
             Err(failure) => {
-                let text = format!("your account is not deleted: {failure}");
+                let text =
+                    sentence!("your account is not deleted: {failure}", failure = Sentence::words(failure));
                 core.error(re, ErrorCode::TrackerUnavailable, text);
             }
         }

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury_model::notice::account_notice::name_taken;
-use decury_model::{DeviceNotice, ErrorCode, Notice, SessionEvent};
+use decury_model::{
+    DeviceNotice, ErrorCode, Notice, Sentence, SessionEvent, english, sentence, translatable,
+};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use super::tracker_token;
@@ -79,13 +81,15 @@ impl SignInStatus {
         expected: K,
         found: K,
     ) {
-        let text = format!(
+        let text = sentence!(
             "the tracker at {tracker} has the key {found} instead of {expected}, so you are not signed in there; \
              another program may pretend to be the tracker, or it was set up again: ask its owner for the key, and start \
-             with --tracker-key KEY"
+             with --tracker-key KEY",
+            found = found.to_string(),
+            expected = expected.to_string()
         );
         core.error(None, ErrorCode::KeyMismatch, text);
-        self.handle_unusable(core, "it has another key than expected".to_owned());
+        self.handle_unusable(core, translatable("it has another key than expected").to_owned());
     }
 
     /// Reports why a tracker that has answered is of no use.
@@ -124,8 +128,12 @@ impl SignInStatus {
                 }
                 TrackerRefusal::SignedInElsewhere => core.notice(None, Notice::SignedInElsewhere),
                 refusal => {
-                    if let Some((code, text)) = tracker_token::explain(refusal) {
-                        core.error(None, code, format!("{text}. Your groups continue without the tracker"));
+                    if let Some((code, reason)) = tracker_token::explain(refusal) {
+                        core.error(
+                            None,
+                            code,
+                            sentence!("{reason}. Your groups continue without the tracker"),
+                        );
                     }
                     self.handle_unusable(core, refusal.to_string());
                 }
@@ -135,10 +143,13 @@ impl SignInStatus {
         let (code, text) = match refusal {
             TrackerRefusal::NameTaken => (ErrorCode::NameTaken, name_taken(user)),
             refusal => tracker_token::explain(refusal).unwrap_or_else(|| {
-                (ErrorCode::TrackerUnavailable, format!("the tracker refused the sign-in: {refusal}"))
+                (
+                    ErrorCode::TrackerUnavailable,
+                    english!("the tracker refused the sign-in: {why}", why = Sentence::words(refusal)),
+                )
             }),
         };
-        core.emit(SessionEvent::Refused { code, text: text.clone() });
-        Some(Ending::Refused(text))
+        core.emit(SessionEvent::Refused { code, text: text.to_string() });
+        Some(Ending::Refused(text.to_string()))
     }
 }

@@ -1,6 +1,6 @@
 //! Keeps the tokens of the closed trackers that invitations name, and explains why such a tracker refuses the user.
 
-use decury_model::{ErrorCode, Invitation, JournalRecord};
+use decury_model::{ErrorCode, Invitation, JournalRecord, Sentence, sentence};
 use decury_tracker::protocol::messages::TrackerRefusal;
 
 use crate::session::context::{Core, TrackerChoice};
@@ -26,23 +26,28 @@ pub(super) fn handle_signed_in(core: &mut Core) {
 }
 
 /// Returns the error for a refusal that concerns the token or a ban.
-pub(super) fn explain(refusal: TrackerRefusal) -> Option<(ErrorCode, String)> {
-    let (code, text) = match refusal {
+pub(super) fn explain(refusal: TrackerRefusal) -> Option<(ErrorCode, Sentence)> {
+    Some(match refusal {
         TrackerRefusal::TokenNeeded => (
             ErrorCode::TokenNeeded,
-            "the tracker is closed; ask its operator for the token and start with --tracker-token TOKEN, or ask one of \
-             its users for an invitation",
+            sentence!(
+                "the tracker is closed; ask its operator for the token and start with --tracker-token TOKEN, or ask one of \
+             its users for an invitation"
+            ),
         ),
         TrackerRefusal::WrongToken => (
             ErrorCode::WrongToken,
-            "the tracker does not accept your token; ask its operator for the current one, and start with \
-             --tracker-token TOKEN",
+            sentence!(
+                "the tracker does not accept your token; ask its operator for the current one, and start with \
+             --tracker-token TOKEN"
+            ),
         ),
         TrackerRefusal::Banned => (
             ErrorCode::Banned,
-            "the tracker's operator has banned you, so you cannot sign in there; --no-tracker starts without it",
+            sentence!(
+                "the tracker's operator has banned you, so you cannot sign in there; --no-tracker starts without it"
+            ),
         ),
         _ => return None,
-    };
-    Some((code, text.to_owned()))
+    })
 }

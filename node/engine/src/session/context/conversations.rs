@@ -13,7 +13,9 @@ use decury_model::groups::conversation::{Conversation, GroupIdentity};
 use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
 use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::people::screen_names::is_hashed_group;
-use decury_model::{Chat, GroupNames, JournalRecord, MembershipNotice, NamedGroup, ScreenNames};
+use decury_model::{
+    Argument, Chat, GroupNames, JournalRecord, MembershipNotice, NamedGroup, ScreenNames, english,
+};
 
 use super::Core;
 
@@ -160,19 +162,19 @@ impl Core {
         // A group keeps its plain name when a namesake comes, or when it has only a former one.
         let mut groups = Vec::from_iter(groups);
         groups.sort_by_key(|&(group, name)| (!self.is_in_use(group), group != name));
-        let mut counts = BTreeMap::<&str, usize>::new();
+        let mut counts = BTreeMap::<String, usize>::new();
         for (group, name) in &groups {
             let title = match self.titles.get(group) {
-                Some(title) => title.as_str(),
-                None if is_hashed_group(*name) => ScreenNames::UNTITLED,
-                None => name.as_str(),
+                Some(title) => title.to_sentence(),
+                None if is_hashed_group(*name) => ScreenNames::untitled(),
+                None => name.as_str().to_sentence(),
             };
-            let count = counts.entry(title).or_default();
+            let count = counts.entry(title.to_string()).or_default();
             *count += 1;
             if *count > 1 {
-                names.set_title(*group, format!("{title} ({count})"));
+                names.set_title(*group, english!("{title} ({number})", number = *count));
             } else if group != name || self.titles.contains_key(group) {
-                names.set_title(*group, title.to_owned());
+                names.set_title(*group, title);
             }
         }
     }

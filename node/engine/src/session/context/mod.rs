@@ -66,7 +66,7 @@ pub(crate) use part::{Answer, Asker, Effect, Label, Part, Recall, Whereabouts};
 pub use phase::Ending;
 pub(crate) use phase::SessionPhase;
 use secret_groups::SecretGroups;
-pub(crate) use shared_errors::Refusal;
+pub(crate) use shared_errors::{Refusal, busy, wrong_size};
 
 /// Time for the first sign-in, after which the session starts without a tracker.
 const SIGN_IN_WITHIN: Duration = Duration::from_secs(2);
@@ -350,8 +350,8 @@ impl Core {
         self.events.insert(place, (0, event));
     }
 
-    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: impl Into<Sentence>) {
-        self.emit(SessionEvent::Error { re, code, id: None, text: text.into() });
+    pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: Sentence) {
+        self.emit(SessionEvent::Error { re, code, id: None, text });
     }
 
     pub(crate) fn notice(&mut self, re: Option<u64>, notice: impl Into<Notice>) {

@@ -1,7 +1,6 @@
 //! Answers to input lines that several parts of a session give.
 
 use decury::base::id::GroupName;
-use decury::endpoint::SendError;
 use decury::order::Order;
 use decury_model::input::suggest;
 use decury_model::{ErrorCode, Notice, Sentence, sentence};
@@ -10,6 +9,16 @@ use super::Core;
 
 /// The code and the text with which a line is refused.
 pub(crate) type Refusal = (ErrorCode, Sentence);
+
+/// The words of `SendError::Busy`.
+pub(crate) fn busy() -> Sentence {
+    sentence!("too many messages are waiting to be sent; try again in a moment")
+}
+
+/// Those of `SendError::Size`.
+pub(crate) fn wrong_size() -> Sentence {
+    sentence!("the message is empty or too long")
+}
 
 impl Core {
     /// Rejects a line for a group that only members can use.
@@ -30,24 +39,26 @@ impl Core {
         let is_user = self.seen().keys().any(|user| user.as_str() == group.as_str());
         let text = match suggest::group(group, own) {
             Some(meant) if exists && !leaves => Sentence::advising(
-                sentence!("{fact}; did you mean {meant}?"),
-                format!("If not, join it with !j {group}"),
+                Sentence::list([fact, sentence!("did you mean {meant}?")], Sentence::SEMICOLON),
+                sentence!("If not, join it with !j {group:#}"),
             ),
-            Some(meant) if !is_user => sentence!("{fact}; did you mean {meant}?"),
+            Some(meant) if !is_user => {
+                Sentence::list([fact, sentence!("did you mean {meant}?")], Sentence::SEMICOLON)
+            }
             _ if leaves => fact,
-            _ if exists => Sentence::advising(fact, format!("join it with !j {group}")),
+            _ if exists => Sentence::advising(fact, sentence!("join it with !j {group:#}")),
             _ if is_user => Sentence::advising(
                 fact,
-                format!("create it with !j {group}, or talk to that user with !w @{group}"),
+                sentence!("create it with !j {group:#}, or talk to that user with !w @{group:#}"),
             ),
-            _ => Sentence::advising(fact, format!("create it with !j {group}")),
+            _ => Sentence::advising(fact, sentence!("create it with !j {group:#}")),
         };
         self.error(re, code, text);
     }
 
     /// Rejects a line that names another possible peer.
     pub(crate) fn too_many_peers(&mut self, re: Option<u64>) {
-        self.error(re, ErrorCode::TooManyPeers, "looking for too many peers; try again later".to_owned());
+        self.error(re, ErrorCode::TooManyPeers, sentence!("looking for too many peers; try again later"));
     }
 
     /// Informs the user if a group has another order than the `wanted` one.
@@ -77,17 +88,17 @@ impl Core {
     /// Rejects a message that has no room, and cannot wait for it.
     pub(crate) fn no_room(&mut self, re: Option<u64>) {
         self.note_dropped(re);
-        self.error(re, ErrorCode::Busy, SendError::Busy.to_string());
+        self.error(re, ErrorCode::Busy, busy());
     }
 
     /// Answers a line that the end of the session interrupts.
     pub(crate) fn abandoned(&mut self, re: Option<u64>) {
-        self.error(re, ErrorCode::Abandoned, "cancelled, because you quit before it finished");
+        self.error(re, ErrorCode::Abandoned, sentence!("cancelled, because you quit before it finished"));
     }
 
     /// Answers a line that waited for a tracker until the end of the session.
     pub(crate) fn unanswered(&mut self, re: Option<u64>) {
-        let text = "cancelled, because you quit before a tracker answered";
+        let text = sentence!("cancelled, because you quit before a tracker answered");
         self.error(re, ErrorCode::TrackerUnavailable, text);
     }
 }

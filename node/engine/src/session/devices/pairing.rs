@@ -7,7 +7,9 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury::endpoint::Correspondent;
 use decury_model::payload::device::{DeviceNote, Welcome};
-use decury_model::{DeviceCode, DeviceCommand, DeviceNotice, ErrorCode, HostName, PairingSecret};
+use decury_model::{
+    DeviceCode, DeviceCommand, DeviceNotice, ErrorCode, HostName, PairingSecret, Sentence, sentence,
+};
 use decury_tracker::protocol::token::TrackerToken;
 
 use crate::session::context::Core;
@@ -39,7 +41,8 @@ fn welcome(core: &Core) -> Welcome {
 impl Pairing {
     pub(crate) fn execute(&mut self, core: &mut Core, re: Option<u64>, command: DeviceCommand) {
         if core.config.is_guest || core.config.host.is_some() {
-            let text = "this node stores nothing, so it has no lasting key to give to another computer";
+            let text =
+                sentence!("this node stores nothing, so it has no lasting key to give to another computer");
             return core.error(re, ErrorCode::NotAllowed, text);
         }
         let notice = match command {
@@ -68,15 +71,18 @@ impl Pairing {
         }
     }
 
-    fn confirm(&mut self, core: &mut Core, number: u32) -> Result<(), (ErrorCode, &'static str)> {
+    fn confirm(&mut self, core: &mut Core, number: u32) -> Result<(), (ErrorCode, Sentence)> {
         let code = self.0.as_ref().filter(|code| core.now < code.until);
-        let code = code.ok_or((ErrorCode::BadCommand, "the code has ended; begin again with a new one"))?;
+        let code =
+            code.ok_or((ErrorCode::BadCommand, sentence!("the code has ended; begin again with a new one")))?;
         let (node, shown) = code
             .asker
             .as_ref()
-            .ok_or((ErrorCode::BadCommand, "no computer has started with the code yet"))?;
+            .ok_or((ErrorCode::BadCommand, sentence!("no computer has started with the code yet")))?;
         if *shown != number {
-            let text = "the computer that asks shows other digits; type them again. If they are right, that computer is not yours";
+            let text = sentence!(
+                "the computer that asks shows other digits; type them again. If they are right, that computer is not yours"
+            );
             return Err((ErrorCode::KeyMismatch, text));
         }
         let note = DeviceNote::Welcome(Box::new(welcome(core)));
@@ -85,7 +91,7 @@ impl Pairing {
         {
             return Err((
                 ErrorCode::Unreachable,
-                "that computer is out of reach; begin again with a new code",
+                sentence!("that computer is out of reach; begin again with a new code"),
             ));
         }
         self.0 = None;

@@ -8,8 +8,8 @@ use decury::base::time::Instant;
 use decury::endpoint::{Config, Correspondent, Endpoint, Event};
 use decury::identity::SecretRng;
 use decury::machine::{Machine as _, Wakeup};
-use decury_model::DeviceCode;
 use decury_model::payload::device::{DeviceNote, REQUEST_PREFIX, Welcome};
+use decury_model::{DeviceCode, translatable};
 use thiserror::Error;
 
 use super::pairing::VALID_FOR;
@@ -43,15 +43,23 @@ pub enum KeyRequestStep {
 pub enum KeyRequestFailure {
     /// The other computer does not answer.
     #[error(
-        "the computer that has shown the code does not answer. Decury must still run there, and both must be in one \
+        "{}",
+        translatable(
+            "the computer that has shown the code does not answer. Decury must still run there, and both must be in one \
          network; after a restart, get a new code there"
+        )
     )]
     Silent,
     /// It has refused.
-    #[error("the code is used, withdrawn or over ten minutes old; get a new one on the other computer")]
+    #[error(
+        "{}",
+        translatable(
+            "the code is used, withdrawn or over ten minutes old; get a new one on the other computer"
+        )
+    )]
     Refused,
     /// The user has not confirmed.
-    #[error("the digits were not confirmed on the other computer; get a new code there")]
+    #[error("{}", translatable("the digits were not confirmed on the other computer; get a new code there"))]
     Unconfirmed,
 }
 

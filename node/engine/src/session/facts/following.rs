@@ -9,7 +9,7 @@ use decury_model::groups::charter::Charter;
 use decury_model::groups::conversation::Continuation;
 use decury_model::groups::handover::{Handover, Invited, Terms};
 use decury_model::payload::note::Note;
-use decury_model::{ErrorCode, MembershipNotice, PeopleNotice, Sentence, sentence};
+use decury_model::{ErrorCode, MembershipNotice, PeopleNotice, Sentence, english, sentence};
 
 use super::{Facts, KnownGroup};
 use crate::session::context::{Core, DAY, Effect};
@@ -234,7 +234,7 @@ impl Facts {
             (&[(by, name)], _) if core.people.is_unaccepted(name, by) => {
                 let text = Sentence::advising(
                     sentence!("{name} continues {group} with a new key"),
-                    format!("compare codes, and accept it with !trust {name}"),
+                    sentence!("compare codes, and accept it with !trust {name:#}"),
                 );
                 core.error(re, ErrorCode::KeyMismatch, text);
             }
@@ -244,12 +244,13 @@ impl Facts {
                 core.notice(re, MembershipNotice::Followed(group, founder));
             }
             ([], _) => {
-                let who = user.map_or("no one".into(), |user| sentence!("no one called {user}"));
-                core.error(
-                    re,
-                    ErrorCode::BadCommand,
-                    sentence!("{who} has invited you to continue {group} elsewhere"),
-                );
+                let text = match user {
+                    Some(user) => {
+                        sentence!("no one called {user} has invited you to continue {group} elsewhere")
+                    }
+                    None => sentence!("no one has invited you to continue {group} elsewhere"),
+                };
+                core.error(re, ErrorCode::BadCommand, text);
             }
             _ => {
                 let choices: Vec<String> =
@@ -259,7 +260,7 @@ impl Facts {
                     ErrorCode::BadCommand,
                     Sentence::advising(
                         sentence!("several members continue {group}"),
-                        format!("type {}", choices.join(" or ")),
+                        english!("type {choices}", choices = choices.join(" or ")),
                     ),
                 );
             }

@@ -83,14 +83,14 @@ impl Facts {
         let group = request.group;
         let facts = self.groups.get(&group).map(|known| &known.stored.facts);
         let Some((facts, charter)) = facts.and_then(|facts| Some((facts, facts.charter.as_ref()?))) else {
-            let why =
-                if core.secrets.contains(group) { "has no known founder" } else { "is open to any new name" };
-            let offer =
-                format!("!secret {user} continues it as your secret group, and invites all other members");
-            return Err((
-                ErrorCode::NotSecret,
-                Sentence::advising(sentence!("{group} {why}, so no one can be removed"), offer),
-            ));
+            let fact = match core.secrets.contains(group) {
+                true => sentence!("{group} has no known founder, so no one can be removed"),
+                false => sentence!("{group} is open to any new name, so no one can be removed"),
+            };
+            let offer = sentence!(
+                "!secret {user:#} continues it as your secret group, and invites all other members"
+            );
+            return Err((ErrorCode::NotSecret, Sentence::advising(fact, offer)));
         };
         let left_out = self.groups.get(&group).into_iter().flat_map(|known| known.left_out(core, group));
         let mut users = request.users(facts).into_iter().chain(left_out);
@@ -103,18 +103,20 @@ impl Facts {
         };
         let is_founder = charter.founder() == core.me;
         let why = if key == core.me {
-            Sentence::advising(sentence!("you are {user}"), "!e leaves the group")
+            Sentence::advising(sentence!("you are {user}"), sentence!("!e leaves the group"))
         } else if !charter.may_remove(core.me) {
             Sentence::advising(
                 sentence!("only the founder of {group} and its admins can remove members"),
-                format!("!block {user} hides this user from you"),
+                sentence!("!block {user:#} hides this user from you"),
             )
         } else if !outranks(charter, core.me, key) {
             sentence!("{user} is the founder or an admin of {group}, whom no admin can remove")
         } else if !(charter.has_room() || is_founder && charter.may_remove(key) && charter.has_reserve()) {
             Sentence::advising(
                 sentence!("{group} has had its {CHARTER_MAX} removals and admins"),
-                format!("its founder can renew it with !secret, or without this user with !secret {user}"),
+                sentence!(
+                    "its founder can renew it with !secret, or without this user with !secret {user:#}"
+                ),
             )
         } else {
             return Ok((charter.clone(), key));

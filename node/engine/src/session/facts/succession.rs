@@ -134,7 +134,7 @@ impl Facts {
                 ErrorCode::NotAllowed,
                 Sentence::advising(
                     sentence!("{group} is secret already"),
-                    "its founder can use !remove USER",
+                    sentence!("its founder can use !remove USER"),
                 ),
             ));
         }

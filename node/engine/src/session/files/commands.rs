@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use decury_model::records::files::{CopyNews, FileRecord, OfferChoice, Shelf};
-use decury_model::{ErrorCode, FileReport, FileState, JournalRecord, Sentence, SessionEvent, size};
+use decury_model::{ErrorCode, FileReport, FileState, JournalRecord, Sentence, SessionEvent, sentence, size};
 
 use super::Files;
 use super::task::{FilePlace, FileTask};
@@ -37,7 +37,7 @@ impl Files {
                 core.error(
                     re,
                     ErrorCode::StoreUnavailable,
-                    format!("cannot read the list of files: {trouble}"),
+                    sentence!("cannot read the list of files: {trouble}"),
                 );
                 Ok(None)
             }
@@ -55,8 +55,10 @@ impl Files {
         let Some(mut files) = self.offers(core, re, choice)? else { return Ok(None) };
         if files.is_empty() {
             let text = match number {
-                Some(number) => Sentence::advising(format!("there is no file {number}"), "!files lists them"),
-                None => "no one has offered you a file".into(),
+                Some(number) => {
+                    Sentence::advising(sentence!("there is no file {number}"), sentence!("!files lists them"))
+                }
+                None => sentence!("no one has offered you a file"),
             };
             core.error(re, ErrorCode::NoSuchFile, text);
         }
@@ -83,7 +85,7 @@ impl Files {
         let me = core.config.name;
         let refusal = match file.state {
             FileState::Offered if file.is_sent_by(me) && self.is_at_its_path(&file)? => {
-                Some("this is your own file".into())
+                Some(sentence!("this is your own file"))
             }
             // So far it is only opened.
             FileState::Complete if file.is_in_store => None,
@@ -130,7 +132,7 @@ impl Files {
         if let Some(why) = refusal(&file) {
             core.error(re, ErrorCode::BadCommand, why);
         } else if !self.shelves.exist() {
-            core.error(re, ErrorCode::NoSuchFile, "this node has no folder for files");
+            core.error(re, ErrorCode::NoSuchFile, sentence!("this node has no folder for files"));
         } else if let Some(why) = self.beyond_quota(&file) {
             core.error(re, ErrorCode::TooLong, why);
         } else {
@@ -142,19 +144,22 @@ impl Files {
     }
 
     /// Says why a visitor has no room for a file, although all opened ones would go for it.
-    fn beyond_quota(&self, file: &FileReport) -> Option<String> {
+    fn beyond_quota(&self, file: &FileReport) -> Option<Sentence> {
         let (quota, bytes) = (self.shelves.quota()?, file.offer.bytes);
         let running: u64 = self.transfers.values().map(|transfer| transfer.file.offer.bytes).sum();
         let own = self.shelves.room.own;
         if bytes > quota / 4 {
-            Some(format!("a visitor's files have at most {} each", size(quota / 4)))
+            Some(sentence!("a visitor's files have at most {size} each", size = size(quota / 4)))
         } else if own + bytes > quota {
-            Some(format!(
-                "your own files fill your {} at the host; delete some of your messages with files",
-                size(quota)
+            Some(sentence!(
+                "your own files fill your {size} at the host; delete some of your messages with files",
+                size = size(quota)
             ))
         } else if own + running + bytes > quota {
-            Some(format!("{} of your files is on its way; wait for one, or cancel it", size(running)))
+            Some(sentence!(
+                "{size} of your files is on its way; wait for one, or cancel it",
+                size = size(running)
+            ))
         } else {
             None
         }
@@ -172,7 +177,7 @@ impl Files {
         let Some(file) = self.chosen(core, re, Some(number))? else { return Ok(()) };
         let incoming = self.transfers.get(&number).and_then(Transfer::incoming);
         if incoming.is_some_and(|incoming| incoming.download.is_complete()) {
-            core.error(re, ErrorCode::BadCommand, "this file is arriving at this moment");
+            core.error(re, ErrorCode::BadCommand, sentence!("this file is arriving at this moment"));
             return Ok(());
         }
         self.discard(core, &file);
@@ -199,10 +204,10 @@ impl Files {
 /// Says why a file cannot be got now, if that is so.
 fn refusal(file: &FileReport) -> Option<Sentence> {
     match file.state {
-        FileState::Running => Some("this file is on its way already".into()),
+        FileState::Running => Some(sentence!("this file is on its way already")),
         FileState::Complete => {
-            let advice = format!("to get it again, type !cancel {} first", file.number);
-            Some(Sentence::advising(format!("{} has arrived already", file.offer.name), advice))
+            let advice = sentence!("to get it again, type !cancel {number} first", number = file.number);
+            Some(Sentence::advising(sentence!("{name} has arrived already", name = &file.offer.name), advice))
         }
         FileState::Offered | FileState::Cancelled | FileState::Failed => None,
     }

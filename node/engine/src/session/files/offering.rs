@@ -5,7 +5,10 @@
 use std::path::PathBuf;
 
 use decury_model::records::files::{FileCopy, FileRecord, LISTED_MAX, Shelf};
-use decury_model::{Chat, ErrorCode, FileNote, FileReport, JournalRecord, Notice, SessionEvent};
+use decury_model::{
+    Chat, ErrorCode, FileNote, FileReport, JournalRecord, Notice, Sentence, SessionEvent, sentence,
+    translatable,
+};
 
 use super::Files;
 use super::task::{FileTask, FoundFile};
@@ -98,7 +101,11 @@ impl Files {
                     match found.clone() {
                         Ok(found) => self.offer(core, file, found),
                         Err(why) => {
-                            let text = format!("{}: {why}; file not sent", file.path.display());
+                            let text = sentence!(
+                                "{path}: {why}; file not sent",
+                                path = file.path.display(),
+                                why = Sentence::words(why)
+                            );
                             core.error(file.re, ErrorCode::NoSuchFile, text);
                         }
                     }
@@ -151,7 +158,7 @@ impl Files {
             }
             SessionEvent::Error { re: Some(line), id: None, .. } => {
                 if let Some(file) = self.unanswered.remove(line) {
-                    self.fail(core, file, "the offer was not sent".to_owned());
+                    self.fail(core, file, translatable("the offer was not sent").to_owned());
                     self.pump(core);
                 }
             }

@@ -12,8 +12,8 @@ use decury_model::records::files::{Company, FileClass, FileQuery, Shelf, WantedF
 use decury_model::{FileHash, FileReport, StoreTask};
 
 use super::incoming::{IncomingFile, candidates};
+use super::sharing::Arriving;
 use super::shelves::{SPARE, Shelves};
-use super::sources::Arriving;
 use super::suspects::Suspects;
 use super::task::FileTask;
 use super::wanted::{Step, Walk};

@@ -8,25 +8,17 @@ use bytes::Bytes;
 use decury::base::id::Incarnation;
 use decury::endpoint::ViewMember;
 use decury_model::records::files::{Content, FileRecord, KnownOffer, Shelf};
-use decury_model::{Chat, FileHash, FileReport, FileState, JournalRecord, Login, SessionEvent};
+use decury_model::{Chat, FileHash, FileReport, FileState, JournalRecord, Login, SessionEvent, translatable};
 
 use super::Files;
-use super::packet::{FilePacket, OfferTag, PieceRequest};
-use super::task::{FilePlace, FileTask, Unread};
+use super::packet::{FilePacket, OfferTag};
+use super::task::{Asker, FilePlace, FileTask, Unread};
 use crate::session::context::Core;
 
 /// The number of requests that wait for the store. Further ones are dropped and come again.
 const WAITING_MAX: usize = 256;
 /// The time after which a path that could not be read is tried again.
 const UNREAD_FOR: Duration = Duration::from_secs(5);
-
-/// A node that wants pieces.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Asker {
-    pub(super) node: Incarnation,
-    pub(crate) request: PieceRequest,
-    pub(super) tag: Option<OfferTag>,
-}
 
 /// A question of another node that waits for the store.
 #[derive(Clone, Copy, Debug)]
@@ -178,8 +170,9 @@ impl Files {
             let is_own = file.is_sent_by(core.config.name);
             file.modified_us = None;
             if is_own {
-                let why =
-                    "it cannot be read as it was offered; put it back if it has moved, or send it again";
+                let why = translatable(
+                    "it cannot be read as it was offered; put it back if it has moved, or send it again",
+                );
                 self.fail(core, file, why.to_owned());
             } else {
                 self.record_state(core, &file);

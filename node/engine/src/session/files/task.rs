@@ -3,10 +3,19 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
+use decury::base::id::Incarnation;
 use decury_model::records::files::{FileCopy, Shelf};
 use decury_model::{FileHash, FileOffer, Shape};
 
-use super::serving::Asker;
+use super::packet::{OfferTag, PieceRequest};
+
+/// A node that wants pieces.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Asker {
+    pub(super) node: Incarnation,
+    pub(crate) request: PieceRequest,
+    pub(super) tag: Option<OfferTag>,
+}
 
 /// A task.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury_model::records::files::{FileCopy, FileRecord, Shelf};
-use decury_model::{FileReport, FileState, JournalRecord, SessionEvent};
+use decury_model::{FileReport, FileState, JournalRecord, SessionEvent, translatable};
 
 use super::Files;
 use super::incoming::IncomingFile;
 use super::prefetch::Prefetch;
+use super::sharing::Arriving;
 use super::shelves::SPARE;
-use super::sources::Arriving;
 use super::suspects::Suspects;
 use super::task::{FilePlace, FileTask, Target};
 use crate::session::context::Core;
@@ -149,7 +149,7 @@ impl Files {
             (Stage::Arriving(incoming), _) => {
                 self.tasks.extend(incoming.poll_tasks(core.now, number));
                 if incoming.is_hopeless() {
-                    let why = format!("{} does not offer it at present; you can try again later", file.from);
+                    let why = file.not_offered().to_string();
                     return self.fail_transfer(core, number, why);
                 }
                 if incoming.lacks_source() && !transfer.paths.is_empty() && transfer.find_at <= core.now {
@@ -241,7 +241,11 @@ impl Files {
         let Some(transfer) = self.transfers.get_mut(&number) else { return };
         let Some(suspects) = transfer.incoming().and_then(|incoming| incoming.blame(core, &transfer.file))
         else {
-            return self.fail_transfer(core, number, "its content is not what was offered".to_owned());
+            return self.fail_transfer(
+                core,
+                number,
+                translatable("its content is not what was offered").to_owned(),
+            );
         };
         log::warn!("file {number} has arrived with another content, and is fetched again");
         transfer.suspects = suspects;

@@ -18,8 +18,10 @@ impl Groups {
     ) -> Option<GroupName> {
         let group = group.or(self.current());
         if group.is_none() {
-            let text =
-                Sentence::advising("no current group", "use !j GROUP to join one, or !w GROUP to switch");
+            let text = Sentence::advising(
+                sentence!("no current group"),
+                sentence!("use !j GROUP to join one, or !w GROUP to switch"),
+            );
             core.error(re, ErrorCode::NoCurrentGroup, text);
         }
         group

@@ -285,7 +285,7 @@ impl Groups {
             core,
             group,
             intent,
-            (code, sentence!("cannot join {group}: {error}", error = error.to_string())),
+            (code, sentence!("cannot join {group}: {why}", why = Sentence::words(error))),
         )
     }
 
@@ -353,7 +353,7 @@ impl Groups {
                 let mut text = sentence!("{group} already has a member called {user}; group not joined");
                 if core.has_namesake_in_reach() {
                     text = sentence!(
-                        "{text}. Two of one name can share a group only if no member has an older version of Decury"
+                        "{group} already has a member called {user}; group not joined. Two of one name can share a group only if no member has an older version of Decury"
                     );
                     core.push(Effect::NameTaken(id));
                 }
@@ -464,9 +464,9 @@ fn refused(group: GroupName, failure: QuestionFailure) -> Refusal {
     let (code, why) = match failure {
         QuestionFailure::Refused(TrackerRefusal::GroupFull) => return full(group),
         QuestionFailure::Refused(refusal @ TrackerRefusal::TooManyGroups) => {
-            (ErrorCode::TooManyGroups, refusal.to_string())
+            (ErrorCode::TooManyGroups, Sentence::words(refusal))
         }
-        failure => (ErrorCode::TrackerUnavailable, failure.to_string()),
+        failure => (ErrorCode::TrackerUnavailable, Sentence::words(failure)),
     };
     (code, sentence!("cannot join {group}: {why}"))
 }

@@ -24,6 +24,7 @@ use decury_model::{
 };
 use decury_tracker::protocol::messages::GroupReport;
 
+use crate::session::context::wrong_size;
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
 pub(crate) use join::node_contact;
 
@@ -236,7 +237,7 @@ impl Groups {
             Ok(id) => core.note_sent(re, group, id, payload),
             Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
             Err(SendError::Busy) => core.no_room(re),
-            Err(error @ SendError::Size) => core.error(re, ErrorCode::TooLong, error.to_string()),
+            Err(SendError::Size) => core.error(re, ErrorCode::TooLong, wrong_size()),
             Err(SendError::NotAMember) => core.not_a_member(re, group),
         }
         None

@@ -86,15 +86,21 @@ impl NoStorage {
     /// Rejects the line.
     pub(crate) fn report(self, core: &mut Core, re: Option<u64>, group: GroupName) {
         let why = match self {
-            NoStorage::Guest => "guests have no account at the tracker",
-            NoStorage::NoAccount => "the tracker could not create your account; try again at your next start",
-            NoStorage::NoTracker => "messages wait at a tracker, and this node uses none",
-            NoStorage::OwnTracker => {
-                "the tracker runs inside this program and ends with it; use one that keeps running, with --tracker"
+            NoStorage::Guest => sentence!("guests have no account at the tracker"),
+            NoStorage::NoAccount => {
+                sentence!("the tracker could not create your account; try again at your next start")
             }
-            NoStorage::NotSignedIn => "no tracker answers; try again when one does",
+            NoStorage::NoTracker => sentence!("messages wait at a tracker, and this node uses none"),
+            NoStorage::OwnTracker => {
+                sentence!(
+                    "the tracker runs inside this program and ends with it; use one that keeps running, with --tracker"
+                )
+            }
+            NoStorage::NotSignedIn => sentence!("no tracker answers; try again when one does"),
             NoStorage::NoMember => {
-                "no other member is signed in at your tracker; start with a --tracker that all of you reach"
+                sentence!(
+                    "no other member is signed in at your tracker; start with a --tracker that all of you reach"
+                )
             }
         };
         let code = if self == NoStorage::NotSignedIn {

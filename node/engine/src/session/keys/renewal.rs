@@ -2,7 +2,7 @@
 
 use decury::identity::{KeyChange, UserSecret};
 use decury_model::people::retirement::Retirement;
-use decury_model::{ErrorCode, JournalRecord, Person, StoreTask};
+use decury_model::{ErrorCode, JournalRecord, Person, StoreTask, sentence};
 
 use crate::session::context::{Core, Part};
 
@@ -23,14 +23,14 @@ impl Renewal {
             return core.error(
                 re,
                 ErrorCode::NotAllowed,
-                "this node stores nothing, so its key ends with it anyway",
+                sentence!("this node stores nothing, so its key ends with it anyway"),
             );
         }
         if core.journal.is_in_trouble() {
             return core.error(
                 re,
                 ErrorCode::StoreUnavailable,
-                "nothing can be saved now, so your key stays as it is",
+                sentence!("nothing can be saved now, so your key stays as it is"),
             );
         }
         let secret = UserSecret::from_bytes(&core.secrets.random());
@@ -68,7 +68,11 @@ impl Part for Renewal {
 
     fn give_up(&mut self, core: &mut Core) {
         if let Some(re) = self.take() {
-            core.error(re, ErrorCode::Abandoned, "you have quit, so the next start announces your new key");
+            core.error(
+                re,
+                ErrorCode::Abandoned,
+                sentence!("you have quit, so the next start announces your new key"),
+            );
         }
     }
 }

@@ -20,7 +20,7 @@ use decury::base::time::Instant;
 use decury::fault::Fate;
 use decury::machine::Wakeup;
 use decury::mesh::longest_trip;
-use decury_model::{ErrorCode, FaultChange, FaultRule, FaultSource, Notice, SessionEvent};
+use decury_model::{ErrorCode, FaultChange, FaultRule, FaultSource, Notice, SessionEvent, english};
 
 use crate::session::context::{Core, Part};
 
@@ -62,7 +62,7 @@ impl FaultInjector {
         let delay = self.longest_delay();
         match change {
             Some(FaultChange::Add(rule)) if !self.add(rule) => {
-                let text = format!("too many faults (limit: {RULES_MAX}); remove them with !fault clear");
+                let text = english!("too many faults (limit: {RULES_MAX}); remove them with !fault clear");
                 return core.error(re, ErrorCode::BadCommand, text);
             }
             Some(FaultChange::Clear) => self.clear(core.now),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use decury::base::id::{GroupName, Incarnation};
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::{ErrorCode, HostName, Notice};
+use decury_model::{ErrorCode, HostName, Notice, english};
 
 use crate::session::context::{Core, Part};
 
@@ -104,7 +104,7 @@ impl Peers {
     /// Looks for a peer at an address that the user has typed.
     pub(crate) fn try_address(&mut self, core: &mut Core, re: Option<u64>, address: SocketAddr) {
         if core.config.addresses.contains(&address) {
-            let text = format!("{address} is your own address; use the address of a peer");
+            let text = english!("{address} is your own address; use the address of a peer");
             core.error(re, ErrorCode::BadCommand, text);
         } else if !core.endpoint.add_peer(core.now, address) {
             core.too_many_peers(re);

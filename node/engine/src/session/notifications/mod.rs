@@ -12,10 +12,12 @@ use decury::base::id::{GroupName, MessageId};
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
-use decury_model::people::screen_names::isolated;
 use decury_model::records::journal_record::HistoryEntry;
 use decury_model::session::mentions::{Me, is_wanted};
-use decury_model::{Arrival, Chat, DeviceNotice, Notice, Notification, ScreenNames, SessionEvent, StoreTask};
+use decury_model::{
+    Argument, Arrival, Chat, DeviceNotice, Notice, Notification, ScreenNames, Sentence, SessionEvent,
+    StoreTask,
+};
 
 use crate::session::context::{Core, Effect, Part};
 use questions::Questions;
@@ -54,26 +56,15 @@ struct Batch {
 }
 
 /// Returns what the user calls a group.
-fn place(names: &ScreenNames, group: GroupName) -> String {
-    names.title(group).map_or_else(|| format!("#{group}"), |title| isolated(title).into_owned())
+fn place(names: &ScreenNames, group: GroupName) -> Sentence {
+    names.title(group).unwrap_or_else(|| group.to_sentence())
 }
 
 fn worded(core: &Core, chat: Chat, messages: Vec<MessageId>, latest: &HistoryEntry) -> Notification {
     let names = core.screen_names();
-    let author = names.of(latest.from);
-    let name = isolated(&author).into_owned();
-    let mut body = latest.text.without_marks(|mark| core.people.names().knows_mark(mark)).preview();
-    let more = if messages.len() == Notification::MESSAGES_MAX { " or more" } else { "" };
-    let title = match (chat, messages.len()) {
-        (Chat::User(_), 1) => author,
-        (Chat::User(_), count) => format!("{count}{more} messages from {name}"),
-        (Chat::Group(group), 1) => format!("{name} in {}", place(&names, group)),
-        (Chat::Group(group), count) => {
-            body = format!("{name}: {}", isolated(&body));
-            format!("{count}{more} messages in {}", place(&names, group))
-        }
-    };
-    Notification { chat, messages, title, body }
+    let text = latest.text.without_marks(|mark| core.people.names().knows_mark(mark)).preview();
+    let group = chat.group().map(|group| place(&names, group));
+    Notification { chat, messages, author: names.name(latest.from), group, text }
 }
 
 impl Notifications {
@@ -93,7 +84,7 @@ impl Notifications {
         self.ready.pop_front()
     }
 
-    pub(crate) fn poll_question(&mut self) -> Option<String> {
+    pub(crate) fn poll_question(&mut self) -> Option<Sentence> {
         self.questions.poll()
     }
 

@@ -1,15 +1,16 @@
 //! Decides which notices notify the user: those that wait for an answer while no screen shows them.
 
 use decury::base::time::Instant;
-use decury_model::people::screen_names::isolated;
-use decury_model::{Alerts, Chat, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice};
+use decury_model::{
+    Alerts, Chat, DeviceNotice, KeyNotice, MembershipNotice, Notice, PeopleNotice, Sentence, sentence,
+};
 
 use super::{PAUSE, place};
 use crate::session::context::Core;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Questions {
-    ready: Option<String>,
+    ready: Option<Sentence>,
     /// Strangers can cause questions, and the last notification leads to all of them.
     silent_until: Option<Instant>,
 }
@@ -30,41 +31,41 @@ impl Questions {
         }
     }
 
-    pub(super) fn poll(&mut self) -> Option<String> {
+    pub(super) fn poll(&mut self) -> Option<Sentence> {
         self.ready.take()
     }
 }
 
 /// Returns a notice in a few words, if it waits for the user. Its own text has commands and codes, which only a screen needs.
-fn summary(core: &Core, notice: &Notice) -> Option<String> {
-    let name = |user| isolated(&core.screen_names().of(user)).into_owned();
+fn summary(core: &Core, notice: &Notice) -> Option<Sentence> {
+    let name = |user| core.screen_names().name(user);
     let place = |group| place(&core.screen_names(), group);
     Some(match *notice {
         Notice::People(
             PeopleNotice::Knock(group, _, ref visitor) | PeopleNotice::KnockAgain(group, _, ref visitor, _),
         ) => {
-            format!("{} wants to join {}", isolated(visitor.as_str()), place(group))
+            sentence!("{name} wants to join {group}", name = visitor, group = place(group))
         }
         Notice::People(PeopleNotice::LeftOut(group, user)) => {
-            format!("{} waits to be admitted to {}", name(user), place(group))
+            sentence!("{user} waits to be admitted to {group}", user = name(user), group = place(group))
         }
         Notice::Membership(MembershipNotice::Continued(group, user)) => {
-            format!("{} continues {} as its new founder", name(user), place(group))
+            sentence!("{user} continues {group} as its new founder", user = name(user), group = place(group))
         }
-        Notice::Device(DeviceNotice::Asking(_)) => "A computer asks for your key".to_owned(),
-        Notice::KeyChanged { user, .. } => format!("Is {} someone you know?", name(user)),
+        Notice::Device(DeviceNotice::Asking(_)) => sentence!("A computer asks for your key"),
+        Notice::KeyChanged { user, .. } => sentence!("Is {user} someone you know?", user = name(user)),
         Notice::Key(KeyNotice::TakenForFounder { group, by, .. }) => {
-            format!("{} takes you for the founder of {}", name(by), place(group))
+            sentence!("{user} takes you for the founder of {group}", user = name(by), group = place(group))
         }
         Notice::Key(KeyNotice::TakenForOther { by, other, .. }) => {
-            format!("{} takes you for {}", name(by), name(other))
+            sentence!("{user} takes you for {other}", user = name(by), other = name(other))
         }
         Notice::Key(KeyNotice::KeyRetired(user, _) | KeyNotice::KeyConflict(user, _)) => {
-            format!("{} has a new key", name(user))
+            sentence!("{user} has a new key", user = name(user))
         }
-        Notice::Key(KeyNotice::OwnKeyRetired) => "Your key was replaced on another computer".to_owned(),
+        Notice::Key(KeyNotice::OwnKeyRetired) => sentence!("Your key was replaced on another computer"),
         Notice::Key(KeyNotice::OwnKeyRefused(user)) => {
-            format!("{} has accepted another key as yours", name(user))
+            sentence!("{user} has accepted another key as yours", user = name(user))
         }
         _ => return None,
     })

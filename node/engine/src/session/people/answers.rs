@@ -6,7 +6,9 @@ use decury::base::id::UserName;
 use decury::identity::UserKey;
 use decury_model::people::person::{KnownUser, PersonFact};
 use decury_model::people::retirement::Retirement;
-use decury_model::{ErrorCode, KeyNotice, Login, Notice, Replaced, Sentence, sentence};
+use decury_model::{
+    ErrorCode, KeyNotice, Login, Notice, Replaced, Sentence, english, sentence, translatable,
+};
 
 use super::People;
 use super::strangers::Replacement;
@@ -29,11 +31,11 @@ fn digits(code: &str) -> String {
 }
 
 fn ambiguous(user: UserName, candidates: &[UserName]) -> Refusal {
-    let known = Sentence::list(candidates, " or ");
-    let options = Sentence::list(candidates.iter().map(|person| sentence!("--as {person:#}")), " or ");
+    let known = Sentence::list(candidates, translatable(" or "));
+    let options = Sentence::list(candidates.iter().map(|person| english!("--as {person:#}")), " or ");
     let text = Sentence::advising(
         sentence!("{user} could be {known}, so nothing was changed"),
-        sentence!("add {options}"),
+        english!("add {options}"),
     );
     (ErrorCode::KeyMismatch, text)
 }
@@ -62,11 +64,14 @@ impl People {
         };
         let Some(key) = self.key(user).filter(|key| *key != self.me) else {
             let text = if user == self.name {
-                Sentence::advising(sentence!("you are {user}"), "!verify compares a code with another user")
+                Sentence::advising(
+                    sentence!("you are {user}"),
+                    sentence!("!verify compares a code with another user"),
+                )
             } else {
                 Sentence::advising(
                     sentence!("{user} has not been here yet"),
-                    "!verify works once you have met",
+                    sentence!("!verify works once you have met"),
                 )
             };
             return Err((ErrorCode::NoSuchUser, text));
@@ -191,7 +196,7 @@ impl People {
         found.map(|(key, _)| *key).ok_or_else(|| {
             let text = sentence!(
                 "the codes differ, so you may not be connected to {user}; yours is {codes}",
-                codes = codes.join(" or ")
+                codes = Sentence::list(codes, translatable(" or "))
             );
             (ErrorCode::KeyMismatch, text)
         })
@@ -282,7 +287,7 @@ impl People {
         if !user.is_marked() {
             let text = Sentence::advising(
                 sentence!("this is the {user} you know"),
-                "--other needs a name with a mark",
+                sentence!("--other needs a name with a mark"),
             );
             return Err((ErrorCode::BadCommand, text));
         }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::UserName;
 use decury::identity::UserKey;
 use decury_model::people::screen_names::{is_hashed_login, is_word};
-use decury_model::{DisplayName, ScreenNames, looks};
+use decury_model::{Argument, DisplayName, ScreenNames, Sentence, english, looks, sentence};
 
 use super::People;
 
@@ -25,7 +25,7 @@ enum Seniority {
 struct Bearer {
     user: UserName,
     /// The name without an addition.
-    name: String,
+    name: Sentence,
     seniority: Seniority,
     /// Whether the login name tells more than the name does.
     has_own_login: bool,
@@ -92,8 +92,8 @@ impl People {
             let goes_by_login =
                 key == self.me || profile.is_some_and(|it| it.has_card && it.display_name.is_none());
             let name = match chosen {
-                Some(name) => name.to_string(),
-                None if goes_by_login => user.unmarked().to_string(),
+                Some(name) => name.to_sentence(),
+                None if goes_by_login => user.unmarked().as_str().to_sentence(),
                 None => self.guessed_name(user),
             };
             let is_in_question =
@@ -106,7 +106,7 @@ impl People {
             bearers.push(Bearer { user, name, seniority, has_own_login: is_renamed && is_word(user) });
         }
         for (user, name) in others {
-            let name = name.unwrap_or_else(|| self.guessed_name(user));
+            let name = name.map_or_else(|| self.guessed_name(user), |name| name.to_sentence());
             bearers.push(Bearer { user, name, seniority: Seniority::Newcomer, has_own_login: false });
         }
         bearers.retain(|bearer| !owners.contains_key(&bearer.user));
@@ -116,8 +116,11 @@ impl People {
             names.set_name(user, name);
         }
         for (user, person) in owners {
-            let age = if retired.contains(&user) { "old" } else { "new" };
-            names.set_name(user, format!("{} ({age} key)", names.of(person)));
+            let name = names.name(person);
+            match retired.contains(&user) {
+                true => names.set_name(user, sentence!("{name} (old key)")),
+                false => names.set_name(user, sentence!("{name} (new key)")),
+            }
         }
         names
     }
@@ -147,51 +150,52 @@ impl People {
     }
 
     /// Returns a name for a user whose own is unknown: that of an earlier key, or the one behind the login name.
-    fn guessed_name(&self, user: UserName) -> String {
+    fn guessed_name(&self, user: UserName) -> Sentence {
         let chosen = |key| self.get(key).filter(|it| !it.is_blocked)?.display_name.clone();
         let earlier = self.key(user).into_iter().flat_map(|key| self.keys.ancestors(key)).filter_map(chosen);
         // The rest of a namesake's name is not this user's.
         let origin =
             self.key(user.unmarked()).and_then(chosen).filter(|name| name.login() == Some(user.unmarked()));
         match earlier.chain(origin).next() {
-            Some(name) => name.to_string(),
-            None if is_hashed_login(user) => ScreenNames::UNNAMED.to_owned(),
-            None => user.unmarked().to_string(),
+            Some(name) => name.to_sentence(),
+            None if is_hashed_login(user) => ScreenNames::unnamed(),
+            None => user.unmarked().as_str().to_sentence(),
         }
     }
 }
 
 /// Returns each name with the addition that it needs. Numbers go out in the order of the list.
-fn told_apart(bearers: &[Bearer]) -> Vec<(UserName, String)> {
+fn told_apart(bearers: &[Bearer]) -> Vec<(UserName, Sentence)> {
     let mut by_form = BTreeMap::<String, Vec<&Bearer>>::new();
     for bearer in bearers {
         // A handle is a name too. One with a mark looks like no display name.
-        for form in looks(&bearer.name).into_iter().chain(looks(bearer.user.as_str())) {
+        for form in looks(&bearer.name.to_string()).into_iter().chain(looks(bearer.user.as_str())) {
             by_form.entry(form).or_default().push(bearer);
         }
     }
     let mut last_numbers = BTreeMap::<String, usize>::new();
     let mut names = Vec::new();
     for &Bearer { user, ref name, seniority, has_own_login } in bearers {
-        let forms = looks(name);
+        let in_english = name.to_string();
+        let forms = looks(&in_english);
         let mut alike = forms.iter().flat_map(|form| &by_form[form]).filter(|other| other.user != user);
         let is_newcomer = seniority == Seniority::Newcomer;
         let has_rival = alike.any(|other| match other.seniority {
             Seniority::ToldApart if other.user.unmarked() != user.unmarked() => true,
             its => its <= seniority,
         });
-        let is_handle = !is_newcomer && name == user.as_str();
+        let is_handle = !is_newcomer && in_english == user.as_str();
         let is_second_key = is_newcomer && user.is_marked();
         let name = if is_handle || !(has_rival || is_second_key) {
             name.clone()
         } else if has_own_login {
-            format!("{name} ({user})")
+            english!("{name} ({user:#})")
         } else {
             // A newcomer is never the first of a name.
             let last = forms.iter().filter_map(|form| last_numbers.get(form).copied()).max();
             let number = last.unwrap_or(usize::from(seniority != Seniority::Known)) + 1;
             last_numbers.extend(forms.map(|form| (form, number)));
-            format!("{name} ({number})")
+            english!("{name} ({number})")
         };
         names.push((user, name));
     }

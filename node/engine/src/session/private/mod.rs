@@ -47,6 +47,7 @@ use decury_model::{Sentence, sentence};
 use decury_tracker::client::QuestionFailure;
 use decury_tracker::protocol::messages::TrackerRefusal;
 
+use crate::session::context::wrong_size;
 use crate::session::context::{Core, Effect, Part, People, Refusal, Whereabouts};
 use crate::session::mail::Outbox;
 use queue::{KnownStatus, PrivateMessage, PrivateQueues, QueueStage};
@@ -103,14 +104,14 @@ impl PrivateMessages {
         text: Bytes,
     ) -> Option<Bytes> {
         if text.is_empty() || text.len() > MESSAGE_MAX {
-            core.error(re, ErrorCode::TooLong, SendError::Size.to_string());
+            core.error(re, ErrorCode::TooLong, wrong_size());
         } else if to == core.config.name {
             let text = sentence!("you are {to}; private messages can only go to other users");
             core.error(re, ErrorCode::BadCommand, text);
         } else if core.people.refuses_me(to) && re.is_some() {
             let text = if core.people.is_retired(core.me) {
                 let fact = sentence!("this computer's key is retired, so {to} drops what it writes");
-                Sentence::advising(fact, "type !newkey first")
+                Sentence::advising(fact, sentence!("type !newkey first"))
             } else {
                 let fact =
                     sentence!("{to} has accepted another key as yours, and drops what this computer writes");
@@ -129,7 +130,7 @@ impl PrivateMessages {
                 ErrorCode::NotAllowed,
                 Sentence::advising(
                     sentence!("you have blocked {to}"),
-                    format!("to write, first type !unblock {to}"),
+                    sentence!("to write, first type !unblock {to:#}"),
                 ),
             );
         } else if self.queues.is_full(to, text.len()) {

@@ -57,10 +57,10 @@ fn is_line(message: &PrivateMessage) -> bool {
 }
 
 /// Tells the user what has become of a message, if it is a line.
-fn report_lost(core: &mut Core, message: &PrivateMessage, outcome: Sentence) {
+fn report_lost(core: &mut Core, message: &PrivateMessage, words: impl Fn(String) -> Sentence) {
     if is_line(message) {
         let said = private_codec::text(message.id, message.text.clone()).excerpt();
-        let text = sentence!("{said} {outcome}");
+        let text = words(said);
         core.emit(SessionEvent::Error { re: None, code: ErrorCode::Abandoned, id: Some(message.id), text });
     }
 }
@@ -132,23 +132,23 @@ impl PrivateMessages {
             (Fate::Withdrawn, Writer::Away) => {
                 self.replace(core, message, &Extra::Withdrawn.encode());
                 core.record_fate(to, id, Receipt::Failed);
-                report_lost(core, message, sentence!("may not have reached {to}, and is given up"));
+                report_lost(core, message, |said| {
+                    sentence!("{said} may not have reached {to}, and is given up")
+                });
             }
             (Fate::Erased, _) | (_, Writer::InReach) => {
                 self.queues.settle(to, id);
                 core.append(JournalRecord::Settled { id });
             }
             (Fate::Withdrawn, Writer::Here) => {
-                self.abandon(core, message, sentence!("has not reached {to}, and is deleted"));
+                self.abandon(core, message, |said| sentence!("{said} has not reached {to}, and is deleted"));
                 if message.status != KnownStatus::Nothing && is_line(message) {
                     self.withdraw(core, to, id);
                 }
             }
-            (Fate::Failed, _) => self.abandon(
-                core,
-                message,
-                sentence!("is given up, because it was written to another key than that of {to}"),
-            ),
+            (Fate::Failed, _) => self.abandon(core, message, |said| {
+                sentence!("{said} is given up, because it was written to another key than that of {to}")
+            }),
         }
     }
 
@@ -158,7 +158,7 @@ impl PrivateMessages {
     }
 
     /// Sends a message no more, and tells the user what has become of it.
-    fn abandon(&mut self, core: &mut Core, message: &PrivateMessage, outcome: Sentence) {
+    fn abandon(&mut self, core: &mut Core, message: &PrivateMessage, words: impl Fn(String) -> Sentence) {
         let &PrivateMessage { re, to, id, ref text, status, .. } = message;
         self.queues.settle(to, id);
         if status == KnownStatus::Nothing {
@@ -166,7 +166,7 @@ impl PrivateMessages {
             return core.error(re, ErrorCode::Abandoned, sentence!("{said} was not sent to {to}"));
         }
         core.give_up_private(to, id);
-        report_lost(core, message, outcome);
+        report_lost(core, message, words);
     }
 
     /// Stores the withdrawal of a message without sending it.

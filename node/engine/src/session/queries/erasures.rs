@@ -107,16 +107,17 @@ impl Erasures {
         for AwaitedSweep { erasing, records } in &mut self.sweeps {
             let (Some(re), chat) = (erasing.re.take(), erasing.chat) else { continue };
             let (fact, advice) = match core.journal.is_stored(*records) {
-                true => ("is not finished yet", "Decury keeps trying, also after a restart"),
+                true => (
+                    sentence!(
+                        "the deletion of your messages in {chat} is not finished yet, because {trouble}"
+                    ),
+                    sentence!("Decury keeps trying, also after a restart"),
+                ),
                 false => (
-                    "is not saved yet",
-                    "Decury keeps trying, but if it ends before that, the messages come back",
+                    sentence!("the deletion of your messages in {chat} is not saved yet, because {trouble}"),
+                    sentence!("Decury keeps trying, but if it ends before that, the messages come back"),
                 ),
             };
-            let fact = sentence!(
-                "the deletion of your messages in {chat} {fact}, because {why}",
-                why = trouble.to_string()
-            );
             core.error(Some(re), ErrorCode::StoreUnavailable, Sentence::advising(fact, advice));
         }
     }

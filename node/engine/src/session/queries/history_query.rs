@@ -6,7 +6,7 @@ use decury_model::Sentence;
 use decury_model::records::journal_record::{
     Exported, FoundMessage, HistoryExcess, HistoryResult, StoreTrouble,
 };
-use decury_model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask};
+use decury_model::{Chat, ErrorCode, JournalRecord, Notice, SessionEvent, StoreTask, english, sentence};
 
 use crate::session::context::{Core, Part};
 
@@ -61,7 +61,11 @@ impl HistoryQueries {
         let Some(PendingQuery { re, .. }) = self.queries.pop_front() else { return };
         match exported {
             Ok(Exported { count, missing }) => core.notice(re, Notice::Exported { count, missing }),
-            Err(why) => core.error(re, ErrorCode::StoreUnavailable, format!("nothing was exported: {why}")),
+            Err(why) => core.error(
+                re,
+                ErrorCode::StoreUnavailable,
+                sentence!("nothing was exported: {why}", why = Sentence::words(why)),
+            ),
         }
     }
 
@@ -82,8 +86,8 @@ impl HistoryQueries {
                 Some(chat) => core.emit(SessionEvent::History { re, chat, messages: Vec::new() }),
                 None => {
                     let text = Sentence::advising(
-                        "no stored messages of that group or user",
-                        "usage: !h [GROUP|USER] [N]",
+                        sentence!("no stored messages of that group or user"),
+                        english!("usage: !h [GROUP|USER] [N]"),
                     );
                     core.error(re, ErrorCode::NoSuchGroup, text);
                 }
@@ -116,6 +120,6 @@ impl Part for HistoryQueries {
 }
 
 pub(super) fn unreadable(core: &mut Core, re: Option<u64>, trouble: StoreTrouble) {
-    let text = format!("cannot read earlier messages: {trouble}");
+    let text = sentence!("cannot read earlier messages: {trouble}");
     core.error(re, ErrorCode::StoreUnavailable, text);
 }

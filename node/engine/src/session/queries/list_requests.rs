@@ -6,7 +6,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::base::limits::MEMBERS_MAX;
 use decury::endpoint::{KnownGroup, MemberStatus, Reached};
 use decury_model::{
-    ErrorCode, GroupSummary, MemberSummary, Notice, Obstacle, Pattern, SessionEvent, UserSummary,
+    ErrorCode, GroupSummary, MemberSummary, Notice, Obstacle, Pattern, Sentence, SessionEvent, UserSummary,
 };
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 use decury_tracker::protocol::messages::{GroupEntry, TrackerRefusal, UserEntry};
@@ -208,7 +208,7 @@ fn emit_users(core: &mut Core, search: &UserSearch, found: &[UserEntry], more: b
     if let Some(pattern) = &search.pattern {
         names = match pattern.select(&names, core.people.names()) {
             Ok(names) => names,
-            Err(bad) => return core.error(search.re, ErrorCode::BadCommand, bad.to_string()),
+            Err(bad) => return core.error(search.re, ErrorCode::BadCommand, Sentence::words(bad)),
         };
     }
     let is_in_part = |name: &UserName| Some(*name) > search.after && end.is_none_or(|end| *name <= end);
@@ -230,7 +230,7 @@ fn emit_groups(core: &mut Core, re: Option<u64>, result: Result<Reply, QuestionF
     };
     match groups {
         Ok(groups) => show_groups(core, re, groups),
-        Err(failure) => core.error(re, ErrorCode::TrackerUnavailable, failure.to_string()),
+        Err(failure) => core.error(re, ErrorCode::TrackerUnavailable, Sentence::words(failure)),
     }
 }
 

@@ -85,8 +85,8 @@ impl Responses {
 
 fn not_found(message: MessageRef, chat: Option<Chat>) -> Sentence {
     match (message, chat) {
-        (MessageRef::Id(id), _) => format!("there is no message {id} here").into(),
-        (MessageRef::Last, _) => "there is no message here yet".into(),
+        (MessageRef::Id(id), _) => sentence!("there is no message {id} here"),
+        (MessageRef::Last, _) => sentence!("there is no message here yet"),
         // The prompt may show a group, while the user's last line was a private one.
         (MessageRef::LatestOf(user), Some(Chat::User(other))) => {
             sentence!("there is no message of {user} in your conversation with {other}")
@@ -96,31 +96,33 @@ fn not_found(message: MessageRef, chat: Option<Chat>) -> Sentence {
 }
 
 fn is_private(message: MessageRef) -> Sentence {
-    let (whose, user, named) = match message {
-        MessageRef::LatestOf(user) => (sentence!(" of {user}"), user.to_string(), user.to_string()),
-        _ => (Sentence::default(), "USER".to_owned(), "last".to_owned()),
+    let (fact, user, named) = match message {
+        MessageRef::LatestOf(user) => {
+            (sentence!("the latest message of {user} is private"), user.to_string(), user.to_string())
+        }
+        _ => (sentence!("the latest message is private"), "USER".to_owned(), "last".to_owned()),
     };
-    Sentence::advising(
-        sentence!("the latest message{whose} is private"),
-        format!("answer with !p {user}, or name the group: !re #GROUP {named}"),
-    )
+    Sentence::advising(fact, sentence!("answer with !p {user}, or name the group: !re #GROUP {named}"))
 }
 
 fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refusal> {
     let from = original.from;
     Some(match response {
-        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, "this message has been deleted".into()),
+        _ if original.is_withdrawn => (ErrorCode::NoSuchMessage, sentence!("this message has been deleted")),
         Response::Amend(Change::Edit(_) | Change::Unsend) if from != core.config.name => (
             ErrorCode::NotAllowed,
             sentence!("this message is from {from}; only its author can edit or delete it"),
         ),
         Response::Amend(Change::Edit(_)) if !original.is_text => (
             ErrorCode::NotAllowed,
-            Sentence::advising("the offer of a file cannot be edited", "!unsend deletes it"),
+            Sentence::advising(
+                sentence!("the offer of a file cannot be edited"),
+                sentence!("!unsend deletes it"),
+            ),
         ),
         Response::Amend(Change::Edit(text)) | Response::Reply(text) if text.len() > RESPONSE_MAX => (
             ErrorCode::TooLong,
-            format!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent").into(),
+            sentence!("an edit or a private reply has at most {RESPONSE_MAX} bytes; not sent"),
         ),
         _ => return None,
     })

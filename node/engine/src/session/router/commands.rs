@@ -233,7 +233,10 @@ impl Session {
                 self.core.error(
                     re,
                     ErrorCode::NoSuchUser,
-                    Sentence::advising(sentence!("you have met no one called {user}"), "!u lists the users"),
+                    Sentence::advising(
+                        sentence!("you have met no one called {user}"),
+                        sentence!("!u lists the users"),
+                    ),
                 );
             }
             _ => {
@@ -285,7 +288,8 @@ impl Session {
     fn query_history(&mut self, re: Option<u64>, mut chats: Vec<Chat>, last: usize, part: HistoryPart) {
         if chats.is_empty() {
             let Some(current) = self.groups.current_chat() else {
-                let text = Sentence::advising("no current group", "use !h GROUP or !h USER");
+                let text =
+                    Sentence::advising(sentence!("no current group"), sentence!("use !h GROUP or !h USER"));
                 return self.core.error(re, ErrorCode::NoCurrentGroup, text);
             };
             chats.push(current);

@@ -33,7 +33,7 @@ impl Session {
             Chat::Group(group) if self.core.history_of(group).is_none() => {
                 let text = Sentence::advising(
                     sentence!("you have never been in {group}"),
-                    "put @ before a person's name",
+                    sentence!("put @ before a person's name"),
                 );
                 self.core.error(re, ErrorCode::NotAMember, text);
             }
@@ -89,10 +89,7 @@ impl Session {
         let Inventory { last, heard } = match inventory {
             Ok(inventory) => inventory,
             Err(trouble) => {
-                let text = sentence!(
-                    "your messages in {part} are not deleted, because {why}",
-                    why = trouble.to_string()
-                );
+                let text = sentence!("your messages in {part} are not deleted, because {trouble}");
                 return self.core.error(erasing.re, ErrorCode::StoreUnavailable, text);
             }
         };

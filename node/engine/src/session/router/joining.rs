@@ -6,7 +6,7 @@ use decury::base::id::GroupName;
 use decury::order::Order;
 use decury_model::groups::conversation::GroupIdentity;
 use decury_model::groups::invitation::SECRET_NAME_MAX;
-use decury_model::{Chat, Command, ErrorCode, InputLine, Invitation, PeopleNotice, Sentence};
+use decury_model::{Chat, Command, ErrorCode, InputLine, Invitation, PeopleNotice, Sentence, sentence};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
@@ -30,7 +30,7 @@ impl Session {
     pub(super) fn create_secret(&mut self, re: Option<u64>, name: GroupName, order: Option<Order>) {
         let core = &mut self.core;
         if name.as_str().len() > SECRET_NAME_MAX {
-            let text = format!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
+            let text = sentence!("the name of a secret group has at most {SECRET_NAME_MAX} characters");
             return core.error(re, ErrorCode::BadName, text);
         }
         if let Some(group) = self.own_secret(name) {

@@ -6,7 +6,7 @@ use decury::identity::{NodeKeys, UserKey};
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::journal_record::StoreTrouble;
 use decury_model::records::private::Filed;
-use decury_model::{Chat, Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored};
+use decury_model::{Chat, Command, ErrorCode, JournalRecord, KeyNotice, Login, Notice, Restored, sentence};
 
 use crate::session::context::{Core, Effect, Part as _, Recall};
 use crate::session::keys::KeyNews;
@@ -186,7 +186,7 @@ impl Session {
         let mut restored = match restored {
             Ok(restored) => *restored,
             Err(trouble) => {
-                let text = format!("your new key is saved, but counts only from the next start: {trouble}");
+                let text = sentence!("your new key is saved, but counts only from the next start: {trouble}");
                 return self.core.error(re, ErrorCode::StoreUnavailable, text);
             }
         };

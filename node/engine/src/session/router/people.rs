@@ -166,7 +166,7 @@ impl Session {
         if let Some(written) = written.filter(|written| chat.is_some_and(|open| open != *written)) {
             let text = Sentence::advising(
                 sentence!("your latest message went to {written}, so nothing was changed here"),
-                "to change it, open that conversation first",
+                sentence!("to change it, open that conversation first"),
             );
             return self.core.error(re, ErrorCode::BadCommand, text);
         }
@@ -188,7 +188,10 @@ impl Session {
             return self.core.error(
                 re,
                 missing,
-                Sentence::advising("no current conversation", "use !w GROUP or !w @USER"),
+                Sentence::advising(
+                    sentence!("no current conversation"),
+                    sentence!("use !w GROUP or !w @USER"),
+                ),
             );
         }
         let is_behind = match chat {

@@ -9,7 +9,7 @@ use decury_model::messages::rows::{Key, Receipt};
 use decury_model::payload;
 use decury_model::session::mentions::Me;
 use decury_model::timeline::{Pending, Present, Request, ScreenId, Update};
-use decury_model::{Chat, Notification, ScreenNames, StoreTask};
+use decury_model::{Chat, Notification, ScreenNames, Sentence, StoreTask};
 
 use crate::session::Session;
 use crate::session::queries::list_requests::own_members;
@@ -50,7 +50,7 @@ impl Session {
     }
 
     /// Returns the summary of a new question that waits for the user, for the desktop.
-    pub fn poll_question(&mut self) -> Option<String> {
+    pub fn poll_question(&mut self) -> Option<Sentence> {
         self.notifications.poll_question()
     }
 

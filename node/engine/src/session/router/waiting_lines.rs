@@ -7,12 +7,12 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::SendError;
 use decury::order::Order;
 use decury_model::payload::group_codec;
 use decury_model::records::journal_record::UnsentLine;
 use decury_model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent, sentence};
 
+use crate::session::context::busy;
 use crate::session::context::{Core, Part};
 
 /// The number of lines that can wait. Further lines fail with `busy`.
@@ -114,7 +114,7 @@ impl WaitingLines {
         match self.lines.len() {
             0..WAITING_MAX => self.lines.push_back(line),
             _ if line.is_message() => core.no_room(line.re()),
-            _ => core.error(line.re(), ErrorCode::Busy, SendError::Busy.to_string()),
+            _ => core.error(line.re(), ErrorCode::Busy, busy()),
         }
     }
 

@@ -211,7 +211,7 @@ fn a_file_that_a_neighbour_spoils_comes_again_from_another() {
         crowd.cache(1..2);
         crowd.finish([BOB]);
         let (copy, content) = crowd.caches[BOB].contents().pop_first().unwrap();
-        std::fs::write(copy, vec![0; content.len()]).unwrap();
+        crowd.caches[BOB].put(copy.to_str().unwrap(), &vec![0; content.len()]);
         if is_asked {
             crowd.accept(2..3)
         } else {

@@ -384,7 +384,7 @@ fn a_join_that_has_waited_does_not_overrule_a_later_line() {
 fn lines_from_elsewhere_neither_change_nor_end_the_current_group() {
     let mut world = SessionWorld::with(&["ann"]);
     world.join(0, "!j lobby");
-    let refusal = Command::RefuseJoin { code: ErrorCode::BadCommand, text: String::new().into() };
+    let refusal = Command::RefuseJoin { code: ErrorCode::BadCommand, text: Default::default() };
     let join = Command::Join { group: group("attic"), order: None };
     for (re, command) in (1_000..).zip([refusal, Command::Switch { group: group("nowhere") }, join]) {
         world.nodes[0].session.submit_aside(world.now, InputLine { re: Some(re), command });

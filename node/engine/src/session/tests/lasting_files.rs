@@ -1,7 +1,6 @@
 //! A file lasts as long as its message: for a member, a second computer and a visitor.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -50,14 +49,12 @@ impl Home {
 
     /// Brings a file as a page does. Its content follows from its size.
     fn upload(&self, bytes: usize) -> PathBuf {
-        fs::create_dir_all(self.uploads.join("page/1")).unwrap();
         self.uploads.write("page/1/photo.jpg", bytes)
     }
 
     /// Returns the sizes of the kept files.
     fn kept(&self) -> Vec<u64> {
-        let files = fs::read_dir(self.uploads.join("kept")).into_iter().flatten();
-        let mut sizes = Vec::from_iter(files.map(|file| file.unwrap().metadata().unwrap().len()));
+        let mut sizes = Vec::from_iter(self.uploads.contents_of("kept").values().map(|it| it.len() as u64));
         sizes.sort_unstable();
         sizes
     }
@@ -198,13 +195,13 @@ fn a_file_on_a_stick_comes_back_with_the_stick() {
     let photo = stick.write("photo.jpg", 5_000);
     offer(&mut world, ANN, &photo);
     stop(&mut world, ANN);
-    fs::rename(&photo, drawer.join("photo.jpg")).unwrap();
+    stick.move_to("photo.jpg", &drawer.join("photo.jpg"));
     let ann = come_back(&mut world, ANN, None);
     let accept = format!("!accept 1 {}", saved.display());
     run(&mut world, BOB, &accept);
     assert_eq!([ann, BOB].map(|node| last_report(&world, node, 1).state), [FileState::Failed; 2]);
 
-    fs::rename(drawer.join("photo.jpg"), &photo).unwrap();
+    drawer.move_to("photo.jpg", &photo);
     run(&mut world, BOB, &accept);
     assert!(is_same(&saved.join("photo.jpg"), &photo));
     assert!(last_report(&world, ann, 1).is_there());
@@ -216,9 +213,9 @@ fn the_user_opens_her_own_photo_once_its_stick_is_back() {
     let _home = Home::of(&mut world, ANN, 0);
     let photo = stick.write("photo.jpg", 5_000);
     offer(&mut world, ANN, &photo);
-    fs::rename(&photo, drawer.join("photo.jpg")).unwrap();
+    stick.move_to("photo.jpg", &drawer.join("photo.jpg"));
     assert!(open(&mut world, ANN, 1).lacks_source);
-    fs::rename(drawer.join("photo.jpg"), &photo).unwrap();
+    drawer.move_to("photo.jpg", &photo);
     world.pass(10 * SECOND);
     assert_eq!(last_report(&world, ANN, 1).state, FileState::Complete);
 }
@@ -302,7 +299,7 @@ fn copies_that_a_crash_has_hidden_or_the_user_has_deleted_are_noticed_at_the_sta
     offer(&mut world, ANN, &files.write("photo.jpg", 5_000));
     let opened = open(&mut world, BOB, 1).path.unwrap();
     stop(&mut world, BOB);
-    fs::rename(&opened, opened.with_file_name("ab".repeat(32))).unwrap();
+    home.cache.move_to(opened.to_str().unwrap(), &opened.with_file_name("ab".repeat(32)));
     let bob = come_back(&mut world, BOB, None);
     home.give(&mut world, bob);
     world.pass(10 * SECOND);

@@ -110,6 +110,7 @@ fn a_new_key_notifies_those_who_must_act_unless_they_have_turned_that_off() {
     run(&mut world, BOB, "!newkey");
     let questions = [ANN, laptop, BOB, CID].map(|node| world.nodes[node].session.poll_question());
     let expected = [Some("bob has a new key"), Some("Your key was replaced on another computer"), None, None];
+    let questions = questions.map(|question| question.map(|it| it.to_string()));
     assert_eq!(questions.each_ref().map(Option::as_deref), expected);
     assert_eq!(noticed(&world, CID, "key_retired"), ["bob"]);
 }

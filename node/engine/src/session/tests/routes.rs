@@ -76,7 +76,9 @@ pub(super) fn listen(world: &mut SessionWorld, node: usize) {
 
 pub(super) fn notifications(world: &mut SessionWorld, node: usize) -> Vec<String> {
     let all = std::iter::from_fn(|| world.nodes[node].session.poll_notification());
-    all.map(|notification| format!("{} | {}", notification.title, notification.body)).collect()
+    all.map(|it| it.worded(decury_model::Language::ENGLISH))
+        .map(|(title, body)| format!("{title} | {body}"))
+        .collect()
 }
 
 fn lose_tracker(world: &mut SessionWorld, node: usize) {

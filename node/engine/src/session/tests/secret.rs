@@ -112,7 +112,7 @@ fn text_after_a_damaged_or_deferred_invitation_does_not_go_to_the_former_group()
     world.wait(bob, |event| matches!(event, SessionEvent::Ready { .. }));
     world.join(bob, "!j lobby");
     world.join(bob, "!j open");
-    world.submit(bob, Command::RefuseJoin { code: ErrorCode::BadCommand, text: String::new().into() });
+    world.submit(bob, Command::RefuseJoin { code: ErrorCode::BadCommand, text: Default::default() });
     assert_eq!(code(&world.answer(bob, "psst")), Some(ErrorCode::NoCurrentGroup));
     world.answer(bob, "!w open");
     world.type_line(bob, "!e lobby");

@@ -9,6 +9,7 @@ use decury::base::list::List;
 use serde::{Deserialize, Serialize};
 
 use super::{ADDRESSES, BadInvitation, INVITATION_MAX, Invitation, is_usable, most_useful, write_code};
+use crate::translatable;
 
 /// The first byte of a code.
 pub(super) const VERSION: u8 = 4;
@@ -38,8 +39,9 @@ pub struct DeviceCode {
 
 impl DeviceCode {
     /// What a page says about a text that is no such code.
-    pub const ADVICE: &str =
-        "this is not the code of another computer; copy all of what “Add a computer” shows there";
+    pub const ADVICE: &str = translatable(
+        "this is not the code of another computer; copy all of what “Add a computer” shows there",
+    );
 
     /// Creates a code with as many of the addresses as fit.
     pub fn new(node: Incarnation, name: UserName, own: &[SocketAddr], secret: PairingSecret) -> DeviceCode {

@@ -12,6 +12,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::ops::Range;
 use std::str::FromStr;
 
+use crate::translatable;
 use data_encoding::BASE32_NOPAD;
 use decury::base::address::is_dialable;
 use decury::base::id::{GroupId, GroupName, Incarnation};
@@ -22,6 +23,8 @@ use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
+
+use crate::{Argument, Sentence};
 
 pub use device_code::{DeviceCode, PairingSecret};
 
@@ -67,16 +70,32 @@ pub enum BadInvitation {
     #[error("expected an invitation ({PREFIX}...); to join a group by its name, use --join GROUP")]
     Other,
     /// A part is missing or wrong.
-    #[error("the invitation is incomplete or has a typing error; copy all of it once more")]
+    #[error(
+        "{}",
+        translatable("the invitation is incomplete or has a typing error; copy all of it once more")
+    )]
     Damaged,
     /// The invitation has fields that this version does not know.
-    #[error("the invitation comes from another version of Decury; use the same version as the inviter")]
+    #[error(
+        "{}",
+        translatable(
+            "the invitation comes from another version of Decury; use the same version as the inviter"
+        )
+    )]
     Version,
     /// The text has different invitations.
-    #[error("this text has several invitations; copy only the one that you want to accept")]
+    #[error(
+        "{}",
+        translatable("this text has several invitations; copy only the one that you want to accept")
+    )]
     Several,
     /// The text is the code for another computer of the user.
-    #[error("this is no invitation but a code of !device; on the new computer, start with decury 'CODE'")]
+    #[error(
+        "{}",
+        translatable(
+            "this is no invitation but a code of !device; on the new computer, start with decury 'CODE'"
+        )
+    )]
     Device(Box<DeviceCode>),
 }
 
@@ -254,6 +273,12 @@ fn checksum(bytes: &[u8]) -> [u8; 2] {
     let shift = |sum: u16, _| if sum & 0x8000 == 0 { sum << 1 } else { (sum << 1) ^ 0x1021 };
     let sum = bytes.iter().fold(0xffff, |sum, &byte| (0..8).fold(sum ^ (u16::from(byte) << 8), shift));
     sum.to_be_bytes()
+}
+
+impl Argument for BadInvitation {
+    fn to_sentence(&self) -> Sentence {
+        Sentence::words(self)
+    }
 }
 
 #[cfg(test)]

@@ -31,7 +31,12 @@ fn a_deleted_conversation_leaves_the_typed_lines_and_the_news() {
     let mut stage = Stage::after(0);
     stage.types("regret\r");
     let re = stage.asked(|command| matches!(command, Command::Send { .. }));
-    stage.hears(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: None, text: "not sent".into() });
+    stage.hears(SessionEvent::Error {
+        re,
+        code: ErrorCode::Abandoned,
+        id: None,
+        text: decury_model::Sentence::words("not sent"),
+    });
     let (id, text) = (MessageId { sender: member("ann"), count: 1 }, Text::plain("regret".into()));
     stage.hears(SessionEvent::Stored { id, to: user("bob"), text, carrier: Some(user("cleo")) });
     stage.hears(erased(ErasedOn::ThisComputer));

@@ -84,7 +84,7 @@ fn text_after_a_change_never_reaches_the_former_conversation() {
         re,
         code: ErrorCode::GroupFull,
         id: None,
-        text: "#attic is full".into(),
+        text: decury_model::Sentence::words("#attic is full"),
     });
     stage.shows("#attic is full\n > mo▏");
 
@@ -117,7 +117,7 @@ fn a_message_that_the_node_refuses_returns_to_the_input() {
         re,
         code: ErrorCode::Busy,
         id: None,
-        text: "too many lines wait".into(),
+        text: decury_model::Sentence::words("too many lines wait"),
     });
     stage.shows("too many lines wait\n #camp> hello▏");
 }
@@ -126,7 +126,12 @@ fn a_message_that_the_node_refuses_returns_to_the_input() {
 fn a_refused_line_comes_back_whole_and_for_its_purpose() {
     let refuse = |stage: &mut Stage| {
         let re = stage.asked(|command| !matches!(command, Command::Switch { .. }));
-        stage.hears(SessionEvent::Error { re, code: ErrorCode::BadCommand, id: None, text: "no".into() });
+        stage.hears(SessionEvent::Error {
+            re,
+            code: ErrorCode::BadCommand,
+            id: None,
+            text: decury_model::Sentence::words("no"),
+        });
     };
     for line in ["!re bob hi", "!p bob psst", "!!q", "!edit last better"] {
         let mut stage = Stage::after(0);
@@ -239,7 +244,7 @@ fn no_note_quotes_a_private_message_that_waits() {
         re,
         code: ErrorCode::NotHere,
         id: Some(id),
-        text: "\"oops\" waits".into(),
+        text: decury_model::Sentence::words("\"oops\" waits"),
     });
     stage.shows("bob is away");
     stage.lacks("oops");

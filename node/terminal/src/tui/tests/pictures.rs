@@ -48,6 +48,7 @@ fn camp() -> Stage {
     stage.stores(camp, "cleo", "file: tide table.pdf (240.0 kB)").file = file(FileState::Offered, 0);
     let reply = stage.stores(camp, "dev", "wow, 海がきれい");
     reply.quote = Some(Quote {
+        stand_in: None,
         key,
         said: Some((user("bob"), "Here is where we were last year".to_owned())),
         preview: None,

@@ -220,7 +220,7 @@ proptest! {
                     for _ in 0..times {
                         stage.stores(group("camp"), "bob", &words);
                     }
-                    stage.app.note(words.into());
+                    stage.app.note(decury_model::Sentence::words(words));
                 }
                 Step::Update => {
                     stage.paint(on_its_way);

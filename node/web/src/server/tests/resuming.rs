@@ -1,5 +1,6 @@
 //! What a page needs on a connection that is slow and breaks: the subscription, lines with ids, and files over HTTP.
 
+use decury_model::Language;
 use decury_model::timeline::Scene;
 use decury_model::{ErrorCode, FileHash, FileOffer, FileReport};
 use decury_test_support::ScratchDir;
@@ -143,7 +144,12 @@ fn a_repeated_line_runs_once_and_each_attempt_gets_its_answer() {
 
     let (mut early, _) = test.lean_page();
     test.types(&mut early, &hello("a", &mark));
-    test.happens(SessionEvent::Error { re, code: ErrorCode::NotAMember, id: None, text: "no".into() });
+    test.happens(SessionEvent::Error {
+        re,
+        code: ErrorCode::NotAMember,
+        id: None,
+        text: decury_model::Sentence::words("no"),
+    });
     let (mut late, _) = test.lean_page();
     test.types(&mut late, &hello("a", &mark));
     let events = test.events(&mut early);
@@ -176,7 +182,7 @@ fn a_full_ledger_admits_what_it_has_forgotten() {
     let id = |number: usize| LineId(number.to_string());
     let line = LineNumber { front_end: 1, line: 1 };
     for number in 0..=ENTRIES_MAX {
-        ledger.record(id(number), line, None);
+        ledger.record(id(number), line, None, Language::ENGLISH);
     }
     assert!(matches!(ledger.attempt(&id(0), Some(100), line), Attempt::Unsure));
     assert!(matches!(ledger.attempt(&id(1), Some(100), line), Attempt::Repeat(_)));
@@ -318,14 +324,14 @@ fn a_transfer_is_refused_before_its_content_arrives() {
 #[test]
 fn the_pages_files_are_cached_by_version() {
     let mut test = TestServer::new();
-    let script = format!("{}/main.js", SITE.version);
+    let script = format!("{}/main.js", SITE.version(Language::ENGLISH));
     let mut get = |path: &str, tag: &str| test.request(path, &[("Host", HOST), ("If-None-Match", tag)]).1;
     check(&get("/", "W/\"old\""), 200, &format!("src=\"{script}\""));
     check(&get(&format!("/{script}"), ""), 200, "immutable");
     check(&get("/0123456789ab/main.js", ""), 404, "no-store");
     check(&get("/", "*"), 304, "");
-    check(&get("/", &format!("\"old\", \"{}\"", SITE.version)), 304, "");
-    let unchanged = get("/", &format!("W/\"{}\"", SITE.version));
+    check(&get("/", &format!("\"old\", \"{}\"", SITE.version(Language::ENGLISH))), 304, "");
+    let unchanged = get("/", &format!("W/\"{}\"", SITE.version(Language::ENGLISH)));
     check(&unchanged, 304, "no-cache");
     assert!(unchanged.ends_with("\r\n\r\n"));
 }
@@ -340,7 +346,10 @@ fn a_browser_gets_compressed_files() {
     check(&String::from_utf8_lossy(&answer), 200, "Content-Encoding: gzip\r\n");
     let start = answer.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
     let styles = io::read_to_string(flate2::read::GzDecoder::new(&answer[start..])).unwrap();
-    assert_eq!(styles, String::from_utf8_lossy(&crate::files::SITE.find("/style.css").unwrap().0.content));
+    assert_eq!(
+        styles,
+        String::from_utf8_lossy(&crate::files::SITE.find("/style.css", Language::ENGLISH).unwrap().1.content)
+    );
 }
 
 #[test]
