@@ -85,7 +85,8 @@ pub(crate) enum Effect {
     NotificationsDue,
     /// A user with this key has left a note in the mailbox.
     Note(UserName, UserKey, Box<Note>),
-    /// Peers may lack the facts of a group.
+    /// Peers or facts have changed. The parts share what peers may lack (facts, keys, the user's choices), and look again at
+    /// sync, files and the open questions.
     ShareFacts,
     /// A name has come for a user whose key a group may know.
     ShowNames,

@@ -1,6 +1,7 @@
 //! The members of each group: who is expected back, from where on each may read, and who has a mailbox.
 //!
-//! This is the only table of members. The time of day only orders its entries. It decides no expiry and no floor.
+//! This table is this computer's own. `GroupFacts::roster` is another one, which members exchange: who has a secret group's key.
+//! The time of day only orders the entries here. It decides no expiry and no floor.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! Passes input to the parts of a session, and the effects of each part to the others.
 //!
 //! Input comes from the user (`commands`, `group_lines`), the endpoint (`events`), the tracker (`tracker_events`) and the
-//! `driver`. No handler calls another one's follow-up work: `effects` does that, in one loop, and `records` shows each
-//! part what the others have stored.
+//! `driver`. A handler leaves follow-up work to `effects`, which runs it in one loop, unless that work must come first,
+//! as in `keys`. `records` shows each part what the others have stored.
 
 mod commands;
 mod devices;
