@@ -4,6 +4,7 @@ import re
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -72,6 +73,21 @@ def test_a_bot_meets_the_program_of_the_same_wheel_at_its_tracker(start, tmp_pat
             lobby.send(chat.reply(ping.id, "pong ✓"))
             pong = next(event for event in events if event.get("from") == "bot")
             assert (pong["text"], pong["reply_to"]) == ("pong ✓", ping.id)
+
+
+def test_the_log_says_that_a_group_is_full_and_that_a_refusal_is_final(start, tmp_path, caplog):
+    environment = {"XDG_STATE_HOME": tmp_path, "XDG_CONFIG_HOME": tmp_path}
+    with run(PROGRAM, "tracker", "--listen", "127.0.0.1:0", env=environment) as tracker:
+        address = tracker.stdout.readline().split()[-1]
+        groups = []
+        for number in range(11):
+            groups.append(start(f"bot{number}", tracker=address).open("lobby"))
+            until(groups[-1], decury.View)
+        start("bot0", tracker=address)
+        deadline = time.monotonic() + 30
+        while "#lobby is full" not in caplog.text or "waiting will not change that" not in caplog.text:
+            assert time.monotonic() < deadline, caplog.text
+            time.sleep(0.02)
 
 
 def test_a_forked_child_is_told_that_the_node_is_not_its_own():

@@ -1,13 +1,13 @@
 //! A whole node in one file: `small_node NAME [TRACKER]`. It talks in groups with other small nodes, and with `node`.
 //!
 //! ```sh
-//! cargo run -p decury-tracker --no-default-features --features meeting --example small_node -- cid
+//! cargo run -p decury-tracker --no-default-features --features meeting --example small_node -- kim
 //! ```
 //!
 //! This is how a line that Ann types reaches Bob:
 //!
 //! 1. At the start, [`Meeting`] signs in at the tracker, over TCP. Its thread lists every group there that the node opens.
-//! 2. `!j lobby` opens a [`Group`]. The tracker names its members, and they agree on a new *view* that includes Ann.
+//! 2. `!j lobby` opens a [`Group`], in the order that the tracker lists. The tracker names its members, and they agree on a new *view* that includes Ann.
 //! 3. [`Chat::say`] queues her line with [`Group::send`]. The library sends each member a copy over UDP, and repeats it until
 //!    they acknowledge it. The tracker never sees it.
 //! 4. Bob's library holds the message back until its turn has come: in `causal` order by vector clocks, and in `total`
@@ -15,9 +15,10 @@
 //! 5. It then comes out of [`Group::next`], and [`Chat::show`] prints it. Ann gets her own line in the same way.
 //!
 //! `!p` works only between small nodes that share a group: `node` has its own format for private messages.
-//! Nothing is stored on disk. A newcomer gets the recent lines from the other members' memory.
+//! Nothing is stored on disk. A newcomer gets the recent lines from the other members' memory. Each start makes a new key, so
+//! after a restart `node` asks whether this is the same person. `NodeBuilder::user` would take a key that you have saved.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::io::{self, BufRead};
 use std::process::ExitCode;
@@ -29,8 +30,10 @@ use decury::{Group, GroupError, GroupEvent, GroupName, Message, Node, Order, Use
 use decury_tracker::meeting::{Meeting, MeetingError};
 
 const USAGE: &str = "usage: small_node NAME [TRACKER]";
-const COMMANDS: &str = "!j GROUP [ORDER], !w GROUP, !p NAME TEXT, !lm, !e [GROUP] and !q";
+const COMMANDS: &str = "!g, !j GROUP [ORDER], !w GROUP, !p NAME TEXT, !lm, !e [GROUP] and !q";
 const NO_GROUP: &str = "you are talking to no group; join one with !j GROUP, or choose one with !w GROUP";
+/// A time limit on each wait lets this program look at the tracker while nothing else happens.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 type Outcome<T = ()> = Result<T, Box<dyn Error>>;
 
@@ -60,16 +63,21 @@ fn main() -> ExitCode {
 fn run(name: &str, tracker: &str) -> Outcome {
     let node = Node::builder(name).start()?;
     let meeting = Meeting::start(&node, tracker)?;
+    // The first answer shows whether the tracker takes this name.
+    if let Some(refusal) = meeting.groups().err().and(meeting.refusal()) {
+        return Err(refusal.into());
+    }
     let (sender, inputs) = sync_channel(64);
     read_keyboard(sender.clone());
-    let mut chat = Chat { node, groups: BTreeMap::new(), guessed: BTreeSet::new(), current: None, sender };
+    let mut chat =
+        Chat { node, meeting, groups: BTreeMap::new(), current: None, has_lost_lines: false, sender };
     println!("you are {name}; the commands are {COMMANDS}");
 
     let mut has_trouble = false;
-    loop {
-        // The time limit lets this loop look at the tracker while nothing else happens.
-        let outcome = match inputs.recv_timeout(Duration::from_millis(200)) {
-            Ok(Input::Line(line)) if line.trim() == "!q" => break,
+    while chat.meeting.refusal().is_none() {
+        has_trouble = watch_tracker(&chat.meeting, has_trouble)?;
+        let outcome = match inputs.recv_timeout(LOOK_EVERY) {
+            Ok(Input::Line(line)) if matches!(line.trim(), "!q" | "/q") => break,
             Ok(Input::End) => break,
             Ok(Input::Line(line)) => chat.obey(line.trim()),
             Ok(Input::Event(group, event)) => chat.show(group, event),
@@ -79,18 +87,17 @@ fn run(name: &str, tracker: &str) -> Outcome {
         if let Err(error) = outcome {
             println!("{error}");
         }
-        has_trouble = watch_tracker(&meeting, has_trouble)?;
     }
 
     for name in Vec::from_iter(chat.groups.keys().copied()) {
         chat.leave(name)?;
     }
-    // A script may have ended before any trouble has shown.
-    if !has_trouble && let Err(reason) = meeting.status() {
-        println!("you end without a tracker: {reason}");
-    }
     chat.node.close();
-    Ok(())
+    match chat.meeting.refusal() {
+        Some(refusal) => Err(refusal.into()),
+        None if chat.has_lost_lines => Err("not all of your lines have arrived".into()),
+        None => Ok(()),
+    }
 }
 
 /// Says so if trouble with the tracker has begun or ended. Returns whether there is any.
@@ -115,40 +122,89 @@ fn read_keyboard(sender: SyncSender<Input>) {
 
 struct Chat {
     node: Node,
+    meeting: Meeting,
     groups: BTreeMap<GroupName, Group>,
-    /// The groups that were opened in causal order only because no other was named.
-    guessed: BTreeSet<GroupName>,
     /// The group that plain lines go to.
     current: Option<GroupName>,
+    /// The exit code tells a script so.
+    has_lost_lines: bool,
     sender: SyncSender<Input>,
 }
 
 impl Chat {
-    /// Handles a typed line. A new command needs an arm here, and a place in [`COMMANDS`].
+    /// Handles a typed line. As in `node`, a command begins with `!` or `/`, and two of them begin a text with one.
     fn obey(&mut self, line: &str) -> Outcome {
-        let words = Vec::from_iter(line.split_whitespace());
-        match words[..] {
-            [] => Ok(()),
-            ["!j", group] => self.join(parse_group(group)?, None),
-            ["!j", group, order] => self.join(parse_group(group)?, Some(order.parse()?)),
-            ["!w", group] => self.switch(parse_group(group)?),
-            ["!p", name, _, ..] => self.whisper(name.parse()?, skip_word(skip_word(line))),
-            ["!lm"] => self.list_members(),
-            ["!e"] => self.leave(self.current.ok_or(NO_GROUP)?),
-            ["!e", group] => self.leave(parse_group(group)?),
-            _ if line.starts_with('!') => Err(format!("the commands are {COMMANDS}").into()),
-            _ => self.say(line),
+        let text = match line.strip_prefix(['!', '/']) {
+            _ if line.is_empty() => return Ok(()),
+            Some(command) if !command.starts_with(&line[..1]) => return self.command(command),
+            escaped => escaped.unwrap_or(line),
+        };
+        self.say(text).inspect_err(|_| self.has_lost_lines = true)
+    }
+
+    /// A new command needs an arm here, and a place in [`COMMANDS`].
+    fn command(&mut self, line: &str) -> Outcome {
+        // The next lines are meant for another group, also if this one fails.
+        if line.trim_start().starts_with(['j', 'J', 'w', 'W']) {
+            self.current = None;
+        }
+        match Vec::from_iter(line.split_whitespace())[..] {
+            ["g"] => self.list_groups(),
+            ["j", group] => self.join(parse_group(group)?, None),
+            ["j", group, order] => self.join(parse_group(group)?, Some(order.parse()?)),
+            ["w", group] => self.switch(parse_group(group)?),
+            ["p", name, _, ..] => {
+                self.whisper(name, skip_word(skip_word(line))).inspect_err(|_| self.has_lost_lines = true)
+            }
+            ["lm"] => self.list_members(),
+            ["e"] => self.leave(self.current.ok_or(NO_GROUP)?),
+            ["e", group] => self.leave(parse_group(group)?),
+            _ => Err(format!("the commands are {COMMANDS}").into()),
         }
     }
 
-    /// Joins a group, or founds it if no one is there.
-    fn join(&mut self, name: GroupName, order: Option<Order>) -> Outcome {
-        if self.groups.contains_key(&name) {
-            return Err(format!("you are in #{name} already; !w {name} talks there").into());
+    fn list_groups(&self) -> Outcome {
+        let groups = self.meeting.groups()?;
+        if groups.is_empty() {
+            println!("there are no groups yet; !j GROUP founds one");
         }
-        let group = self.node.open(name.as_str(), order.unwrap_or(Order::Causal))?;
-        if order.is_none() {
-            self.guessed.insert(name);
+        for group in groups {
+            println!("#{} ({}): {} of 10 members", group.name, group.order, group.members);
+        }
+        Ok(())
+    }
+
+    /// Joins a group, or founds it if no one is there.
+    fn join(&mut self, name: GroupName, wanted: Option<Order>) -> Outcome {
+        if self.groups.contains_key(&name) {
+            return self.switch(name);
+        }
+        // With another order, it would be another group.
+        let listed = self.meeting.groups()?.into_iter().find(|group| group.name == name);
+        let order = listed.map(|group| group.order).or(wanted).unwrap_or(Order::Causal);
+        if wanted.is_some_and(|wanted| wanted != order) {
+            println!("#{name} exists already, and keeps its {order} order");
+        }
+        let group = self.node.open(name.as_str(), order)?;
+        // No line may leave before it is known that the group has room.
+        while group.view().is_none() || self.meeting.is_full(name) {
+            let event = group.next().within(LOOK_EVERY);
+            if self.meeting.is_full(name) {
+                group.shutdown().wait()?;
+                return Err(
+                    format!("#{name} is full (limit: ten members); try again when one has left").into()
+                );
+            }
+            match event {
+                Ok(event) => self.show(name, event)?,
+                Err(GroupError::TimedOut(_)) => {}
+                Err(refusal) => return Err(refusal.into()),
+            }
+        }
+        // The library would go on alone, and merge later. But a script may have ended by then.
+        if listed.is_some_and(|it| it.members > 0) && group.view().is_some_and(|it| it.members.len() == 1) {
+            group.shutdown().wait()?;
+            return Err(format!("no answer from the members of #{name}; group not joined").into());
         }
         self.groups.insert(name, group.clone());
         let sender = self.sender.clone();
@@ -161,9 +217,7 @@ impl Chat {
             };
             _ = sender.send(Input::Closed(name, reason));
         });
-        self.current = Some(name);
-        println!("joining #{name}; your lines go there");
-        Ok(())
+        self.switch(name)
     }
 
     fn switch(&mut self, name: GroupName) -> Outcome {
@@ -173,14 +227,15 @@ impl Chat {
         Ok(())
     }
 
-    /// Sends a line to all members, in the format that `node` reads. It waits in a queue until the group is joined.
+    /// Sends a line to all members, in the format that `node` reads.
     fn say(&self, text: &str) -> Outcome {
         self.group(self.current.ok_or(NO_GROUP)?)?.send(chat::text(text)).wait()?;
         Ok(())
     }
 
     /// Sends a line to one member of any group.
-    fn whisper(&self, to: UserName, text: &str) -> Outcome {
+    fn whisper(&self, to: &str, text: &str) -> Outcome {
+        let to: UserName = to.trim_start_matches('@').parse()?;
         let is_there = |group: &&Group| group.view().is_some_and(|view| view.names().any(|name| name == to));
         let group = self.groups.values().find(is_there).ok_or(format!("{to} is in none of your groups"))?;
         group.send_to(to, text).wait()?;
@@ -201,6 +256,7 @@ impl Chat {
         self.forget(name);
         println!("you have left #{name}");
         if !given_up.is_empty() {
+            self.has_lost_lines = true;
             println!("some of your lines may not have reached #{name}");
         }
         Ok(())
@@ -218,7 +274,6 @@ impl Chat {
 
     fn forget(&mut self, name: GroupName) {
         self.groups.remove(&name);
-        self.guessed.remove(&name);
         if self.current == Some(name) {
             self.current = None;
         }
@@ -238,23 +293,16 @@ impl Chat {
             }
             GroupEvent::View(view) => println!("#{name} now has {}", listed(view.names())),
             GroupEvent::HistoryGap => println!("#{name} has earlier lines that you did not get"),
-            GroupEvent::Undelivered { to, .. } => println!("{to} may have missed your last private lines"),
-            GroupEvent::OrderConflict(order) => self.meet_other_order(name, order)?,
+            GroupEvent::Undelivered { to, .. } => {
+                self.has_lost_lines = true;
+                return Err(format!("{to} may have missed your last private lines").into());
+            }
+            GroupEvent::OrderConflict(order) => {
+                println!("there is another #{name}, in {order} order; its members don't see your lines")
+            }
             _ => {}
         }
         Ok(())
-    }
-
-    /// Handles that others use this name with another order, which makes it another group.
-    fn meet_other_order(&mut self, name: GroupName, order: Order) -> Outcome {
-        let is_alone = self.group(name)?.view().is_none_or(|view| view.members.len() == 1);
-        if !is_alone || !self.guessed.contains(&name) {
-            println!("there is another #{name}, in {order} order; its members don't see your lines");
-            return Ok(());
-        }
-        println!("#{name} has {order} order, so you join it anew; any lines so far have not reached it");
-        self.leave(name)?;
-        self.join(name, Some(order))
     }
 }
 

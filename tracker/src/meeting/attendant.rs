@@ -14,12 +14,14 @@ use decury::gossip::{HostLookups, HostName, LookupNews};
 use decury::io::{Driver, Resolver};
 use decury::machine::Wakeup;
 
-use super::{Board, MeetingError, TrackerKey, TrackerToken};
+use super::board::Board;
+use super::{ListedGroup, MeetingError, TrackerKey, TrackerToken};
 use crate::client::{
-    KnownTrackers, Reply, TrackerClient, TrackerClientConfig, TrackerClientEvent, TrackerQuestion,
+    KnownTrackers, QuestionFailure, Reply, TrackerClient, TrackerClientConfig, TrackerClientEvent,
+    TrackerQuestion,
 };
 use crate::protocol::frame_stream::StreamProtection;
-use crate::protocol::messages::{GroupReport, TrackerContact, TrackerNotice};
+use crate::protocol::messages::{GroupEntry, GroupReport, TrackerContact, TrackerNotice, TrackerRefusal};
 use crate::tcp::Streams;
 
 /// The time between two looks at the node's groups. A node waits longer than this before it founds one.
@@ -49,6 +51,8 @@ pub(super) struct Attendant {
     addresses: Vec<std::net::SocketAddr>,
     /// The node's groups by their names at the tracker, each with its real name and its id.
     groups: BTreeMap<GroupName, (GroupName, GroupId, Entry)>,
+    /// Whether the list of groups is on its way.
+    awaits_list: bool,
     board: Arc<Board>,
 }
 
@@ -87,7 +91,19 @@ impl Attendant {
         let client = TrackerClient::new(config, driver.now()).with_tokens(token, BTreeMap::new());
         let streams = Streams::new(&driver)?;
         let (resolver, groups) = (Resolver::new(driver.waker()), BTreeMap::new());
-        Ok(Attendant { node, driver, streams, client, hosts, lookups, resolver, addresses, groups, board })
+        Ok(Attendant {
+            node,
+            driver,
+            streams,
+            client,
+            hosts,
+            lookups,
+            resolver,
+            addresses,
+            groups,
+            awaits_list: false,
+            board,
+        })
     }
 
     pub(super) fn run(mut self) {
@@ -109,6 +125,10 @@ impl Attendant {
         let (listings, addresses) =
             self.node.with_endpoint(|it, _| (it.listings(), it.addresses().to_vec()))?;
         self.list_groups(now, &listings);
+        if self.board.wants_groups() && !self.awaits_list {
+            self.awaits_list = true;
+            self.client.ask(now, TrackerQuestion::Groups);
+        }
         for &(name, _, entry) in self.groups.values() {
             // The question ends within seconds, with or without an answer.
             if entry == Entry::Asked {
@@ -147,9 +167,10 @@ impl Attendant {
     }
 
     fn list_groups(&mut self, now: Instant, listings: &[Listing]) {
-        self.groups.retain(|&group, &mut (_, id, _)| {
+        self.groups.retain(|&group, &mut (name, id, _)| {
             let stays = listings.iter().any(|listing| listing.id == id);
             if !stays {
+                self.board.forget_full(name);
                 self.client.ask(now, TrackerQuestion::Leave { group });
             }
             stays
@@ -186,11 +207,26 @@ impl Attendant {
                 trouble(format!("the tracker at {tracker} has the key {found}, not {expected}"));
             }
             TrackerClientEvent::Refused(why) => {
-                trouble(format!("the tracker refuses {}: {why}", self.node.name()))
+                let text = format!("the tracker refuses {}: {why}", self.node.name());
+                // Others sign out, and a disk gets room again.
+                match why {
+                    TrackerRefusal::TrackerFull | TrackerRefusal::NotSaved => trouble(text),
+                    _ => self.board.refuse(text),
+                }
+            }
+            TrackerClientEvent::Answer { question: TrackerQuestion::Groups, result, .. } => {
+                self.awaits_list = false;
+                self.board.answer(&match result {
+                    Ok(Reply::Groups(groups)) => Ok(groups.into_iter().map(listed).collect()),
+                    _ => Err(MeetingError::Trouble("the tracker does not answer".to_owned())),
+                });
             }
             TrackerClientEvent::Answer { question: TrackerQuestion::Join { group, .. }, result, .. } => {
                 let Some((name, id, entry)) = self.groups.get_mut(&group) else { return Ok(()) };
                 *entry = Entry::Due(now + ASK_AGAIN);
+                if result.is_ok() {
+                    self.board.forget_full(*name);
+                }
                 match result {
                     Ok(Reply::Joined(joined)) if joined.id == *id => {
                         *entry = Entry::Listed;
@@ -208,6 +244,7 @@ impl Attendant {
                         self.client.ask(now, TrackerQuestion::Leave { group });
                         self.look_for(&joined.contacts)?;
                     }
+                    Err(QuestionFailure::Refused(TrackerRefusal::GroupFull)) => self.board.note_full(*name),
                     _ => {}
                 }
             }
@@ -252,4 +289,8 @@ impl Attendant {
         };
         self.node.with_endpoint(look)
     }
+}
+
+fn listed(GroupEntry { name, order, members, .. }: GroupEntry) -> ListedGroup {
+    ListedGroup { name, order, members: members.into() }
 }

@@ -1,20 +1,21 @@
 //! A tracker as the meeting point of programs around the library.
 
 mod attendant;
+mod board;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::{io, net};
 
-use decury::Node;
-use decury::base::logging::logger;
 use decury::gossip::HostName;
 use decury::io::{Driver, Waker};
+use decury::{GroupName, Node, Order};
 use thiserror::Error;
 
 pub use crate::protocol::token::{EmptyToken, TrackerToken};
 pub use crate::protocol::tracker_key::TrackerKey;
 use attendant::Attendant;
+use board::Board;
 
 /// The trackers of a [`Meeting`]. A text converts into the options for that one tracker.
 #[derive(Clone, Debug)]
@@ -104,30 +105,16 @@ pub struct Meeting {
     thread: Option<JoinHandle<()>>,
 }
 
-/// The state of a meeting, which is [`MeetingError::Stopped`] once its thread must end.
-#[derive(Debug)]
-struct Board(Mutex<Result<net::SocketAddr, MeetingError>>);
-
-impl Board {
-    fn lock(&self) -> MutexGuard<'_, Result<net::SocketAddr, MeetingError>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn is_stopped(&self) -> bool {
-        matches!(*self.lock(), Err(MeetingError::Stopped(_)))
-    }
-
-    fn set(&self, new: Result<net::SocketAddr, MeetingError>) {
-        let mut status = self.lock();
-        if !matches!(*status, Err(MeetingError::Stopped(_))) {
-            if let Err(trouble @ MeetingError::Trouble(_)) = &new
-                && *status != new
-            {
-                log::warn!(logger: logger(), "{trouble}");
-            }
-            *status = new;
-        }
-    }
+/// An open group at the tracker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ListedGroup {
+    /// Its name.
+    pub name: GroupName,
+    /// Its order. A node that opens the name with another one is in another group.
+    pub order: Order,
+    /// The number of its members, with those that are joining.
+    pub members: usize,
 }
 
 impl Meeting {
@@ -144,7 +131,7 @@ impl Meeting {
         if hosts.is_empty() {
             return Err(MeetingError::Address(String::new()));
         }
-        let (driver, board) = (Driver::new()?, Arc::new(Board(Mutex::new(Err(MeetingError::Connecting)))));
+        let (driver, board) = (Driver::new()?, Arc::new(Board::default()));
         let waker = driver.waker();
         let attendant = Attendant::new(node.clone(), driver, hosts, key, token, board.clone())?;
         let thread =
@@ -154,7 +141,30 @@ impl Meeting {
 
     /// Returns the address of the tracker at which the node is signed in, or why it is not.
     pub fn status(&self) -> Result<net::SocketAddr, MeetingError> {
-        self.board.lock().clone()
+        self.board.status()
+    }
+
+    /// Asks the tracker for its open groups, sorted by name. This blocks until the answer comes, for six seconds at most.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Meeting::status`], or [`MeetingError::Trouble`] if the tracker does not answer.
+    pub fn groups(&self) -> Result<Vec<ListedGroup>, MeetingError> {
+        let answer = self.board.ask_for_groups()?;
+        self.waker.wake();
+        answer.recv().unwrap_or_else(|_| Err(MeetingError::Stopped("its thread has ended".to_owned())))
+    }
+
+    /// Whether the tracker has no room for this node in a group that it has opened. The node is then alone there, and asks again
+    /// every few seconds. This is known before the group's first view.
+    pub fn is_full(&self, group: GroupName) -> bool {
+        self.board.is_full(group)
+    }
+
+    /// Returns why the tracker refuses this node, if waiting will not help: its name is taken, its user is banned, or it lacks the
+    /// token. [`Meeting::status`] calls that trouble, and the attempts continue, in case the tracker's operator steps in.
+    pub fn refusal(&self) -> Option<String> {
+        self.board.refusal()
     }
 }
 

@@ -49,8 +49,12 @@ fn open_and_closed_groups_meet_at_a_tracker_and_go_on_without_it() {
     let groups: Vec<Group> = groups.into_iter().flatten().map(Result::unwrap).collect();
     groups.iter().for_each(|group| sees(group, 2));
     assert_eq!(bob.1.status(), Ok(tracker.address()));
+    let listed = bob.1.groups().unwrap();
+    let listed = Vec::from_iter(listed.iter().map(|group| (group.name.as_str(), group.order, group.members)));
+    assert_eq!(listed, [("a", Order::Total, 2)]);
     drop(tracker);
     until_status(&ann.1, "cannot use the tracker");
+    assert!(ann.1.groups().is_err() && ann.1.refusal().is_none());
     groups[1].send("still here").wait().unwrap();
     until(
         &groups[3],
@@ -121,6 +125,31 @@ fn a_closed_tracker_takes_only_nodes_with_its_token() {
     let options = TrackerOptions { token: Some(token), ..TrackerOptions::at("127.0.0.1:0".parse().unwrap()) };
     let tracker = Hosted::start(options).unwrap();
     let address = tracker.address().to_string();
-    until_status(&attend("ann", &*address).1, "needs its token");
+    let (_ann, refused) = attend("ann", &*address);
+    assert!(matches!(refused.groups(), Err(MeetingError::Trouble(_))));
+    assert_eq!(
+        refused.refusal().unwrap(),
+        "the tracker refuses ann: the tracker is closed, and needs its token"
+    );
+    until_status(&refused, "needs its token");
     until_status(&attend("bob", MeetingOptions::new([&address]).token(token)).1, "Ok(");
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn the_eleventh_knows_that_the_group_is_full_until_a_member_goes() {
+    let tracker = tracker();
+    let enter = |number| {
+        let (node, meeting) = attend(&format!("m{number}"), &*tracker.address().to_string());
+        let group = node.open("a", Order::Causal).unwrap();
+        until(&group, |event| matches!(event, GroupEvent::View(_)));
+        (node, meeting, group)
+    };
+    let members = Vec::from_iter((0..10).map(enter));
+    assert!(members.iter().all(|(_, meeting, group)| !meeting.is_full(group.name())));
+    let (_node, meeting, group) = enter(10);
+    assert!(meeting.is_full(group.name()));
+    members[0].2.shutdown().wait().unwrap();
+    sees(&group, 10);
+    assert!(!meeting.is_full(group.name()));
 }

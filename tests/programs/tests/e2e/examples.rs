@@ -186,8 +186,61 @@ fn small_nodes_meet_at_the_tracker_and_talk_with_a_node() {
     bob.type_line("anyone?");
     bob.until("you are talking to no group");
     bob.type_line("!q");
-    assert!(bob.child.wait().unwrap().success());
+    assert_eq!(bob.child.wait().unwrap().code(), Some(1), "a line was not sent");
     cid.finish();
+}
+
+/// Pipes a script into a small node. Returns its exit code, and all that it has printed.
+fn small_script(name: &str, tracker: &str, script: &str) -> (i32, String) {
+    let mut node = Example::start_with("small_node", |it| it.args([name, tracker]).stderr(Stdio::piped()));
+    // It may have ended already.
+    _ = node.child.stdin.take().unwrap().write_all(script.as_bytes());
+    let errors = BufReader::new(node.child.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let printed = Vec::from_iter(node.lines.iter().chain(errors)).join("\n");
+    (node.child.wait().unwrap().code().unwrap(), printed)
+}
+
+#[test]
+fn a_piped_small_node_takes_the_trackers_order_and_sends_to_no_wrong_group() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut ann = world.node("ann", &["--tracker", &tracker.address]);
+    for (line, group) in [("!j vote total", "vote"), ("!j family", "family")] {
+        ann.types(line);
+        ann.sees(group, &["ann"]);
+    }
+    let (code, printed) = small_script("bob", &tracker.address, "!g\n!j vote\nyes\n");
+    assert!(code == 0 && printed.contains("#vote (total): 1 of 10 members"), "{printed}");
+    ann.hears("vote", "bob", "yes");
+
+    let script = "!j family\n!j vote fifo\n!w famliy\nsecret\n!w vote\n!j family\n!!hello\n/w vote\nlast\n";
+    let (code, printed) = small_script("cid", &tracker.address, script);
+    assert!(code == 1 && printed.contains("keeps its total order"), "{printed}");
+    ann.hears("family", "cid", "!hello");
+    ann.hears("vote", "cid", "last");
+    ann.signal("STOP");
+    let (code, printed) = small_script("dee", &tracker.address, "!j vote\nunheard\n");
+    assert!(code == 1 && printed.contains("no answer from the members of #vote"), "{printed}");
+    ann.signal("CONT");
+    ann.types("!q");
+    let events = ann.ended().said.lines;
+    assert!(events.iter().all(|event| event["text"] != "secret" && event["kind"] != "order_conflict"));
+}
+
+#[test]
+fn a_small_node_says_that_its_group_is_full_or_its_name_taken() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let mut members =
+        Vec::from_iter((0..10).map(|n| Example::start("small_node", &[&format!("m{n}"), &tracker.address])));
+    for member in &mut members {
+        member.type_line("!j lobby");
+        member.until("you are talking to #lobby");
+    }
+    let (code, printed) = small_script("kim", &tracker.address, "!j lobby\nhello\n");
+    assert!(code == 1 && printed.contains("#lobby is full") && !printed.contains("now has"), "{printed}");
+    let refusal = "the tracker refuses m0: the name belongs to another user".to_owned();
+    assert_eq!(small_script("m0", &tracker.address, "!j lobby\nhello\n"), (1, refusal));
 }
 
 #[test]
@@ -199,7 +252,8 @@ fn a_small_node_says_in_one_line_what_is_wrong() {
         ("!j", "the commands are"),
         ("!j vote isis", "total"),
         ("!w lobby", "you are not in #lobby"),
-        ("!p bob hi", "bob is in none of your groups"),
+        ("!j lobby", "cannot use the tracker"),
+        ("/g", "cannot use the tracker"),
     ] {
         ann.type_line(line);
         ann.until("");
