@@ -29,16 +29,16 @@ impl KnownGroup {
     fn left_behind(&self, core: &Core, group: GroupName) -> Vec<(Correspondent, Vec<Note>)> {
         let mut nodes = Vec::new();
         for (&user, departure) in &self.stored.presences {
-            if !departure.is_in
-                && core.rosters.id(group) != Some(departure.group)
-                && let Some(entry) = core.rosters.get(group, user)
-                // A conversation with any other node of the user would end the usual one, and the two would retry for ever.
-                && let Some((node, _)) = reader(core, core.people.name_of(entry.name, user))
-            {
-                let note =
-                    Note::Presence([departure.group].into_iter().collect(), Box::new(departure.clone()));
-                nodes.push((node, vec![note]));
+            // Under the present key, the computer meets the members, and hears of its departure from them.
+            let is_under_former_key = core.rosters.id(group) != Some(departure.group);
+            if departure.is_in || !is_under_former_key {
+                continue;
             }
+            let Some(entry) = core.rosters.get(group, user) else { continue };
+            // A conversation with any other node of the user would end the usual one, and the two would retry for ever.
+            let Some((node, _)) = reader(core, core.people.name_of(entry.name, user)) else { continue };
+            let note = Note::Presence([departure.group].into_iter().collect(), Box::new(departure.clone()));
+            nodes.push((node, vec![note]));
         }
         nodes
     }
@@ -49,8 +49,10 @@ impl Facts {
     pub(crate) fn has_had_id(&self, core: &Core, group: GroupName, id: GroupId) -> bool {
         let is_earlier = |known: &KnownGroup| {
             let charter = known.stored.facts.charter.as_ref().zip(core.rosters.order(group));
-            known.stored.own_ids.contains(&id)
-                || charter.is_some_and(|(charter, order)| charter.ids(order).contains(&id))
+            let was_in_it_then = known.stored.own_ids.contains(&id);
+            let follows_from_charter =
+                charter.is_some_and(|(charter, order)| charter.ids(order).contains(&id));
+            was_in_it_then || follows_from_charter
         };
         core.rosters.id(group) == Some(id) || self.groups.get(&group).is_some_and(is_earlier)
     }
@@ -63,7 +65,9 @@ impl Facts {
         let (known, user) = (self.groups.entry(group).or_default(), presence.user);
         let presences = &mut known.stored.presences;
         let is_news = match presences.get(&user) {
+            // At the same time, a return wins over a departure.
             Some(before) => (before.at, before.is_in) < (presence.at, presence.is_in),
+            // Strangers' words must not fill the table.
             None => core.rosters.get(group, user).is_some(),
         };
         if !is_news || !presence.is_genuine() {
@@ -77,7 +81,9 @@ impl Facts {
         }
         known.told_presences.clear();
         known.save(core, group);
-        if !is_in && !core.rosters.is_here(group, user) {
+        // A user who is still in the view departs with the view that lacks her.
+        let is_gone = !is_in && !core.rosters.is_here(group, user);
+        if is_gone {
             core.note_departure(group, user, None, 0);
         }
         core.push(Effect::ShareFacts);
@@ -96,7 +102,9 @@ impl Facts {
             let charter = self.groups.get(&group).and_then(|known| known.stored.facts.charter.as_ref());
             // The place of a retired key goes to its successor, and a group still needs its admin's key.
             let is_needed = core.people.is_retired(key) || charter.is_some_and(|it| it.may_remove(key));
-            if key != core.me
+            // A backup may have brought the same key back.
+            let is_in_use = key == core.me;
+            if !is_in_use
                 && !is_needed
                 && let Some(id) = core.rosters.id(group)
             {
@@ -126,6 +134,7 @@ impl Facts {
         for (&group, known) in self.groups.iter_mut().filter(|(_, known)| !known.stored.presences.is_empty())
         {
             let Some(view) = core.view(group) else { continue };
+            // While a shunned user is in the view, the members need each other's frames in order to part cleanly.
             if !core.has_shunned_member(group) {
                 core.endpoint.shun(group, core.shunned(group));
             }
@@ -138,10 +147,16 @@ impl Facts {
             readers.extend(known.left_behind(core, group));
             known.told_presences.retain(|told, _| readers.iter().any(|(node, _)| node.incarnation == *told));
             for (node, notes) in readers {
-                if core.knows_people(node.incarnation)
-                    && !known.told_presences.contains_key(&node.incarnation)
-                    && notes.iter().all(|note| core.send_private(&node, note.encode()).is_ok())
-                {
+                // Older releases cannot read a presence.
+                let understands = core.knows_people(node.incarnation);
+                let is_told = known.told_presences.contains_key(&node.incarnation);
+                if !understands || is_told {
+                    continue;
+                }
+                // If its queue is full, the node gets all of them again the next time.
+                let sent =
+                    notes.iter().try_for_each(|note| core.send_private(&node, note.encode()).map(drop));
+                if sent.is_ok() {
                     known.told_presences.insert(node.incarnation, node.name);
                 }
             }
@@ -150,6 +165,7 @@ impl Facts {
 
     /// Shows a user's departure to a computer of that user that tries to enter. It tries again if the datagram is lost.
     pub(crate) fn handle_turned_away(&self, core: &mut Core, group: GroupName, node: Incarnation) {
+        // Older releases cannot read a presence.
         if !core.knows_people(node) {
             return;
         }
