@@ -525,8 +525,8 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["erase"],
         brief: "delete a conversation for yourself",
         usage: "!erase GROUP|@USER",
-        about: "delete all messages of a conversation on all your computers, even those that still wait to be sent; \
-                the others keep theirs, and you stay in the group",
+        about: "delete the messages that this computer has of a conversation, here and on your other computers, even \
+                those that still wait to be sent; other people keep theirs, and you stay in the group",
         example: "!erase @eve",
         user: Some(UserPlace::WholeUnlessGroup),
         is_for_visitors: true,
