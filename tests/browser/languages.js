@@ -130,6 +130,8 @@ async function firstStart(t, the) {
 }
 
 async function settings(the, page) {
+  await the.sees(page, 'Welcome, {name}');
+  await page.locator('#back').click();
   const paths = [
     ['Notifications', 'Show notifications in this browser'],
     ['Devices', 'If this is the new computer', 'Connect to my other computer', 'Decury then restarts with the key of that computer. Your messages stay.'],
@@ -147,6 +149,10 @@ async function settings(the, page) {
     for (let step = 0; step < path.length; step += 2) await the.presses(page, path[step], path[step + 1]);
     await the.closes(page);
   }
+  await the.presses(page, 'Settings');
+  await the.presses(page, 'Advanced');
+  await page.locator('#sheet input').fill('boat');
+  await the.presses(page, 'Connect', 'This is no address. Write it with its port, as in 192.0.2.7:7467.');
 }
 
 async function conversation(the, page, bob) {
@@ -214,7 +220,7 @@ async function newKey(the, page, node, bob) {
 export async function journey(t, tag) {
   const the = new Journey(tag);
   await firstStart(t, the);
-  await settings(the, await the.open((await world.node('cid', '--join', 'boat')).url));
+  await settings(the, await the.open((await world.node('cid')).url));
   const { page: desktop, node } = await host(t, '--join', 'lobby');
   const url = desktop.url();
   await desktop.close();

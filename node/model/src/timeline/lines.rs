@@ -9,8 +9,8 @@ use super::presence;
 use crate::messages::rows::{GroupChange, SystemLine};
 use crate::session::row_query::Row;
 use crate::{
-    Chat, KeyNotice, Lifetime, MembershipNotice, Naming, Notice, PeopleNotice, Sentence, SessionEvent,
-    plural, sentence,
+    Chat, KeyNotice, Language, Lifetime, MembershipNotice, Naming, Notice, PeopleNotice, Sentence,
+    SessionEvent, plural, sentence,
 };
 
 /// Returns the line to store for an event.
@@ -93,7 +93,12 @@ pub(super) fn content(
                 Row::Line { line: SystemLine::Change(it), .. } => Some(change(chat.group()?, it.clone())),
                 _ => None,
             });
-            Sentence::list(sentences, Sentence::FULL_STOP)
+            // A line begins in lower case in English, which other languages find careless after a full stop.
+            let is_english = names.language() == Language::ENGLISH;
+            Sentence::list(
+                sentences.map(|it| if is_english { it } else { it.capitalised() }),
+                Sentence::FULL_STOP,
+            )
         }
     };
     Content::System(sentence.isolated(names))

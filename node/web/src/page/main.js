@@ -198,8 +198,8 @@ function absenceInWords() {
 
 addEventListener('draw', () => {
   if (!hasScene() || classList.contains('outside')) return;
-  // A newcomer has nothing to choose from.
-  if (!view.chat && !view.reason) classList.toggle('list', scene.conversations.length + scene.nearby.length > 0);
+  // A newcomer has nothing to choose from, but may go to the list for its people and the settings.
+  if (!view.chat && !view.reason && scene.conversations.length + scene.nearby.length > 0) classList.add('list');
   drawOrder();
   drawSidebar();
   drawSearch();

@@ -56,7 +56,8 @@ export function drawOrder() {
 function diagram(all, messages, names, picked) {
   const x = (name) => ((names.indexOf(name) + 0.5) * WIDTH) / names.length;
   const y = (row) => TOP + (row + 0.3) * STEP;
-  const letters = Math.floor(WIDTH / names.length / 8);
+  // One more stands for the ellipsis.
+  const letters = Math.floor(WIDTH / names.length / 8) - 1;
   const people = names.flatMap((name) => [
     shape('path', { class: 'life', d: `M${x(name)} ${TOP - 8}v${messages.length * STEP + 10}` }),
     shape('text', { x: x(name), y: 14, class: 'person', style: hue(name) }, isolated(excerpt(nameOf(name), letters))),

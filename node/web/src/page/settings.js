@@ -109,9 +109,14 @@ function storageItems() {
 /** @returns {MaybeItem[]} */
 const advancedItems = () => [
   scene.conversations.length > 0 && ['export', exporter],
-  !me.host && field(t('Look for a friend’s computer at an address'), { value: '', placeholder: '192.0.2.7:7467' }, (address) => command(`!peer ${address}`), t('Connect')),
+  !me.host && field(t('Look for a friend’s computer at an address'), { value: '', placeholder: '192.0.2.7:7467' }, lookAt, t('Connect')),
   table([[t('Your name in commands'), `@${me.user}`]]),
 ];
+
+/** @param {string} address The node's refusal explains the command, which the user has not typed. */
+const lookAt = (address) => ask(JSON.stringify({ typed: `!peer ${address}` })).catch((error) => {
+  report(error.code === 'bad_command' ? { text: t('This is no address. Write it with its port, as in 192.0.2.7:7467.') } : error);
+});
 
 /** @param {{ kind?: string }} answer */
 function noteStart({ kind }) {
