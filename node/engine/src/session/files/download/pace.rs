@@ -200,8 +200,11 @@ impl Pace {
         if self.progress.pieces == 0 {
             return self.first_window;
         }
-        let few = (self.rate() * FEW_WITHIN.as_secs_f64()).min(FEW_PIECES);
-        let pieces = (self.rate() * BURST.as_secs_f64()).max(few);
+        let mut pieces = self.rate() * BURST.as_secs_f64();
+        // The longer bursts of two downloads overflow a short queue, and the one that loses more gets ever less.
+        if !self.loss.is_high() {
+            pieces = pieces.max((self.rate() * FEW_WITHIN.as_secs_f64()).min(FEW_PIECES));
+        }
         (pieces as u32).clamp(1, self.window() / 2)
     }
 
