@@ -63,8 +63,9 @@ test('after a quit and a start, the page sends what has waited, and keeps its dr
   node.types('!q');
   await ann.getByRole('status').getByText('Decury has ended').waitFor();
   await node.kill();
-  await ann.getByRole('status').getByText('Connecting to Decury').waitFor();
+  await ann.locator('header').getByText('not connected').waitFor();
   await write(ann, 'meanwhile');
+  await ann.getByRole('status').getByText('Decury has ended').waitFor();
   await ann.locator('#line').fill('half a thought');
   assert.equal((await world.decury('ann')).url, node.url);
   await sees(ann, 'ann');
