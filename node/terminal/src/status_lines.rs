@@ -224,7 +224,7 @@ impl StatusLines {
                 Sentence::words("no stored message contains that")
             }
             SessionEvent::Figures { figures, traffic, .. } => {
-                Sentence::words(format!("{}\n{}", figures::table(figures), figures::traffic(*traffic))).into()
+                Sentence::words(format!("{}\n{}", figures::table(figures), figures::traffic(*traffic)))
             }
             SessionEvent::Faults { rules, .. } => Sentence::words(faults_listed(rules)),
             SessionEvent::Help { text, .. } => Sentence::words(text.as_str()),

@@ -24,6 +24,9 @@ const EXCERPT_CHARS: usize = 40;
 /// The length in bytes after which an excerpt ends sooner. One character can have any number of accents.
 const EXCERPT_BYTES: usize = 1_024;
 
+/// A file, with what its offer says about its picture.
+type Offered = (FileOffer, Option<Shape>, Option<Preview>);
+
 /// A message's text as it came from the network.
 ///
 /// The bytes are private on purpose, so that [`Text::safe`] is the only way to read the text. Cloning shares the
@@ -32,7 +35,7 @@ const EXCERPT_BYTES: usize = 1_024;
 pub struct Text {
     bytes: Bytes,
     reply_to: Option<MessageId>,
-    offer: Option<Box<(FileOffer, Option<Shape>, Option<Preview>)>>,
+    offer: Option<Box<Offered>>,
     revision: Option<Box<Revision>>,
     /// The time of writing by the author's clock, in microseconds since 1970, if it is known.
     pub written_at: Option<u64>,

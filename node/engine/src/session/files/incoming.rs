@@ -29,6 +29,7 @@ const STALLED_AFTER: Duration = Duration::from_secs(1);
 
 /// From whom a download requests its pieces.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "a download has one route, and mostly the large one")]
 enum Route {
     /// From no one. It looks for a source at this time.
     Seeking(Instant),
