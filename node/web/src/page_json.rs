@@ -201,7 +201,7 @@ fn about_message(
 
 /// Returns the field `parts` of a text with markup: start, end and styles of each. Positions count UTF-16, as JavaScript does.
 fn parts(text: &str) -> Option<(String, Value)> {
-    let parts = markup::parts(text);
+    let parts = markup::parts_with(text, markup::Addresses::WithScheme);
     if parts.iter().all(|part| part.styles.is_empty()) {
         return None;
     }

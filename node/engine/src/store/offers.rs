@@ -155,8 +155,8 @@ impl Offers<'_> {
                 Ok(Vec::from_iter(self.of_line(talk, id)?))
             }
             OfferChoice::Latest(hidden) => self.latest(LISTED_MAX, |file| !hidden.contains(&file.from)),
-            OfferChoice::Last(hidden) => {
-                let received = self.latest(1, |file| file.from != self.me && !hidden.contains(&file.from))?;
+            OfferChoice::Last => {
+                let received = self.latest(1, |file| file.from != self.me)?;
                 if !received.is_empty() {
                     return Ok(received);
                 }

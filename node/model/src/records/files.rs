@@ -90,7 +90,7 @@ pub enum OfferChoice {
     /// That of a message.
     OfMessage(Chat, MessageId),
     /// The last one from another user, or else the user's last whose file is elsewhere.
-    Last(Vec<UserName>),
+    Last,
     /// The latest [`LISTED_MAX`], the oldest first.
     Latest(Vec<UserName>),
 }

@@ -51,7 +51,7 @@ impl Files {
         re: Option<u64>,
         number: Option<u32>,
     ) -> Result<Option<FileReport>, Unanswered> {
-        let choice = number.map_or_else(|| OfferChoice::Last(core.people.blocked()), OfferChoice::Number);
+        let choice = number.map_or(OfferChoice::Last, OfferChoice::Number);
         let Some(mut files) = self.offers(core, re, choice)? else { return Ok(None) };
         if files.is_empty() {
             let text = match number {

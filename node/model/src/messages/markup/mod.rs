@@ -106,6 +106,21 @@ pub fn applies_to(text: &Text) -> bool {
 
 /// Splits a text into the parts to show, in their order. Only the delimiters of spans lie between them.
 pub fn parts(text: &str) -> Vec<StyledPart> {
+    parts_with(text, Addresses::All)
+}
+
+/// Which addresses are links.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Addresses {
+    /// Also `www.` and email addresses.
+    #[default]
+    All,
+    /// Only those like `https://example.org`. Programs on the socket know no others, and their parts must not change.
+    WithScheme,
+}
+
+/// Does the same with fewer links.
+pub fn parts_with(text: &str, addresses: Addresses) -> Vec<StyledPart> {
     let (mut parts, mut at) = (Vec::new(), 0);
     let mut around: Vec<MarkedSpan> = Vec::new();
     let mut show = |until: usize, next: usize, around: &[MarkedSpan]| {
@@ -117,7 +132,7 @@ pub fn parts(text: &str) -> Vec<StyledPart> {
         }
         at = next;
     };
-    for span in spans::find(text).into_iter().map(Some).chain([None]) {
+    for span in spans::find(text, addresses).into_iter().map(Some).chain([None]) {
         let start = span.as_ref().map_or(text.len(), |span| span.whole.start);
         while let Some(ended) = around.last().filter(|last| last.whole.end <= start) {
             show(ended.inner.end, ended.whole.end, &around);

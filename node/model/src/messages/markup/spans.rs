@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use super::code::CodeFinder;
 use super::words::{is_gap, is_in_word, is_running_text, is_unspaced};
-use super::{MarkedSpan, Style, links};
+use super::{Addresses, MarkedSpan, Style, links};
 
 /// The number of spans, and of attempts at a link, after which the rest stays as typed. They bound a hostile message's cost.
 const SPANS_MAX: usize = 500;
@@ -36,11 +36,12 @@ struct SpanFinder<'a> {
     code: CodeFinder,
     brackets: usize,
     links: usize,
+    addresses: Addresses,
 }
 
 /// Returns the spans of a text by their starts. Two spans either nest or lie apart.
-pub(super) fn find(text: &str) -> Vec<MarkedSpan> {
-    let mut finder = SpanFinder { text, ..SpanFinder::default() };
+pub(super) fn find(text: &str, addresses: Addresses) -> Vec<MarkedSpan> {
+    let mut finder = SpanFinder { text, addresses, ..SpanFinder::default() };
     let mut at = 0;
     while at < text.len() && finder.spans.len() < SPANS_MAX {
         at = finder.step(at);
@@ -62,6 +63,7 @@ impl SpanFinder<'_> {
                 self.spans.extend(spans);
                 return end;
             }
+            b'w' | b'W' | b'@' if self.addresses == Addresses::WithScheme => {}
             b'h' | b'H' | b'w' | b'W' => return self.link(at).unwrap_or(at + 1),
             b'@' => return self.email(at).unwrap_or(at + 1),
             b'[' => match self.tag(at) {

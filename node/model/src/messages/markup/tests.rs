@@ -70,7 +70,7 @@ proptest! {
             Regex::new(&format!("^({marks}|{tags})$")).unwrap()
         });
         let mut uses = vec![0; text.len()];
-        for span in spans::find(&text) {
+        for span in spans::find(&text, Addresses::All) {
             let (opener, closer) = (span.whole.start..span.inner.start, span.inner.end..span.whole.end);
             let pair = format!("{}|{}", &text[opener.clone()], &text[closer.clone()]);
             prop_assert!(PAIR.is_match(&pair) && !span.inner.is_empty(), "{pair:?}");
