@@ -165,7 +165,16 @@ impl Core {
         text: Bytes,
     ) -> bool {
         let message = StoredMessage::direct(id, from, text);
-        self.accept(Chat::User(from), key, origin, vec![(message, Times::default())])
+        let is_new = self.accept(Chat::User(from), key, origin, vec![(message, Times::default())]);
+        // A letter may come after the user has accepted its key's successor. It follows the earlier ones to that person.
+        let is_late = key.is_some_and(|key| self.people.is_retired(key));
+        if is_new && is_late && self.people.answered_names().contains(&from.into()) {
+            let persons = self.people.persons_by_key(from.into());
+            if let Some(&(known, person)) = persons.iter().find(|(known, _)| Some(known.key) == key) {
+                self.append(JournalRecord::Filed(known, person));
+            }
+        }
+        is_new
     }
 
     /// Does the same for one that the user has written here. It is written to the key to which the handle leads now.
@@ -189,6 +198,11 @@ impl Core {
         if !self.intake.private.insert(from, id, conversation)
             || (is_visitor && self.people.key(from).is_none())
         {
+            return false;
+        }
+        // Before its key was replaced, the sender had the handle that the successor has now.
+        let heir = self.people.key(from).and_then(|key| self.people.heir_of(from, key));
+        if heir.is_some_and(|heir| heir != from && self.intake.private.contains(heir, id)) {
             return false;
         }
         self.note_seen(from);
