@@ -269,7 +269,10 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await cid.getByRole('log').getByText('named the group “Not #mum-dad”').waitFor();
     const onlyEntry = button(cid.getByRole('navigation'), /^bob/);
     await onlyEntry.click();
-    await cid.getByText('To reply, open your conversation with bob').waitFor();
+    // What the new key has written is in bob's own conversation, where cid can answer.
+    await cid.locator('#log .msg').first().waitFor();
+    await write(cid, 'welcome back');
+    await says(cid, 'welcome back');
   });
 
   test('only the computer that has let a visitor in offers to remove her', async (t) => {
@@ -329,7 +332,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
 
     await button(pia, 'Settings').click();
     const labels = async () => (await dialog(pia).getByRole('button').allInnerTexts()).map((text) => text.split('\n')[0]).filter(Boolean);
-    assert.deepEqual(await labels(), ['Save', 'Notifications', 'Security', 'Advanced', 'Help']);
+    assert.deepEqual(await labels(), ['Save', 'Notifications', 'Security', 'Storage', 'Advanced', 'Help']);
     await button(pia, 'Security').click();
     assert.deepEqual(await labels(), []);
     await write(await closed(ann), '!link --https');
