@@ -95,7 +95,7 @@ fn run(name: &str, tracker: &str) -> Outcome {
     chat.node.close();
     match chat.meeting.refusal() {
         Some(refusal) => Err(refusal.into()),
-        None if chat.has_lost_lines => Err("not all of your lines have arrived".into()),
+        None if chat.has_lost_lines => Err("some of your lines may have reached no one".into()),
         None => Ok(()),
     }
 }
@@ -159,7 +159,7 @@ impl Chat {
             ["lm"] => self.list_members(),
             ["e"] => self.leave(self.current.ok_or(NO_GROUP)?),
             ["e", group] => self.leave(parse_group(group)?),
-            _ => Err(format!("the commands are {COMMANDS}").into()),
+            _ => Err(format!("not sent; the commands are {COMMANDS}. !! and // begin a text").into()),
         }
     }
 
@@ -229,8 +229,16 @@ impl Chat {
 
     /// Sends a line to all members, in the format that `node` reads.
     fn say(&self, text: &str) -> Outcome {
-        self.group(self.current.ok_or(NO_GROUP)?)?.send(chat::text(text)).wait()?;
-        Ok(())
+        let group = self.group(self.current.ok_or(NO_GROUP)?)?;
+        group.send(chat::text(text)).wait()?;
+        // This ends when each member has the line, or is out of the view.
+        group.flush().wait()?;
+        let has_readers = group.view().is_some_and(|view| view.members.len() > 1);
+        if has_readers {
+            Ok(())
+        } else {
+            Err(format!("no one else is in #{} to get your line", group.name()).into())
+        }
     }
 
     /// Sends a line to one member of any group.
@@ -245,7 +253,7 @@ impl Chat {
 
     fn list_members(&self) -> Outcome {
         let name = self.current.ok_or(NO_GROUP)?;
-        let view = self.group(name)?.view().ok_or(format!("you are still joining #{name}"))?;
+        let view = self.group(name)?.view().ok_or(NO_GROUP)?;
         println!("#{name} ({}): {}", view.order, listed(view.names()));
         Ok(())
     }

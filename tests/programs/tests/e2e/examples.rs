@@ -218,9 +218,16 @@ fn a_piped_small_node_takes_the_trackers_order_and_sends_to_no_wrong_group() {
     assert!(code == 1 && printed.contains("keeps its total order"), "{printed}");
     ann.hears("family", "cid", "!hello");
     ann.hears("vote", "cid", "last");
+    let (code, printed) = small_script("eve", &tracker.address, "!j vot\nunheard\n");
+    assert!(code == 1 && printed.contains("no one else is in #vot"), "{printed}");
+    let mut fay = Example::start("small_node", &["fay", &tracker.address]);
+    fay.type_line("!j family");
+    fay.until("you are talking to #family");
     ann.signal("STOP");
+    fay.type_line("unheard");
     let (code, printed) = small_script("dee", &tracker.address, "!j vote\nunheard\n");
     assert!(code == 1 && printed.contains("no answer from the members of #vote"), "{printed}");
+    fay.until("no one else is in #family");
     ann.signal("CONT");
     ann.types("!q");
     let events = ann.ended().said.lines;
