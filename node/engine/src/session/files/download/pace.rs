@@ -56,6 +56,8 @@ const START_GROWTH: f64 = 1.25;
 const START_PIECES: u64 = 20;
 /// The delay that the start accepts, as a multiple of the shortest. Earlier downloads rest at less, and so make room.
 const START_DELAY: f64 = 2.0;
+/// The queue with which a single round without growth ends the start.
+const START_QUEUE: Duration = Duration::from_millis(250);
 /// The further cut in a rest that must end an overflow. Each download may have measured the whole line while another rested.
 const DEEP_REST: f64 = 0.25;
 /// The growth after which another probe follows at once: half of what a probe tries.
@@ -347,6 +349,8 @@ impl Pace {
             Phase::Start if growth >= START_GROWTH || self.progress.pieces < START_PIECES => {
                 self.enter(Phase::Start)
             }
+            // Two more rounds would overflow such a queue for seconds, and lose people's messages.
+            Phase::Start if self.delay > self.line_time(1.0) + START_QUEUE => self.rest(),
             Phase::Cruise | Phase::Probe | Phase::Drain if self.loss.shows_overflow() => self.rest(),
             _ if self.rounds_left > 0 => {}
             Phase::Start => self.rest(),
