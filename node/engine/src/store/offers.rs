@@ -81,6 +81,13 @@ impl Offers<'_> {
         let sql =
             "UPDATE files SET message = ?, time = ?, class = ?, genuine = genuine OR ? WHERE number = ?";
         self.execute(sql, params![row, sort_time, class_column(class), is_genuine, number])?;
+        if is_own && !was_offered_here {
+            // An offer that has waited for the next start has a new number. No deletion of its message would find its failed row.
+            let sql = "DELETE FROM files WHERE number IN (
+                       SELECT first.number FROM files AS sent JOIN files AS first USING (hash, name, sender, kind, talk)
+                       WHERE sent.number = ? AND first.message IS NULL AND first.state = 4)";
+            self.execute(sql, [number])?;
+        }
         self.review_content(offer.hash)
     }
 
