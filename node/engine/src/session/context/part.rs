@@ -14,7 +14,7 @@ use decury_model::payload::note::Note;
 use decury_model::payload::parcel::{ParcelContent, ParcelId};
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::private::MailRecall;
-use decury_model::{Chat, FileNote, FileOffer, Login};
+use decury_model::{Chat, DisplayName, FileNote, FileOffer, Login};
 use decury_tracker::client::{QuestionFailure, Reply, TrackerQuestion};
 
 use super::Core;
@@ -88,6 +88,10 @@ pub(crate) enum Effect {
     /// Peers or facts have changed. The parts share what peers may lack (facts, keys, the user's choices), and look again at
     /// sync, files and the open questions.
     ShareFacts,
+    /// The mailbox has brought messages of this group.
+    GroupLetters(GroupName),
+    /// A member has brought a name that this user has signed at this time.
+    OwnName(u64, Option<DisplayName>),
     /// A name has come for a user whose key a group may know.
     ShowNames,
     /// A group has a new key, and this node must join it under that key.

@@ -13,7 +13,7 @@ use decury_model::people::signed_name::SignedName;
 use decury_model::{DisplayName, Login};
 
 use super::{Facts, KnownGroup};
-use crate::session::context::Core;
+use crate::session::context::{Core, Effect};
 
 impl Facts {
     /// Puts the name that the user has chosen at this time among the facts of each group.
@@ -78,6 +78,10 @@ impl KnownGroup {
             // A member who has just come tells all others herself. Any other news may have reached only this node.
             if former.is_some() || !core.rosters.is_here(group, key) {
                 self.told.clear();
+            }
+            // A crash may have come between telling the members and saving the name.
+            if key == core.me {
+                core.push(Effect::OwnName(new.at, new.name.clone()));
             }
             let former_name = former.and_then(|former| former.name);
             core.take_renaming(key, former_name.as_ref(), Stamp { micros: new.at, name: new.name.clone() });

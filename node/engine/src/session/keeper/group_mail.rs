@@ -9,7 +9,7 @@ use decury::endpoint::StoredMessage;
 use decury_model::payload::private_codec::GroupContent;
 use decury_model::{AccountNotice, Restored, Ticket};
 
-use crate::session::context::Core;
+use crate::session::context::{Core, Effect};
 use crate::session::mail::{GroupLetter, Inbox};
 
 /// The number of farewells that wait for their groups.
@@ -143,6 +143,7 @@ impl GroupMail {
             if core.endpoint.add_history(core.now, group, messages, &before) {
                 let taken = self.letters.extract_if(.., |letter| letter.group == group);
                 self.done.extend(taken.flat_map(|letter| letter.numbers));
+                core.push(Effect::GroupLetters(group));
                 has_delivered = true;
             }
         }

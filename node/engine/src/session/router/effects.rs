@@ -7,6 +7,7 @@ use decury::base::address::outside_address;
 use decury_model::Chat;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
+use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
@@ -163,6 +164,7 @@ impl Session {
                 self.files.handle_peers(core);
                 core.push(Effect::Carry);
             }
+            Effect::OwnName(at, name) => self.merge_choice(DatedChoice { at, choice: Choice::Nick(name) }),
             Effect::ShowNames => self.facts.show_names(core),
             Effect::Carry => {
                 self.carrier.look(core, &self.private.queues.stranded());
@@ -173,6 +175,7 @@ impl Session {
                 self.carrier.dispatch(core, core.people.name_of(name, key), key, &content)
             }
             Effect::NameTaken(id) => name_conflicts::tell_members(core, id),
+            Effect::GroupLetters(group) => self.sync.handle_group_letters(core, group),
             Effect::ShareFloors(group) => self.sync.share_floors(core, group),
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
             Effect::StepAside(group) => self.groups.step_aside(core, group),

@@ -93,6 +93,13 @@ impl StoreSync {
         }
     }
 
+    /// Lets the members compare a group again. Its letters may have messages that they lack, and they may have compared already.
+    pub(crate) fn handle_group_letters(&mut self, core: &Core, group: GroupName) {
+        for (_, peer) in self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group)) {
+            schedule(&mut peer.news, core.now + PAUSE, News::since(0));
+        }
+    }
+
     /// Lets the user's other computers compare a whole group again, which includes its roster.
     pub(crate) fn share_floors(&mut self, core: &Core, group: GroupName) {
         let peers = self.peers.iter_mut().filter(|((chat, _), _)| *chat == Chat::Group(group));
