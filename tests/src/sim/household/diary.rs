@@ -104,6 +104,8 @@ pub(super) struct User {
     pub(super) desktop: Desktop,
     /// The messages of this run in the order of arrival, and the ones among them that the user has read here.
     arrived: Vec<(Chat, MessageId)>,
+    /// The messages that earlier runs have stored. They stand above those of this run.
+    arrived_before: Vec<(Chat, MessageId)>,
     /// Whether it has ever reported a gap.
     has_gap: bool,
     read_here: BTreeSet<MessageId>,
@@ -167,7 +169,8 @@ impl User {
         *read_up_to = highest.max(*read_up_to);
         // The user's own private messages have no event.
         let end = self.arrived.iter().position(|it| it.1 == id).map_or(self.arrived.len(), |place| place + 1);
-        self.read_here.extend(self.arrived[..end].iter().filter(|it| it.0 == chat).map(|it| it.1));
+        let above = self.arrived_before.iter().chain(&self.arrived[..end]);
+        self.read_here.extend(above.filter(|it| it.0 == chat).map(|it| it.1));
     }
 }
 
@@ -324,13 +327,14 @@ impl Diary {
         user.notices.clear();
         user.authors.clear();
         user.questions.clear();
+        user.arrived_before.append(&mut user.arrived);
+        user.arrived_before.retain(|&(chat, id)| disk.has(chat, id));
         user.disk = Some(disk);
         user.view = None;
         user.placed = None;
         user.last_private = None;
         user.desktop = Desktop::default();
         user.desktop.is_new = is_new;
-        user.arrived.clear();
         user.shown.clear();
         user.withdrawn.clear();
         user.removed.clear();
