@@ -225,7 +225,7 @@ impl<'a> Log<'a> {
                 Some(invitation) => {
                     spans.push(format!("Invitation to {}", invitation.name).into());
                     if message.delivery.is_none() && !invitation.is_spent {
-                        spans.push(format!("  {}Enter: join", if is_chosen { "" } else { "Tab, " }).dim());
+                        spans.push(hint("join", is_chosen).dim());
                     }
                 }
                 None => spans.extend(styled(message)),
@@ -289,9 +289,7 @@ impl<'a> Log<'a> {
             (FileState::Complete, Some(by)) => format!("\n{by} has it"),
             (_, Some(_)) => String::new(),
             (FileState::Offered, None) if is_mine && file.path.is_some() => String::new(),
-            (FileState::Offered, None) => {
-                format!("  {}Enter: download", if is_chosen { "" } else { "Tab, " })
-            }
+            (FileState::Offered, None) => hint("download", is_chosen),
             // Such a path takes several lines, so only the details have it.
             (FileState::Complete, None) if file.is_in_store => String::new(),
             (FileState::Complete, None) => {
@@ -308,6 +306,12 @@ impl<'a> Log<'a> {
 
 pub(super) fn welcome(columns: usize) -> Vec<Line<'static>> {
     wrap(&[WELCOME.into()], columns, 0)
+}
+
+/// Names the keys that act on a message. Each Tab goes up by one, so one may not be enough.
+fn hint(action: &str, is_chosen: bool) -> String {
+    let way = if is_chosen { "" } else { "Tab to it, " };
+    format!("  {way}Enter: {action}")
 }
 
 fn mark(delivery: Delivery) -> Span<'static> {
