@@ -16,7 +16,7 @@
 //!
 //! `!p` works only between small nodes that share a group: `node` has its own format for private messages.
 //! Nothing is stored on disk. A newcomer gets the recent lines from the other members' memory. Each start makes a new key, so
-//! after a restart `node` asks whether this is the same person. `NodeBuilder::user` would take a key that you have saved.
+//! after a restart `node` asks whether this is the same person, or reports two of one name. `NodeBuilder::user` takes a saved key.
 
 use std::collections::BTreeMap;
 use std::error::Error;
