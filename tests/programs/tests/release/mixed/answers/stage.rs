@@ -285,6 +285,10 @@ impl Stage {
         let has_sent = anns.iter().any(|event| event["event"] == "sent");
         let question = if has_sent { QUESTION_TO_STORE } else { QUESTION };
         anns.extend(self.ann.events_until(question));
+        // The end of a transfer was not awaited, so a failure may or may not have come yet.
+        if self.is_over {
+            anns.retain(|event| event["event"] != "file" || !event["re"].is_null());
+        }
         [seen_by("ann", anns), seen_by("bob", self.bob.events_until(question))].concat()
     }
 
