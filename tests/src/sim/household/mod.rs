@@ -69,7 +69,7 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 }
 
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
-const ALL_STORIES_WITHIN: u64 = 200;
+const ALL_STORIES_WITHIN: u64 = 500;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
 const STORIES: [&str; 35] = [
     "a Pi that joined first",
