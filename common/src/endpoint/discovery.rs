@@ -159,6 +159,12 @@ impl Endpoint {
         self.groups.values().any(|group| group.knows(node))
     }
 
+    /// Whether a node may take part in one of this node's groups, in any view. In a secret one, it has proven the key.
+    #[doc(hidden)]
+    pub fn may_take_part(&self, node: Incarnation) -> bool {
+        self.groups.values().any(|group| group.may_take_part(node))
+    }
+
     /// Returns the groups that this node and the nodes it knows are in, except for secret ones.
     ///
     /// If two groups have the same name, the one that owns the name comes first.

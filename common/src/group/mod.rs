@@ -509,6 +509,11 @@ impl Group {
         self.membership.knows(node)
     }
 
+    /// Whether such a node has also proven that it knows the key, if there is one.
+    pub(crate) fn may_take_part(&self, node: Incarnation) -> bool {
+        self.membership.may_take_part(node)
+    }
+
     /// Returns the nodes that are relevant to this group.
     pub fn peers(&self) -> impl Iterator<Item = Incarnation> + '_ {
         self.membership.peers()

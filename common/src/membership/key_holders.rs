@@ -35,6 +35,11 @@ impl Membership {
         self.key_holders.is_some()
     }
 
+    /// Whether a node is relevant to this group, and has proven that it knows the key, if there is one.
+    pub(crate) fn may_take_part(&self, node: Incarnation) -> bool {
+        self.knows(node) && self.key_holders.as_ref().is_none_or(|holders| holders.proven.contains(&node))
+    }
+
     /// Whether to handle this frame of a node. Handles the proof that the node knows the group's key.
     pub fn admits(&mut self, from: Incarnation, frame: &Frame<'_>) -> bool {
         let Some(holders) = &mut self.key_holders else { return true };

@@ -62,8 +62,10 @@ impl Introductions {
 
     /// Looks for another computer of the user by way of the member who has introduced it.
     pub(crate) fn handle_datagram(core: &mut Core, datagram: &ReceivedDatagram) {
-        let is_member =
+        let is_listed =
             core.endpoint.certificate(datagram.from).is_some_and(|its| core.rosters.lists(its.user));
+        // A member who has joined while this computer was off is in no roster, until the other computer says so.
+        let is_member = is_listed || core.endpoint.may_take_part(datagram.from);
         let other = datagram.payload.get(1..).and_then(|bytes| postcard::from_bytes(bytes).ok());
         let other = other.map(|(incarnation, addresses)| NodeContact { incarnation, addresses });
         if let Some(other) = other.filter(|other| is_member && !core.devices.contains(other.incarnation)) {

@@ -49,6 +49,25 @@ fn a_laptop_in_a_hotel_takes_part_while_the_desktop_is_on_at_home() {
 
 #[test]
 #[ignore = "slow: .ci/run"]
+fn a_laptop_in_a_hotel_reaches_the_desktop_through_a_member_whom_it_does_not_know() {
+    let mut world = super::routes::camp();
+    let laptop = second(&mut world, ANN);
+    stop(&mut world, laptop);
+    let dee = enter(&mut world, "dee", ANN, None);
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    world.pass(60 * SECOND);
+    let laptop = travel(&mut world, laptop, &[ANN, dee]);
+    run(&mut world, dee, "how is the trip?");
+    run(&mut world, laptop, "fine");
+    world.pass(120 * SECOND);
+    for node in [ANN, dee, laptop] {
+        assert_eq!(typed(&mut world, node, "#camp"), ["how is the trip?", "fine"]);
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
 fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
     let mut world = camp();
     let laptop = second(&mut world, ANN);
