@@ -60,7 +60,9 @@ pub(super) fn time_column(time: u64) -> i64 {
 
 /// Returns the column of an author's signature.
 pub(super) fn proof_column(proof: Option<&AuthorProof>) -> Option<Vec<u8>> {
-    postcard::to_stdvec(proof?).ok()
+    // A vector would grow four times for each message. A proof has a fixed size, and its encoding adds a few bytes at most.
+    let mut buffer = [0; 2 * size_of::<AuthorProof>()];
+    Some(postcard::to_slice(proof?, &mut buffer).ok()?.to_vec())
 }
 
 /// Reads the column of an author's signature.

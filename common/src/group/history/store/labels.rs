@@ -3,6 +3,7 @@
 //! A label travels as a second message with the same id, right behind the first. Release 0.1.0 drops that as a
 //! duplicate, so it needs no capability. The author's signature does not cover a label.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
@@ -56,10 +57,11 @@ impl Labels {
 
     /// Keeps a label, unless it is too long or the message has one.
     pub(in crate::group) fn insert(&mut self, id: MessageId, label: Bytes) {
-        if label.len() > LABEL_MAX || self.labels.contains_key(&id) {
+        if label.len() > LABEL_MAX {
             return;
         }
-        self.labels.insert(id, label);
+        let Entry::Vacant(entry) = self.labels.entry(id) else { return };
+        entry.insert(label);
         self.by_age.push_back(id);
         if self.by_age.len() > 2 * STORE_MESSAGES {
             self.by_age.pop_front().map(|oldest| self.labels.remove(&oldest));
