@@ -111,6 +111,21 @@ fn a_photo_outlasts_its_deleted_twin_and_goes_with_the_last_one() {
 }
 
 #[test]
+fn a_photo_outlasts_the_erased_conversation_of_its_twin() {
+    let mut world = camp();
+    let home = Home::of(&mut world, ANN, 1 << 20);
+    run(&mut world, ANN, &format!("!send bob {}", home.upload(5_000).display()));
+    offer(&mut world, ANN, &home.upload(5_000));
+    run(&mut world, ANN, "!erase @bob");
+    assert_eq!(home.kept(), [5_000]);
+
+    stop(&mut world, BOB);
+    let saved = ScratchDir::new();
+    run(&mut world, CID, &format!("!accept 1 {}", saved.display()));
+    assert_eq!(saved.sizes(), [5_000].into());
+}
+
+#[test]
 fn opening_a_photo_moves_its_one_copy_and_only_accept_copies_it_out() {
     let (mut world, files, saved) = (camp(), ScratchDir::new(), ScratchDir::new());
     let home = Home::of(&mut world, BOB, 1 << 20);
