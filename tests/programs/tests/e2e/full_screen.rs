@@ -49,7 +49,7 @@ fn two_people_talk_react_and_exchange_a_file() {
 
     std::fs::write(&file, "north").unwrap();
     bob.types(&format!("!send lobby {}", file.display()));
-    ann.shows("Enter: download");
+    ann.shows("Tab to it, Enter:");
     ann.press("\t\r\r");
     ann.shows("saved as");
     assert_eq!(std::fs::read_to_string(downloads.join("_map_ 2.txt")).unwrap(), "north");
