@@ -201,6 +201,19 @@ impl Mesh {
         has_changed
     }
 
+    /// Tells the timers of relayed peers how much of their round trip this node's own link may take.
+    pub(super) fn update_first_link(&mut self) {
+        if self.hops_max <= 1 {
+            return;
+        }
+        let neighbours = self.peers.values().filter(|peer| peer.routing.hops == 1);
+        let first_link = neighbours.map(|peer| peer.timing.trip()).max().unwrap_or_default();
+        self.timing.first_link = first_link;
+        for peer in self.peers.values_mut() {
+            peer.timing.first_link = first_link;
+        }
+    }
+
     /// Stretches the timers of slow peers if no peer answers in time, and ends that as soon as one does.
     pub(super) fn update_isolation(&mut self) {
         let is_isolated =

@@ -455,6 +455,7 @@ impl Mesh {
             self.wake_all(now);
         }
         self.refresh_links(now);
+        self.update_first_link();
         let takes_detour =
             self.peers.values().any(|peer| peer.routing.reroute_at.is_some_and(|at| at <= now));
         if self.suspect_silent(now) || takes_detour {

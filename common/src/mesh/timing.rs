@@ -27,6 +27,8 @@ pub(super) struct Timing {
     pub(super) rests: bool,
     /// Whether no peer answers this node in time.
     pub(super) is_isolated: bool,
+    /// The round trip of this node's slowest good link. Any route may begin with that.
+    pub(super) first_link: Duration,
     /// The slowest recent round trip, as of `at`.
     trip: Duration,
     at: Instant,
@@ -42,6 +44,7 @@ impl Timing {
             back_off: Duration::ZERO,
             rests: false,
             is_isolated: false,
+            first_link: Duration::ZERO,
             trip: Duration::ZERO,
             at: Instant::ZERO,
         }
@@ -82,11 +85,19 @@ impl Timing {
         self.suspect_after > self.configured
     }
 
-    /// Returns the suspicion time on a route of so many good links. Each may take a good round trip.
+    /// Returns the suspicion time on a route of so many good links.
     #[inline]
     pub(super) fn suspect_after_over(&self, hops: u32) -> Duration {
-        let relayed = || (self.trip * RELAYED_TRIPS).min(self.configured * hops);
-        if hops > 1 { self.suspect_after.max(relayed()) } else { self.suspect_after }
+        if hops > 1 { self.suspect_after.max(self.allowed_behind(hops - 1)) } else { self.suspect_after }
+    }
+
+    /// Returns the time for a peer behind so many relays. The link after each may take a good round trip.
+    ///
+    /// The first link gets only what it needs. A relay that rests calls even a very slow link good, and the member
+    /// behind it must not use the rest.
+    fn allowed_behind(&self, relays: u32) -> Duration {
+        let first = (self.first_link * RELAYED_TRIPS).min(self.configured);
+        (self.trip * RELAYED_TRIPS).min(first + self.configured * relays)
     }
 
     /// The slowest recent round trip.

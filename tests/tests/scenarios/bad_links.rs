@@ -20,8 +20,12 @@ const RESTING: bool = true;
 /// Runs a `total` group with a fault that lasts so many seconds.
 fn endures(hosts: usize, rests: bool, length: u64, ailment: Ailment) {
     let mut plan = Plan::quiet(1, hosts, Order::Total);
-    plan.is_sealed = true;
     plan.hosts.fill(Habits { rests, ..Habits::default() });
+    endures_in(plan, length, ailment);
+}
+
+fn endures_in(mut plan: Plan, length: u64, ailment: Ailment) {
+    plan.is_sealed = true;
     plan.lasting = Some(Lasting { ailment, length: seconds(length) });
     let outcome = run::run(&plan);
     assert!(outcome.violation.is_none(), "{}", report::report(&plan, &outcome));
@@ -128,6 +132,16 @@ fn members_whose_links_are_all_slow_form_one_view() {
 #[ignore = "slow: .ci/run"]
 fn a_slow_member_is_kept_out_and_told_why() {
     endures(4, WATCHFUL, 30, Ailment::Member(N[3], Direction::In, Defect::Slow(seconds(3))));
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_resting_relay_keeps_no_slow_member_in() {
+    for (order, delay) in [(Order::Total, 2_600), (Order::Causal, 3_500)] {
+        let mut plan = Plan::quiet(1, 3, order);
+        plan.hosts[1].rests = RESTING;
+        endures_in(plan, 30, Ailment::Member(N[2], Direction::In, Defect::Slow(millis(delay))));
+    }
 }
 
 #[test]
