@@ -117,6 +117,8 @@ impl Deletions {
     }
 
     /// Whether a computer may lack a message, because it is older than a deletion of its user, or amends one that is.
+    ///
+    /// Promised: "It never takes a message that was written afterwards."
     pub(super) fn may_take(&self, setup: &Setup, host: HostId, chat: Chat, id: MessageId) -> bool {
         let rank = self.ranks.get(self.targets.get(&id).unwrap_or(&id));
         self.of(setup, host, chat).any(|deletion| match deletion.stage {
@@ -128,6 +130,8 @@ impl Deletions {
     /// Returns how many of a computer's messages of the group are recent ones, which a newcomer gets.
     ///
     /// Deleted messages keep their places among those. So what a deletion has left does not become recent by it.
+    ///
+    /// Promised: "If Dee meets only members who have deleted the conversation, she doesn't get the messages that they have deleted."
     pub(super) fn count_recent(&self, setup: &Setup, host: HostId, messages: &[MessageId]) -> usize {
         if self.of(setup, host, Chat::Group(setup.group)).next().is_none() {
             return messages.len().min(setup.history());
