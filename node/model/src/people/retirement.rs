@@ -5,6 +5,9 @@ use crate::Login;
 use decury::identity::{KeyChange, UserKey};
 use serde::{Deserialize, Serialize};
 
+/// The date in a statement whose author cannot tell the time. It lies so far ahead that every receiver replaces it with its own.
+pub const UNDATED: u64 = i64::MAX as u64;
+
 /// The replacement of a user's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retirement {

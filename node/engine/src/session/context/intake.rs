@@ -224,7 +224,11 @@ impl Core {
         else {
             return true;
         };
-        let is_early = key == self.me || times.sort_time.or(times.written).is_some_and(|time| time <= cutoff);
+        let is_placed_before = times.sort_time.or(times.written).is_some_and(|time| time <= cutoff);
+        // A sort time and the cutoff both depend on other people's clocks. These two dates are from the author's alone.
+        let is_written_before =
+            || times.written.zip(people.owners_date(key)).is_some_and(|(at, end)| at <= end);
+        let is_early = key == self.me || is_placed_before || is_written_before();
         let Chat::Group(group) = chat else { return is_early };
         if is_early {
             message.from = people.heir_of(from, key).unwrap_or(from);

@@ -1,10 +1,22 @@
 //! `!newkey`: stores a new key for the user, and reads the state with which the session then starts afresh.
 
 use decury::identity::{KeyChange, UserSecret};
-use decury_model::people::retirement::Retirement;
+use decury_model::people::retirement::{Retirement, UNDATED};
 use decury_model::{ErrorCode, JournalRecord, Person, StoreTask, sentence};
 
 use crate::session::context::{Core, Part};
+
+/// How far the clocks of one user's computers may differ, in microseconds: an hour.
+const SKEW_MAX: u64 = 3_600 * 1_000_000;
+
+/// Returns a time after all that the user has written, on any computer.
+///
+/// A clock that is behind the user's own writing knows none. A restored backup lacks the last messages, and they would
+/// pass for a thief's.
+fn date(core: &Core) -> u64 {
+    let typed_at = core.people.get(core.me).map_or(0, |me| me.typed_at);
+    if typed_at.saturating_sub(core.time_of_day()) > SKEW_MAX { UNDATED } else { core.latest_time() }
+}
 
 /// The replacement of the user's key.
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,7 +46,7 @@ impl Renewal {
             );
         }
         let secret = UserSecret::from_bytes(&core.secrets.random());
-        let statement = KeyChange::signed(core.config.name, core.letters.user(), &secret, core.latest_time());
+        let statement = KeyChange::signed(core.config.name, core.letters.user(), &secret, date(core));
         if let Some(profile) = core.people.get(core.me) {
             core.append(JournalRecord::Person(Box::new(Person { key: statement.new, ..profile.clone() })));
         }

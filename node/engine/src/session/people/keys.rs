@@ -128,6 +128,10 @@ impl People {
         self.keys.cutoff(key)
     }
 
+    pub(crate) fn owners_date(&self, key: UserKey) -> Option<u64> {
+        self.keys.owners_date(key, self.me)
+    }
+
     pub(crate) fn leading_to(&self, key: UserKey) -> Vec<KeyChange> {
         self.keys.leading_to(key)
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use decury::identity::{KeyChange, UserKey};
-use decury_model::people::retirement::{Recantation, Retirement};
+use decury_model::people::retirement::{Recantation, Retirement, UNDATED};
 
 use super::STATEMENTS_MAX;
 
@@ -168,15 +168,30 @@ impl Retirements {
     /// The statement for the accepted key decides, or else the earliest time. So a thief can neither raise nor lower the owner's.
     fn own_cutoff(&self, key: UserKey) -> Option<u64> {
         let all = self.iter().filter(|retirement| retirement.old == key);
-        let owners = all.clone().filter(|it| it.statement.is_some() && self.leads_to_accepted(it.new, key));
+        let owners = all.clone().filter(|it| self.leads_to(it, |new| self.is_accepted(new)));
         let dates = owners.filter_map(|it| Some(it.cutoff.min(it.statement?.at)));
         dates.min().or_else(|| all.map(|it| it.cutoff).min())
     }
 
-    /// Whether a key is accepted, or is followed by one that is, without a way back to `former`.
-    fn leads_to_accepted(&self, key: UserKey, former: UserKey) -> bool {
-        let steps = self.iter().filter(|it| it.new != former).map(|it| (it.old, it.new));
-        self.is_accepted(key) || reached(key, steps).into_iter().any(|later| self.is_accepted(later))
+    /// Returns when the owner of a key has retired it, by the owner's clock. It is known once the successor is accepted, or is `me`.
+    pub(super) fn owners_date(&self, key: UserKey, me: UserKey) -> Option<u64> {
+        let is_owners = |new| new == me || self.is_accepted(new);
+        let owners = self.iter().filter(|it| it.old == key && self.leads_to(it, is_owners));
+        let date = |it: &Retirement| match it.statement?.at {
+            UNDATED => Some(it.cutoff),
+            at => Some(at),
+        };
+        owners.filter_map(date).min()
+    }
+
+    /// Whether a retirement's new key is a wanted one, or is followed by one, without a way back to its old key.
+    fn leads_to(
+        &self,
+        &Retirement { old, new, .. }: &Retirement,
+        is_wanted: impl Fn(UserKey) -> bool,
+    ) -> bool {
+        let steps = self.iter().filter(|it| it.new != old).map(|it| (it.old, it.new));
+        is_wanted(new) || reached(new, steps).into_iter().any(is_wanted)
     }
 
     /// Returns the statements that lead to this key, the oldest first.

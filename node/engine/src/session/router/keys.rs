@@ -32,6 +32,10 @@ impl Session {
             self.file_messages(name);
         }
         let core = &mut self.core;
+        if core.people.owners_date(old).is_some() {
+            // Messages that were refused may count now.
+            self.sync.compare_anew(core.now);
+        }
         core.update_people(|people| people.set_handled(retirement));
         if retirement.is_acceptance() {
             // It may overrule a recantation, and so shorten the list that each node is told.

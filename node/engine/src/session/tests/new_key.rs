@@ -4,10 +4,11 @@ use decury_model::{Alerts, Change, PeopleCommand, Response};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, start, stop};
+use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, start, stop};
 use super::stories::{has_notice, run, typed};
-use super::world::SessionWorld;
+use super::world::{SessionWorld, address};
 use super::*;
+use crate::session::context::DAY;
 
 /// Returns the name with the mark of a node's present key.
 pub(super) fn marked(world: &SessionWorld, node: usize) -> String {
@@ -251,5 +252,91 @@ fn a_new_key_keeps_the_display_name_and_gives_one_warning() {
     let bob = come_back(&mut world, BOB, None);
     for node in [ANN, bob] {
         assert_eq!(world.nodes[node].session.core.people.names().of("bob".parse().unwrap()), "Борис");
+    }
+}
+
+/// Puts a person at a node whose clock is so many days ahead.
+fn set_clock(world: &mut SessionWorld, node: usize, days: i64) {
+    let session = &mut world.nodes[node].session;
+    session.set_epoch(world.now, EPOCH.saturating_add_signed(days * DAY as i64));
+    session.core.config.input_can_wait = false;
+}
+
+fn come_back_with_clock(world: &mut SessionWorld, former: usize, days: i64) -> usize {
+    world.peers = (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(address).collect();
+    let node = world.restart(former);
+    set_clock(world, node, days);
+    world.pass(10 * SECOND);
+    node
+}
+
+/// Bob loses his computer, restores an older backup, and makes a new key. Only Ann has his last message.
+///
+/// The arguments are the days by which the clocks are wrong.
+fn loses_nothing_with_clocks(anns: i64, lost: i64, next: i64, cids: i64) {
+    let mut world = camp();
+    for (node, days) in [(ANN, anns), (BOB, lost), (CID, cids)] {
+        set_clock(&mut world, node, days);
+    }
+    run(&mut world, BOB, "first");
+    let backup = world.nodes[BOB].store.clone();
+    stop(&mut world, CID);
+
+    set_clock(&mut world, ANN, anns + 1);
+    set_clock(&mut world, BOB, lost + 1);
+    run(&mut world, ANN, "question");
+    run(&mut world, BOB, "last");
+    stop(&mut world, BOB);
+    stop(&mut world, ANN);
+
+    world.nodes[BOB].store = backup;
+    let bob = come_back_with_clock(&mut world, BOB, next + 2);
+    run(&mut world, bob, "!newkey");
+    let cid = come_back_with_clock(&mut world, CID, cids + 2);
+    let ann = come_back_with_clock(&mut world, ANN, anns + 2);
+    for node in [ann, cid] {
+        run(&mut world, node, "!trust bob");
+    }
+    for node in [ann, bob, cid] {
+        assert_eq!(typed(&mut world, node, "#camp"), ["first", "question", "last"], "at node {node}");
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn no_wrong_clock_lets_the_owners_last_message_pass_for_a_thiefs() {
+    loses_nothing_with_clocks(0, -400, -400, 0);
+    loses_nothing_with_clocks(400, 0, 0, 0);
+    loses_nothing_with_clocks(0, 0, 0, -400);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn a_computer_that_cannot_tell_the_time_leaves_the_date_of_its_new_key_to_the_others() {
+    loses_nothing_with_clocks(0, 0, -400, 0);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
+fn what_a_thief_writes_to_a_member_who_has_not_heard_the_news_goes_no_further() {
+    let mut world = camp();
+    let laptop = second(&mut world, BOB);
+    run(&mut world, BOB, "before");
+    stop(&mut world, laptop);
+    stop(&mut world, CID);
+    run(&mut world, BOB, "!newkey");
+    run(&mut world, ANN, "!trust bob");
+    stop(&mut world, ANN);
+    stop(&mut world, BOB);
+
+    let cid = come_back(&mut world, CID, None);
+    let laptop = come_back(&mut world, laptop, None);
+    run(&mut world, laptop, "forged");
+    assert_eq!(typed(&mut world, cid, "#camp"), ["before", "forged"]);
+    stop(&mut world, laptop);
+    let others = [ANN, BOB].map(|node| come_back(&mut world, node, None));
+    run(&mut world, cid, "after");
+    for node in others {
+        assert_eq!(typed(&mut world, node, "#camp"), ["before", "after"]);
     }
 }
