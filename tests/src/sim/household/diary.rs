@@ -278,7 +278,7 @@ impl Diary {
         }
         let user = &self.users[host.0];
         // Promised: "the old key gets nothing that you write, unless you confirm a thief's code."
-        if user.knows_retirement && !user.is_misled && self.stolen != Some(host) {
+        if self.stolen.is_some_and(|stolen| stolen != host) && user.knows_retirement && !user.is_misled {
             self.barred.extend(text);
         }
     }
