@@ -219,12 +219,7 @@ impl StoreSync {
         (user, node): (UserName, Incarnation),
         query: (u32, Scope, Query),
     ) {
-        let known = self.peer_in(core, (user, node), query.1).map(|peer| {
-            if peer.pulled_at.is_none() {
-                schedule(&mut peer.pull, core.now + PAUSE, News::since(0));
-            }
-            peer.node.clone()
-        });
+        let known = self.peer_in(core, (user, node), query.1).map(|peer| peer.node.clone());
         let own = || core.devices.nodes.get(&node).map(|own| own.node.clone());
         let found = || core.endpoint.find(user).filter(|found| found.incarnation == node);
         self.postponed.remove(&node);
@@ -254,7 +249,12 @@ impl StoreSync {
             self.announced.insert(user);
             self.look(core);
         }
-        self.peers.get_mut(&id)
+        let peer = self.peers.get_mut(&id)?;
+        // This node may have left it to the peer to begin. The first comparison is a whole one, whatever the note is about.
+        if peer.pulled_at.is_none() {
+            schedule(&mut peer.pull, core.now + PAUSE, News::since(0));
+        }
+        Some(peer)
     }
 
     /// Notes that what was sent to this user may not have arrived.
