@@ -165,6 +165,13 @@ impl Endpoint {
         self.groups.values().any(|group| group.may_take_part(node))
     }
 
+    /// Whether such a node of this group answers.
+    #[doc(hidden)]
+    pub fn reaches_group(&self, now: Instant, group: GroupName) -> bool {
+        let Some(group) = self.group(group) else { return false };
+        group.peers().any(|node| group.may_take_part(node) && self.mesh.reaches(now, node))
+    }
+
     /// Returns the groups that this node and the nodes it knows are in, except for secret ones.
     ///
     /// If two groups have the same name, the one that owns the name comes first.

@@ -387,8 +387,7 @@ impl Groups {
             let intent = *intent;
             let alone = Leave::Retry(JoinIntent { order: Some(*order), is_alone: true, ..intent });
             // The computer that has the user's place would refuse this one, if it could reach it.
-            let is_in_reach = |key| !core.endpoint.nodes_of(key).is_empty();
-            if intent.re.is_none() && core.rosters.entries(group).any(|(key, _)| is_in_reach(key)) {
+            if intent.re.is_none() && core.endpoint.reaches_group(core.now, group) {
                 core.notice(None, MembershipNotice::PlaceTaken(group));
             }
             if core.returns_to(group) {

@@ -87,6 +87,24 @@ fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
 
 #[test]
 #[ignore = "slow: .ci/run"]
+fn a_laptop_is_told_so_also_if_it_reaches_only_a_member_whom_it_does_not_know() {
+    let mut world = camp();
+    let laptop = second(&mut world, ANN);
+    stop(&mut world, laptop);
+    let dee = enter(&mut world, "dee", ANN, None);
+    for node in [BOB, CID, ANN] {
+        stop(&mut world, node);
+    }
+    world.peers = vec![address(dee)];
+    let desktop = world.restart(ANN);
+    world.nodes[desktop].session.limit_capabilities(Capabilities::NEGOTIATION);
+    world.pass(10 * SECOND);
+    let laptop = travel(&mut world, laptop, &[desktop]);
+    assert!(standing(&mut world, laptop).contains(&"place_taken"), "{:?}", world.nodes[laptop].events);
+}
+
+#[test]
+#[ignore = "slow: .ci/run"]
 fn a_removal_outlasts_the_founders_old_backup_and_no_one_is_dropped_silently() {
     for knows_removal in [true, false] {
         let mut world = camp();
