@@ -318,3 +318,22 @@ fn a_line_under_the_old_key_is_marked_as_failed_once_the_computer_knows() {
         assert_eq!(typed(&mut world, ANN, "#camp"), ["in time"]);
     }
 }
+
+#[test]
+fn a_message_to_someone_unknown_reaches_the_other_computer_after_the_first_contact() {
+    let mut world = super::routes::camp();
+    let laptop = second(&mut world, ANN);
+    world.stop_tracker();
+    world.pass(10 * SECOND);
+    world.nodes[laptop].session.core.is_attended = true;
+    let answer = run(&mut world, laptop, "!p zoe are you there?");
+    assert!(matches!(answer, SessionEvent::PrivateSent { .. }), "{answer:?}");
+    // Until then it has no key, and the desktop could take another Zoe for its receiver.
+    assert_eq!(typed(&mut world, ANN, "@zoe"), [""; 0]);
+
+    world.start_tracker();
+    let zoe = super::people::start(&mut world, "zoe", None);
+    world.pass(60 * SECOND);
+    assert_eq!(typed(&mut world, zoe, "@ann"), ["are you there?"]);
+    assert_eq!(typed(&mut world, ANN, "@zoe"), ["are you there?"]);
+}
