@@ -274,6 +274,8 @@ impl MergeCheck {
     /// have sent messages. Messages that two sides had delivered come from only one of them, so they are left out.
     /// So are those with which a mailbox has filled a hole, because each sender's order counts more. A member that has
     /// restarted or returned is a side of its own, with the messages that it has kept.
+    ///
+    /// Two sides may contradict each other by way of the senders' numbers. No order suits both then, and either may win.
     fn judge_order(&self, member: MemberId, seen: &MergedMember, n: usize) -> Verdict {
         let (told, view) = (seen.told(n), &seen.views[n]);
         if told.len() < 2 || seen.outgrows_the_store() {
@@ -294,11 +296,12 @@ impl MergeCheck {
         }
         for (side, logs) in &sides {
             let others = sides.iter().filter(|(other, _)| *other != side).flat_map(|(_, logs)| logs);
-            let elsewhere: BTreeSet<&MessageId> = others.flat_map(|log| log.iter()).collect();
+            let elsewhere: BTreeSet<&MessageId> = others.clone().flat_map(|log| log.iter()).collect();
+            let is_demanded = |one, next| others.clone().any(|log| demands(log, told, (one, next)));
             let late: BTreeSet<MessageId> = logs.iter().flat_map(|log| filled_holes(log)).collect();
             let is_judged = |id: &MessageId| !elsewhere.contains(id) && !late.contains(id);
             let told: Vec<MessageId> = told.iter().copied().filter(is_judged).collect();
-            if let Some((one, next)) = turned(&told, logs) {
+            if let Some((one, next)) = turned(&told, logs).find(|&(one, next)| !is_demanded(one, next)) {
                 let view = view.view;
                 return Err(format!(
                     "{member} caught up on {one} before {next} in {view}, but all of {side} delivered them in reverse"
@@ -334,19 +337,23 @@ impl MergeCheck {
     }
 }
 
-/// Returns two consecutive messages of `told` that all of these logs have in reverse.
+/// Returns the pairs of consecutive messages of `told` that all of these logs have in reverse.
 ///
 /// A log that lacks one of them proves nothing: another member may have sent the missing one.
-fn turned(told: &[MessageId], logs: &[&[MessageId]]) -> Option<(MessageId, MessageId)> {
+fn turned(told: &[MessageId], logs: &[&[MessageId]]) -> impl Iterator<Item = (MessageId, MessageId)> {
     let places = |log: &&[MessageId]| log.iter().copied().enumerate().map(|(n, id)| (id, n)).collect();
     let logs: Vec<BTreeMap<MessageId, usize>> = logs.iter().map(places).collect();
-    let is_turned = |one: &MessageId, next: &MessageId| {
+    let is_turned = move |(one, next): &(MessageId, MessageId)| {
         !logs.is_empty() && logs.iter().all(|log| log.get(one).zip(log.get(next)).is_some_and(|(a, b)| a > b))
     };
-    told.iter()
-        .zip(told.iter().skip(1))
-        .find(|(one, next)| is_turned(one, next))
-        .map(|(&one, &next)| (one, next))
+    told.windows(2).map(|pair| (pair[0], pair[1])).filter(is_turned)
+}
+
+/// Whether a log's order puts `one` before `next`: of `told`, it has a successor of `one` before a predecessor of `next`.
+fn demands(log: &[MessageId], told: &[MessageId], (one, next): (MessageId, MessageId)) -> bool {
+    let mut shared = log.iter().filter(|id| told.contains(id));
+    shared.any(|id| id.sender == one.sender && id.count > one.count)
+        && shared.any(|id| id.sender == next.sender && id.count < next.count)
 }
 
 /// Returns the messages that come after a later one of their sender.
@@ -481,6 +488,15 @@ mod tests {
                 MergeCheck { members: (0..3).map(member).zip(members).collect(), ..Default::default() };
             assert_eq!(check.judge_order(member(0), &check.members[&member(0)], 1).is_ok(), is_right);
         }
+    }
+
+    #[test]
+    fn only_a_side_that_lies_between_two_messages_demands_their_order() {
+        let [a1, a2, b1, b2] = [(0, 1), (0, 2), (1, 1), (1, 2)].map(|(from, n)| delivered(1, from, n).id);
+        let told = [a1, a2, b1, b2];
+        assert!(demands(&[a2, b1], &told, (a1, b2)));
+        assert!(!demands(&[b1, a2], &told, (a1, b2)));
+        assert!(!demands(&[a2, b1], &[a1, b2], (a1, b2)));
     }
 
     #[test]
