@@ -18,7 +18,7 @@ try {
   await playVideos(bob, ann);
   await write(bob, ann, 'old', HISTORY);
   const page = await world.page(ann);
-  for (const name of ['Latest messages', 'Mark as read']) await page.getByRole('button', { name }).click();
+  await page.getByRole('button', { name: 'Latest messages' }).click();
   await page.getByText(`old ${HISTORY}`, { exact: true }).waitFor();
   await page.evaluate(watch);
 

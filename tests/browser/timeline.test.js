@@ -86,7 +86,6 @@ test('a new connection keeps the rows and the place, and the page does not poll'
   await page.locator('.new + .msg:not(.first)').waitFor();
   assert.ok(Math.abs((await read.boundingBox()).y - top) < 2);
   await button(page, 'Latest messages').click();
-  await button(page, 'Mark as read').click();
   await page.waitForFunction(() => document.title === '#lobby');
   const lines = sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|"notifies"|\})/.test(text));
   // Each of the two connections turns this on for programs in JSON mode.
