@@ -146,8 +146,12 @@ test('the viewer reaches photos beyond the rows that are drawn, and the end of t
     await rowOf(screen, 'second.jpg').and(screen.locator('.sought')).waitFor();
 
     const log = screen.locator('#log');
-    await log.evaluate((element) => element.scrollBy(0, -300));
-    await screen.locator('#latest').waitFor();
+    // The page may still be on its way to the photo, and then undoes a scroll.
+    await screen.waitForFunction(() => {
+      const element = document.querySelector('#log');
+      element.scrollTop = element.scrollHeight - element.clientHeight - 300;
+      return document.querySelector('#latest').checkVisibility();
+    }, undefined, { polling: 200 });
     const placeAtEnd = await log.evaluate((element) => {
       element.scrollTop = element.scrollHeight;
       return element.lastElementChild.getBoundingClientRect().bottom;
