@@ -27,7 +27,7 @@ use crate::base::time::Instant;
 use crate::base::version::Capabilities;
 use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng, UserKey};
 use crate::machine::Transmit;
-use crate::wire::{DatagramKind, DecodeError, Header, Packer};
+use crate::wire::{CAPABILITIES, DatagramKind, DecodeError, Header, Packer};
 pub use cast::{CastOpener, CastSealer};
 pub(crate) use cast_tag::TagKind;
 pub use sessions::OpenedSession;
@@ -120,7 +120,7 @@ impl Channel {
             Protection::Sealed(keys) => Some(Box::new(Sessions::new(*keys, limits))),
             Protection::Plain(_) => None,
         };
-        Channel { me, sessions, assumed: Capabilities::NONE }
+        Channel { me, sessions, assumed: CAPABILITIES }
     }
 
     /// Opens a datagram that has arrived. It is decrypted in place.
@@ -241,7 +241,7 @@ impl Channel {
     ///
     /// A node without protection has no handshakes, and assumes that its peers have them too.
     pub fn limit_capabilities(&mut self, limit: Capabilities) {
-        self.assumed = limit;
+        self.assumed = self.assumed.shared_with(limit);
         if let Some(sessions) = &mut self.sessions {
             sessions.capabilities = sessions.capabilities.shared_with(limit);
         }
@@ -249,6 +249,7 @@ impl Channel {
 
     /// Announces a further capability in handshakes. Call this before the first datagram.
     pub fn add_capability(&mut self, capability: Capabilities) {
+        self.assumed = self.assumed.with(capability);
         if let Some(sessions) = &mut self.sessions {
             sessions.capabilities = sessions.capabilities.with(capability);
         }
@@ -256,7 +257,10 @@ impl Channel {
 
     /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
     pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
-        self.sessions.as_ref()?.shared_capabilities(node)
+        match &self.sessions {
+            Some(sessions) => sessions.shared_capabilities(node),
+            None => Some(self.assumed),
+        }
     }
 
     /// Whether a node may get frames that need this capability.
@@ -266,7 +270,7 @@ impl Channel {
 
     /// Returns the capabilities that frames for this node may need.
     pub fn understood_by(&self, node: Incarnation) -> Capabilities {
-        if self.is_sealed() { self.shared_capabilities(node).unwrap_or_default() } else { self.assumed }
+        self.shared_capabilities(node).unwrap_or_default()
     }
 
     /// Returns a datagram that this node has just sealed as it would be without protection.

@@ -58,7 +58,7 @@ pub(super) fn session_config(
         discover: network.is_discovering(),
         multicast: network.has_multicast,
         seed: random_u64()?,
-        epoch: Some(epoch(driver)),
+        epoch: epoch(driver),
         input_can_wait: !io::stdin().is_terminal(),
         ..config_of_options(args, name, Protection::Sealed(Box::new(keys)))
     })

@@ -50,6 +50,10 @@ pub(super) fn check_capabilities(now: Instant, hosts: &[Host], history: &mut Run
             }
             None => continue,
         };
+        // Without a handshake, nothing is learned.
+        if program.endpoint().is_some_and(|endpoint| endpoint.certificates().next().is_none()) {
+            continue;
+        }
         let shared = all.shared_with(host.habits.capabilities()).shared_with(other.habits.capabilities());
         if learned.is_some_and(|learned| learned != shared) {
             let what =

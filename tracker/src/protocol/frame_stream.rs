@@ -187,8 +187,11 @@ impl FrameStream {
 
     /// Returns the capabilities that both sides have, once the handshake has shown them.
     pub fn shared_capabilities(&self) -> Option<Capabilities> {
-        let StreamState::Open(seals) = &self.state else { return None };
-        Some(seals.shared)
+        match &self.state {
+            StreamState::Open(seals) => Some(seals.shared),
+            StreamState::Plain => Some(CAPABILITIES),
+            _ => None,
+        }
     }
 
     /// Whether the other side understands what needs this capability. In tests without a handshake, it does.

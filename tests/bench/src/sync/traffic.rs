@@ -6,11 +6,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint::Protection;
 use decury::identity::NodeKeys;
 use decury::machine::Machine as _;
-use decury::wire::{BATCHES, CARDS, LONG_HISTORY, QUIET, RECEIPTS};
 use decury_engine::rig::Rig;
 use decury_engine::session::SessionConfig;
 use decury_engine::store::Database;
@@ -18,8 +16,6 @@ use decury_model::SessionEvent;
 
 use super::{Outcome, stores};
 
-const WITHOUT_SYNC: Capabilities =
-    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS).with(QUIET);
 /// The length of a meeting, and the time that a datagram takes.
 const MEETING: Duration = Duration::from_secs(10);
 const DELAY: Duration = Duration::from_millis(1);
@@ -29,7 +25,7 @@ fn address(node: usize) -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1 + node as u8], 7467))
 }
 
-fn start(node: usize, path: &Path) -> Outcome<Rig> {
+fn start(node: usize, path: &Path, syncs: bool) -> Outcome<Rig> {
     let text = ["ann", "bob"][node];
     let (name, user) = (text.parse()?, stores::user(text));
     let (database, restored) = Database::open(path, name, u64::MAX, &user)?;
@@ -39,11 +35,11 @@ fn start(node: usize, path: &Path) -> Outcome<Rig> {
         peers: vec![address(1 - node).into()],
         suspect_after: Duration::from_secs(2),
         seed: node as u64,
+        epoch: EPOCH,
+        syncs,
         ..SessionConfig::new(name, Protection::Sealed(Box::new(NodeKeys::new(&user, name, [node as u8; 32]))))
     };
-    let mut rig = Rig::start_from(config, database.into(), restored, Instant::ZERO);
-    rig.session.set_epoch(Instant::ZERO, EPOCH);
-    Ok(rig)
+    Ok(Rig::start_from(config, database.into(), restored, Instant::ZERO))
 }
 
 /// Returns the bytes that sync adds to a meeting, in which it must bring so many messages.
@@ -60,12 +56,7 @@ pub(super) fn of_sync(stores: [&Path; 2], lacking: u64) -> Outcome<usize> {
 
 /// Returns the bytes of all datagrams, and the number of messages that sync has brought.
 fn meet(stores: [&Path; 2], syncs: bool) -> Outcome<(usize, u64)> {
-    let mut nodes = [start(0, stores[0])?, start(1, stores[1])?];
-    if !syncs {
-        for rig in &mut nodes {
-            rig.session.limit_capabilities(WITHOUT_SYNC);
-        }
-    }
+    let mut nodes = [start(0, stores[0], syncs)?, start(1, stores[1], syncs)?];
     let (mut now, mut bytes, mut fetched) = (Instant::ZERO, 0, 0);
     let mut under_way = VecDeque::<(usize, Vec<u8>)>::new();
     while now < Instant::ZERO + MEETING {

@@ -8,11 +8,10 @@ use std::time::Duration;
 use decury::base::id::ViewId;
 use decury::base::rng::Rng;
 use decury_engine::rig::Rig;
-use decury_engine::session::Session;
+use decury_engine::session::{Session, SessionConfig};
 use decury_model::{Notice, SessionEvent};
 
 use super::{PRIVATE_SENDERS, SUSPECT_AFTER, Setup};
-use crate::sim::household::WITHOUT_SYNC;
 use crate::sim::person_host::{Person, PersonHost};
 use crate::sim::program::{Boot, HostContext, HostProgram};
 use crate::sim::screens::{Ledger, Screens};
@@ -38,13 +37,10 @@ pub(super) fn start(
 ) -> Box<dyn HostProgram> {
     let peers: Vec<_> =
         (0..setup.users).map(HostId).filter(|&peer| peer != boot.host).map(HostId::address).collect();
-    let config = session::config(boot, &[], &peers, SUSPECT_AFTER);
+    // Sync would hide a fault in catching up.
+    let config = SessionConfig { syncs: false, ..session::config(boot, &[], &peers, SUSPECT_AFTER) };
     let screens = Screens::new(&config, ledger);
     let mut rig = Rig::start(config, boot.node_disk(), boot.now);
-    // Sync would hide a fault in catching up.
-    rig.session.limit_capabilities(boot.capabilities.shared_with(WITHOUT_SYNC));
-    // Without a time of day, a node has no card, and is not told who has its messages.
-    rig.session.set_epoch(boot.now, 1_800_000_000_000_000);
     rig.session.set_bounds(setup.bounds, PRIVATE_SENDERS);
     reader.borrow_mut().view = None;
     Box::new(PersonHost::new(reader, rig, screens, Rng::from_seed(boot.seed)))

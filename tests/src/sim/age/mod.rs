@@ -110,7 +110,7 @@ impl AgeRun<'_> {
         if old_texts != first_texts {
             return Err(("history for newcomers", format!("{newcomer} gets older texts after joining")));
         }
-        // Reports of stored messages need a capability, which only a handshake shows.
+        // Reports of stored messages are for users with keys.
         if self.world.is_sealed {
             let members = self.members();
             self.meet(&members)?;

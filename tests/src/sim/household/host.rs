@@ -80,7 +80,7 @@ pub(super) fn start(
         boot.protection = Protection::Sealed(Box::new(keys));
     }
     let config = SessionConfig {
-        epoch: Some(epoch.as_micros() as u64),
+        epoch: epoch.as_micros() as u64,
         is_unattended: setup.always_on == Some(host) || host == setup.club_pi(),
         host: if host == setup.visitor() { diary.borrow().visitors_host } else { None },
         ..config(&boot, &setup)

@@ -73,7 +73,7 @@ pub(super) fn start(boot: Boot, setup: Rc<Setup>, shared: Rc<RefCell<Journal>>) 
     });
     let config = SessionConfig {
         host: visit.map(|visit| secret(visit.host).key()),
-        epoch: Some(Setup::epoch(host)),
+        epoch: Setup::epoch(host),
         ..config(&boot, &setup)
     };
     let screens = Screens::new(&config, journal.ledger.clone());

@@ -309,6 +309,9 @@ fn intents(disk: &NodeDisk) -> BTreeMap<GroupName, GroupIntent> {
     disk.restored().groups.into_iter().map(intent).collect()
 }
 
+/// The time of day at which the clock of a host is zero, in microseconds since 1970.
+const EPOCH: u64 = 1_800_000_000_000_000;
+
 /// Returns the settings of a session that knows these trackers and peers.
 pub(super) fn config(
     boot: &Boot,
@@ -325,12 +328,15 @@ pub(super) fn config(
         rests: boot.rests,
         multicast: boot.multicast,
         seed: boot.seed,
+        epoch: EPOCH,
         ..SessionConfig::new(boot.name, boot.protection.clone())
     }
 }
 
 fn start(boot: &Boot, disk: NodeDisk, known: &StartKnowledge) -> Rig {
-    let config = config(boot, &known.trackers, &known.peers, known.suspect_after);
+    // Sync would hide a fault in catching up.
+    let config =
+        SessionConfig { syncs: false, ..config(boot, &known.trackers, &known.peers, known.suspect_after) };
     let mut rig = Rig::start(config, disk, boot.now);
     rig.session.limit_capabilities(boot.capabilities);
     rig.session.set_bounds(boot.bounds, SENDERS_MAX);

@@ -33,9 +33,9 @@ pub(super) struct Cards {
 }
 
 impl Core {
-    /// Returns the time in microseconds since 1970, or 0 if it is unknown.
+    /// Returns the time in microseconds since 1970.
     pub(crate) fn time_of_day(&self) -> u64 {
-        self.config.epoch.map_or(0, |epoch| epoch.saturating_add(self.now.as_micros()))
+        self.config.epoch.saturating_add(self.now.as_micros())
     }
 
     /// Returns a time after all messages so far.
@@ -44,8 +44,8 @@ impl Core {
     }
 
     pub(crate) fn set_epoch(&mut self, epoch: u64) {
-        if self.config.epoch.is_none_or(|known| known.abs_diff(epoch) >= STEP) {
-            self.config.epoch = Some(epoch);
+        if self.config.epoch.abs_diff(epoch) >= STEP {
+            self.config.epoch = epoch;
             self.show_card();
         }
     }
@@ -59,9 +59,11 @@ impl Core {
 
     /// Sends the card to the members of all groups, ahead of this node's next messages.
     pub(crate) fn show_card(&mut self) {
-        let Some(micros) = self.config.epoch else { return };
-        let stamp = Stamp { micros, name: self.people.own_name().cloned() }.encode();
         self.cards.says_unattended = self.is_unattended();
+        if !self.config.is_messenger {
+            return;
+        }
+        let stamp = Stamp { micros: self.config.epoch, name: self.people.own_name().cloned() }.encode();
         let mut card = match self.config.host {
             Some(host) => HostTag::of(host).add_to_card(&stamp),
             None if self.cards.says_unattended => Stamp::mark_unattended(&stamp),
@@ -205,7 +207,7 @@ impl Core {
             self.cards.nodes.insert(node);
             has_news = true;
         }
-        if self.config.epoch.is_some() && self.cards.says_unattended != self.is_unattended() {
+        if self.cards.says_unattended != self.is_unattended() {
             self.show_card();
         }
         if has_news {

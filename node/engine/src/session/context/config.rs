@@ -54,9 +54,11 @@ pub struct SessionConfig {
     /// The seed of all random back-offs.
     pub seed: u64,
     /// The time of day at which the session's clock was zero, in microseconds since 1970.
-    ///
-    /// Without it, peers learn neither when this user writes nor the display name, and take the node for one of 0.1.0.
-    pub epoch: Option<u64>,
+    pub epoch: u64,
+    /// Whether the node syncs. The simulator turns that off where it would hide a fault in catching up.
+    pub syncs: bool,
+    /// Whether others see a messenger. If not, the node shows no card and admits no namesakes, like a program of the library.
+    pub is_messenger: bool,
     /// The host, if the user is a visitor. A visitor writes only to members of its group, and is removed with its host.
     pub host: Option<UserKey>,
     /// The rules for notifications. `!notify` changes them.
@@ -96,7 +98,9 @@ impl SessionConfig {
             multicast: false,
             limits: PeerLimits::default(),
             seed: 0,
-            epoch: None,
+            epoch: 0,
+            syncs: true,
+            is_messenger: true,
             is_unattended: false,
             host: None,
             alerts: AlertRules::default(),

@@ -148,7 +148,9 @@ impl Core {
             endpoint.use_multicast();
         }
         endpoint.count_history_by(group_codec::is_line);
-        endpoint.admit_namesakes();
+        if config.is_messenger {
+            endpoint.admit_namesakes();
+        }
         for (&group, stored) in &restored.conversations {
             if restored.groups.iter().any(|place| place.group == group) {
                 endpoint.set_public_name(group, stored.identity.name);

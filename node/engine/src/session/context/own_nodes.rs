@@ -87,7 +87,8 @@ impl Core {
 
     /// Whether a node syncs. One of the library has the capability too, but no card; its program would get notes as messages.
     pub(crate) fn is_capable(&self, node: Incarnation) -> bool {
-        self.endpoint.card(node).is_some()
+        self.config.syncs
+            && self.endpoint.card(node).is_some()
             && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
             && !self.is_retired_node(node)
     }

@@ -5,10 +5,10 @@ use decury_model::{Change, Chat, MessageRef, PeopleCommand, Response};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, EPOCH, boot, camp, come_back, enter, start, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, start, stop};
 use super::routes::{listen, notifications, wake};
 use super::stories::{away, numbers, stored, write};
-use super::world::{SessionWorld, TestDisk, address, group};
+use super::world::{EPOCH, SessionWorld, TestDisk, address, group};
 use super::*;
 use crate::session::context::GroupState;
 
@@ -79,7 +79,6 @@ fn the_first_sync_of_a_new_computer_is_silent() {
     write(&mut world, BOB, ["ann, hello", "!p ann psst"]);
     world.peers = vec![address(ANN)];
     let laptop = world.add_computer(ANN);
-    boot(&mut world, laptop, None);
     listen(&mut world, laptop);
     world.pass(10 * SECOND);
     write(&mut world, BOB, ["ann, this is new"]);
@@ -114,7 +113,6 @@ fn a_second_computer_does_not_wait_for_the_members_to_refuse_it() {
     world.pass(5 * SECOND);
     world.peers = [BOB, ANN].map(address).into();
     let laptop = world.restart(laptop);
-    boot(&mut world, laptop, None);
     let line = world.submit(laptop, Command::Send { group: Some(group("lobby")), text: "hi".into() });
     world.pass(SECOND);
     let answer = world.nodes[laptop].events.iter().find(|event| answered(event) == Some(line));
@@ -210,7 +208,6 @@ fn a_lid_that_closes_while_the_node_returns_to_a_group_does_not_end_that() {
     world.peers = vec![address(BOB)];
     world.delay = Duration::from_millis(50);
     let ann = world.restart(ANN);
-    boot(&mut world, ann, None);
     while !matches!(world.nodes[ann].session.core.groups.get(group("camp")), Some(GroupState::Joining { .. }))
     {
         assert!(!world.nodes[ann].session.core.groups.is_member(group("camp")));
@@ -231,7 +228,6 @@ fn a_node_that_ends_at_once_still_notifies_of_what_it_has_fetched() {
     write(&mut world, ANN, ["bob, hello"]);
     world.peers = vec![address(ANN)];
     let bob = world.restart(BOB);
-    boot(&mut world, bob, None);
     listen(&mut world, bob);
     world.wait(bob, |event| matches!(event, SessionEvent::Message(_)));
     stop(&mut world, bob);

@@ -15,7 +15,7 @@ use decury_test_support::ScratchDir;
 use decury_tracker::client::QuestionFailure;
 
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, ask, boot, camp, come_back, key, manage, remove, start, stop};
+use super::people::{ANN, BOB, CID, ask, camp, come_back, key, manage, remove, start, stop};
 use super::stories::{away, download, has_notice, numbers, offer, run, stored, write};
 use super::world::{SessionWorld, address};
 use super::*;
@@ -24,7 +24,6 @@ use super::*;
 pub(super) fn second(world: &mut SessionWorld, first: usize) -> usize {
     world.peers = vec![address(first)];
     let node = world.add_computer(first);
-    boot(world, node, None);
     world.pass(10 * SECOND);
     node
 }

@@ -1,7 +1,7 @@
 //! Tests of members who find all ten places of their group taken.
 
 use super::devices::second;
-use super::people::{boot, start, stop};
+use super::people::{start, stop};
 use super::stories::stored;
 use super::timeline::open;
 use super::world::{SessionWorld, address, group};
@@ -47,16 +47,11 @@ fn ten(Setting { has_tracker, is_secret }: Setting) -> SessionWorld {
     world
 }
 
-fn restart(world: &mut SessionWorld, former: usize) -> usize {
-    let node = world.restart(former);
-    boot(world, node, None)
-}
-
 /// Lets a newcomer take the place of a member, who then returns.
 fn displaced(world: &mut SessionWorld) -> usize {
     stop(world, 9);
     add_member(world);
-    let node = restart(world, 9);
+    let node = world.restart(9);
     world.wait(node, |event| is_notice(event, "merge_refused"));
     node
 }
@@ -77,7 +72,7 @@ fn a_member_waits_for_room_also_after_a_restart_and_gets_in() {
         let first_run = displaced(&mut world);
         world.answer(first_run, "let me in");
         stop(&mut world, first_run);
-        let late = restart(&mut world, first_run);
+        let late = world.restart(first_run);
         world.answer(0, "where is n9?");
         world.pass(60 * SECOND);
         assert_eq!((connected(&world, late), times_told(&world, late)), (1, 1), "{setting:?}");

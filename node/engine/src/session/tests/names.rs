@@ -5,9 +5,9 @@ use decury_model::groups::group_facts::{GroupFacts, NAMES_MAX};
 use decury_model::payload::note::Note;
 use decury_model::people::signed_name::SignedName;
 
-use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, remove, start, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, remove, start, stop};
 use super::stories::run;
-use super::world::{address, group};
+use super::world::{EPOCH, address, group};
 use super::*;
 
 /// Returns what a node's screens call a user. Line mode and programs must have the same name.

@@ -4,9 +4,9 @@ use decury_model::{Alerts, Change, PeopleCommand, Response};
 
 use super::devices::second;
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, key, noticed, start, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, key, noticed, start, stop};
 use super::stories::{has_notice, run, typed};
-use super::world::{SessionWorld, address};
+use super::world::{EPOCH, SessionWorld, address};
 use super::*;
 use crate::session::context::DAY;
 

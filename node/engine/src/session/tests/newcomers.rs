@@ -4,9 +4,9 @@ use decury::group::HistoryBounds;
 use decury_model::records::journal_record::SENDERS_MAX;
 
 use super::invitation::{accept, invite};
-use super::people::{ANN, BOB, CID, EPOCH, camp, come_back, enter, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, stop};
 use super::stories::{has_notice, numbers, run, stored, write};
-use super::world::{SessionWorld, address};
+use super::world::{EPOCH, SessionWorld, address};
 use super::*;
 
 const YEAR: u64 = 365 * 24 * 3_600 * 1_000_000;

@@ -7,26 +7,25 @@ use decury_model::{in_group, in_private};
 
 use super::invitation::{accept, first_view, invite, strangers};
 use super::secret::create;
-use super::world::{SessionWorld, group};
+use super::world::{EPOCH, SessionWorld, group};
 use super::*;
 
-pub(super) const EPOCH: u64 = 1_800_000_000_000_000;
 pub(super) const ANN: usize = 0;
 pub(super) const BOB: usize = 1;
 pub(super) const CID: usize = 2;
 
-/// Does what the runtime does with a new session. A visitor's has a `host`.
-pub(super) fn boot(world: &mut SessionWorld, node: usize, host: Option<usize>) -> usize {
-    if let Some(key) = host.map(|host| world.nodes[host].session.core.me) {
-        world.nodes[node].session.core.config.host = Some(key);
-    }
-    world.nodes[node].session.set_epoch(world.now, EPOCH);
-    node
+/// Makes a new session a visitor's, if it has a `host`.
+pub(super) fn set_host(world: &mut SessionWorld, node: usize, host: Option<usize>) {
+    let key = host.map(|host| world.nodes[host].session.core.me);
+    let core = &mut world.nodes[node].session.core;
+    core.config.host = key;
+    core.show_card();
 }
 
 pub(super) fn start(world: &mut SessionWorld, name: &str, host: Option<usize>) -> usize {
     let node = world.add(name, true);
-    boot(world, node, host)
+    set_host(world, node, host);
+    node
 }
 
 pub(super) fn enter(world: &mut SessionWorld, name: &str, inviter: usize, host: Option<usize>) -> usize {
@@ -46,7 +45,7 @@ pub(super) fn come_back(world: &mut SessionWorld, former: usize, host: Option<us
     world.peers =
         (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(world::address).collect();
     let node = world.restart(former);
-    boot(world, node, host);
+    set_host(world, node, host);
     world.pass(10 * SECOND);
     node
 }

@@ -5,7 +5,7 @@ use decury::group::HistoryBounds;
 use decury_model::{Arrival, MessageRef, Origin};
 
 use super::devices::{second, unread};
-use super::people::{ANN, BOB, CID, boot, enter, start, stop};
+use super::people::{ANN, BOB, CID, enter, start, stop};
 use super::secret::create;
 use super::stories::{run, stored};
 use super::world::{SessionWorld, address, group};
@@ -64,7 +64,6 @@ fn a_subscription_that_arrives_after_its_users_removal_does_not_count() {
 pub(super) fn wake(world: &mut SessionWorld, former: usize) -> usize {
     world.peers = (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(address).collect();
     let node = world.restart(former);
-    boot(world, node, None);
     listen(world, node);
     world.pass(20 * SECOND);
     node

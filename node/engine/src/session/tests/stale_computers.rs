@@ -210,7 +210,6 @@ fn a_computer_that_was_kept_out_does_not_repeat_the_departure_when_its_user_is_b
     let invitation = invite(&mut world, ANN);
     world.peers = vec![world::address(ANN)];
     let laptop = world.restart(laptop);
-    super::people::boot(&mut world, laptop, None);
     world.wait(laptop, |event| matches!(event, SessionEvent::Left { .. }));
     let has_joined = |event: &SessionEvent| matches!(event, SessionEvent::Joined { .. });
     assert!(!world.nodes[laptop].events.iter().any(has_joined), "it has waited for the end of its join");
@@ -297,7 +296,6 @@ fn a_line_under_the_old_key_is_marked_as_failed_once_the_computer_knows() {
         run(&mut world, BOB, "!newkey");
         super::who_is_who::accept_key(&mut world, ANN, "bob");
         let mut netbook = world.restart(netbook);
-        super::people::boot(&mut world, netbook, None);
         world.answer(netbook, "!fault cut");
         world.pass(20 * SECOND);
         run(&mut world, netbook, "too late");

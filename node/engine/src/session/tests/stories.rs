@@ -7,10 +7,8 @@ use decury_model::{Change, Chat, DoorRequest, FileState, Management, MessageRef,
 use decury_test_support::{ScratchDir, is_same};
 
 use super::invitation::{accept, invite};
-use super::people::{
-    ANN, BOB, CID, EPOCH, camp, come_back, enter, key, manage, noticed, remove, start, stop,
-};
-use super::world::{SessionWorld, group};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, key, manage, noticed, remove, start, stop};
+use super::world::{EPOCH, SessionWorld, group};
 use super::*;
 use crate::session::FileFolders;
 

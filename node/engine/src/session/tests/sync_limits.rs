@@ -11,7 +11,7 @@ use decury_model::payload::sync::{
 use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::synced;
 
-use super::people::{ANN, BOB, CID, boot, camp, come_back, enter, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, enter, stop};
 use super::stories::{numbers, stored, write};
 use super::world::{SessionWorld, address, group};
 use super::*;
@@ -69,7 +69,6 @@ fn a_sync_that_is_killed_at_any_point_continues() {
         world.kill(*node);
         world.peers = (0..world.nodes.len()).filter(|node| !world.nodes[*node].asleep).map(address).collect();
         *node = world.restart(*node);
-        boot(&mut world, *node, None);
         while count(&world, cid) == counts[round] && counts[round] < 600 {
             let records = world.nodes[cid].records();
             while world.nodes[cid].records() == records {

@@ -95,10 +95,9 @@ fn assert_restarts_leave_no_line(mut world: SessionWorld, join: &str) {
         world.pass(round % 3 * 4 * SECOND);
         world.peers = vec![world::address(ANN)];
         host = world.restart(host);
-        super::people::boot(&mut world, host, None);
         for visitor in &mut visitors {
             *visitor = world.restart(*visitor);
-            super::people::boot(&mut world, *visitor, Some(host));
+            super::people::set_host(&mut world, *visitor, Some(host));
         }
         world.pass(8 * SECOND);
         assert_eq!(super::stories::away(&mut world, ANN), [""; 0]);
@@ -247,7 +246,6 @@ fn a_message_that_its_author_lost_is_delivered_even_if_the_reports_come_before_i
     world.kill(ANN);
     world.peers = vec![world::address(BOB)];
     let ann = world.restart(ANN);
-    world.nodes[ann].session.set_epoch(world.now, super::people::EPOCH);
     world.nodes[ann].takes_events = false;
     world.pass(10 * SECOND);
     world.nodes[ann].takes_events = true;

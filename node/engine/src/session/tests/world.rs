@@ -117,6 +117,9 @@ pub(super) fn tracker_address() -> SocketAddr {
     SocketAddr::from(([10, 0, 0, 1], 7400))
 }
 
+/// The time of day at which the clock of a world is zero.
+pub(super) const EPOCH: u64 = 1_800_000_000_000_000;
+
 pub(super) fn address(node: usize) -> SocketAddr {
     SocketAddr::from(([10, 0, 1, node as u8], 5000))
 }
@@ -155,7 +158,7 @@ impl SessionWorld {
         SessionWorld::deserted().settled_by(names)
     }
 
-    /// Does the same with encryption. Only its handshakes announce capabilities.
+    /// Does the same with encryption, without which users have no keys.
     pub(super) fn sealed_with(names: &[&str]) -> SessionWorld {
         SessionWorld { is_sealed: true, ..SessionWorld::deserted() }.settled_by(names)
     }
@@ -227,6 +230,7 @@ impl SessionWorld {
             rests: self.rests,
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
+            epoch: EPOCH,
             input_can_wait,
             ..SessionConfig::new(name.parse().unwrap(), Protection::Plain(Incarnation(node as u64 + 1)))
         }
