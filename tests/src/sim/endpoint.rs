@@ -125,7 +125,6 @@ impl EndpointHost {
         if boot.textbook {
             endpoint.propose_by_the_textbook();
         }
-        endpoint.limit_capabilities(boot.capabilities);
         endpoint.set_history_bounds(HistoryBounds { store, ..boot.bounds });
         EndpointHost {
             endpoint,

@@ -3,8 +3,6 @@
 //! The sender is free to choose which frames share a datagram. So a run in which one frame of a datagram is lost or
 //! late is one that the network alone could have produced, had the frames been packed differently.
 
-use std::collections::BTreeMap;
-
 use decury::base::id::{Incarnation, ViewId};
 use decury::wire::membership::{BulkFragment, BulkKind, BulkMessage, Holding};
 use decury::wire::multicast::{Ack, Span};
@@ -190,25 +188,6 @@ pub fn is_heartbeat(bytes: &[u8]) -> bool {
         }
     }
     true
-}
-
-/// Whether a datagram has a frame that release 0.1.0 does not know, and is for one of these programs.
-///
-/// Each comes with whether it has handshakes. Without them, its peers cannot know that it ignores their buffers.
-pub fn is_too_new(bytes: &[u8], first_release: &BTreeMap<Incarnation, bool>) -> bool {
-    let Ok((header, mut frames)) = Unpacker::new(bytes) else { return false };
-    let Some(&is_sealed) = header.to.and_then(|to| first_release.get(&to)) else { return false };
-    std::iter::from_fn(|| frames.next_frame().ok()?).any(|(_, frame)| match frame {
-        Frame::Data(data) => data.head.is_some_and(|head| head.earlier > 0),
-        Frame::Buffer(_)
-        | Frame::Card(_)
-        | Frame::Brief(_)
-        | Frame::Rests
-        | Frame::LinkReport(_)
-        | Frame::CastKey(_)
-        | Frame::GmacCastKey(_) => is_sealed,
-        _ => false,
-    })
 }
 
 /// Describes a datagram briefly for traces.

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint::LastAudit;
 use decury::group::HistoryBounds;
 use decury::machine::Wakeup;
@@ -27,8 +26,6 @@ pub struct Habits {
     pub gather: Duration,
     /// Whether the host also calls `handle_timeout` when nothing is due, which must be harmless.
     pub nudges: bool,
-    /// Whether the host's programs announce no capabilities, like those of release 0.1.0.
-    pub is_of_first_release: bool,
     /// The number of senders in a digest, if it is so small that a young group overflows it.
     pub digest: Option<usize>,
     /// Whether the host's programs let silent peers rest.
@@ -44,14 +41,6 @@ impl Habits {
     pub fn bounds(self) -> HistoryBounds {
         let usual = HistoryBounds::default();
         HistoryBounds { digest: self.digest.unwrap_or(usual.digest), ..usual }
-    }
-
-    /// Returns the limit of the capabilities that the host's programs announce.
-    pub fn capabilities(self) -> Capabilities {
-        let all = decury::wire::CAPABILITIES
-            .with(decury::wire::PEOPLE)
-            .with(decury_tracker::protocol::stream::CAPABILITIES);
-        if self.is_of_first_release { Capabilities::NONE } else { all }
     }
 }
 

@@ -33,32 +33,3 @@ pub(super) fn check_gauges(now: Instant, hosts: &[Host], history: &mut RunHistor
         }
     }
 }
-
-/// Checks that each node counts on exactly the capabilities that both it and its peer or tracker have.
-pub(super) fn check_capabilities(now: Instant, hosts: &[Host], history: &mut RunHistory) {
-    let running = || hosts.iter().filter_map(|host| Some((host, host.program.as_ref()?)));
-    for ((host, program), (other, others)) in
-        running().flat_map(|one| running().map(move |other| (one, other)))
-    {
-        let (learned, all) = match program.endpoint().zip(others.endpoint()) {
-            Some((endpoint, peer)) => {
-                let both = program.capabilities().shared_with(others.capabilities());
-                (endpoint.shared_capabilities(peer.incarnation()), both)
-            }
-            None if others.accepts() => {
-                (program.tracker_capabilities(), decury_tracker::protocol::stream::CAPABILITIES)
-            }
-            None => continue,
-        };
-        // Without a handshake, nothing is learned.
-        if program.endpoint().is_some_and(|endpoint| endpoint.certificates().next().is_none()) {
-            continue;
-        }
-        let shared = all.shared_with(host.habits.capabilities()).shared_with(other.habits.capabilities());
-        if learned.is_some_and(|learned| learned != shared) {
-            let what =
-                format!("{} counts on {learned:?} with {}, and they share {shared:?}", host.id, other.id);
-            history.violate(Violation { at: now, promise: "capabilities", what });
-        }
-    }
-}

@@ -11,7 +11,7 @@
 //! - [`directory`]: where joining nodes find each other, as a tracker would provide it.
 //! - [`history`]: the events at all hosts ([`host_event`]), and the [`members`]' states that follow from them.
 //! - [`checks`]: the promises of the protocol, one file each, checked against every record.
-//! - `inspection`: the checks that look into the programs: invariants, bounded lengths, capabilities.
+//! - `inspection`: the checks that look into the programs: invariants and bounded lengths.
 //! - [`plan`], [`run`]: a seed's workload and faults. A safety phase runs under the faults; then they heal, and
 //!   everything must converge.
 //! - [`run::lasting`]: a last phase of a plan, in which a fault stays, and the healthy members must go on.

@@ -9,7 +9,6 @@ use bytes::Bytes;
 use decury::base::id::GroupName;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
 use decury_engine::rig::{NodeDisk, Rig};
@@ -198,14 +197,6 @@ impl<P: Person> HostProgram for PersonHost<P> {
 
     fn endpoint(&self) -> Option<&Endpoint> {
         Some(self.rig.session.endpoint())
-    }
-
-    fn capabilities(&self) -> Capabilities {
-        decury::wire::CAPABILITIES.with(decury::wire::PEOPLE)
-    }
-
-    fn tracker_capabilities(&self) -> Option<Capabilities> {
-        self.rig.session.tracker_capabilities()
     }
 
     fn command(&mut self, command: UserCommand, context: &mut HostContext<'_>) {

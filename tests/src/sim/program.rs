@@ -5,7 +5,6 @@ use std::rc::Rc;
 use bytes::Bytes;
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint::{Endpoint, MemberStatus, Protection, Stats};
 use decury::group::HistoryBounds;
 use decury::identity::{NodeKeys, UserSecret};
@@ -97,16 +96,6 @@ pub trait HostProgram {
         None
     }
 
-    /// Returns what the program's endpoint announces, unless its host limits it.
-    fn capabilities(&self) -> Capabilities {
-        decury::wire::CAPABILITIES
-    }
-
-    /// Returns the capabilities that the program shares with the tracker that it is connected to.
-    fn tracker_capabilities(&self) -> Option<Capabilities> {
-        None
-    }
-
     /// Whether the program accepts connections.
     fn accepts(&self) -> bool {
         false
@@ -194,8 +183,6 @@ pub struct Boot {
     pub name: UserName,
     /// How its datagrams are protected. The program's incarnation belongs to it.
     pub protection: Protection,
-    /// The limit of the capabilities that it announces.
-    pub capabilities: Capabilities,
     /// The sizes of its history's tables.
     pub bounds: HistoryBounds,
     /// Whether it lets silent peers rest.

@@ -24,13 +24,12 @@ const COMMIT_US: u64 = 5_000;
 /// Returns a starter for trackers.
 pub fn starter() -> Starter {
     Rc::new(|boot| {
-        let mut protection = match &boot.protection {
+        let protection = match &boot.protection {
             Protection::Sealed(keys) => {
                 StreamProtection::sealed(KeyPair::from_bytes([7; 32]), keys.rng("tracker").bytes())
             }
             Protection::Plain(_) => StreamProtection::Plain,
         };
-        protection.limit_capabilities(boot.capabilities);
         let config = ServerConfig { keeps_key: true, ..ServerConfig::default() };
         let committed = match boot.disk {
             Some(Disk::Tracker(store)) => store,

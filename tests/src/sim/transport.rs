@@ -1,9 +1,6 @@
 //! Everything between the hosts: datagrams and connections on their way.
 
-use std::collections::BTreeMap;
-
 use decury::base::address::is_multicast_address;
-use decury::base::id::Incarnation;
 use decury::base::limits::{CAST_MAX, DATAGRAM_MAX};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
@@ -57,8 +54,6 @@ pub(super) struct Wire {
     pub(super) cast_forger: Option<CastForger>,
     /// The hosts that listen to IP multicast.
     pub(super) listeners: Vec<HostId>,
-    /// The programs that stand for release 0.1.0, and whether their peers can know that from a handshake.
-    pub(super) first_release: BTreeMap<Incarnation, bool>,
     tcp: Tcp,
 }
 
@@ -74,7 +69,6 @@ impl Wire {
             adversary: None,
             cast_forger: None,
             listeners: Vec::new(),
-            first_release: BTreeMap::new(),
             tcp,
         }
     }
@@ -230,13 +224,8 @@ impl Wire {
         bytes: &[u8],
         history: &mut RunHistory,
     ) {
-        let is_mixed = !self.first_release.is_empty() && !history.is_excused();
-        let is_watched = is_mixed || history.trace.is_some() || self.network.inspects(from, to);
+        let is_watched = history.trace.is_some() || self.network.inspects(from, to);
         let plain = endpoint.filter(|_| is_watched).and_then(|endpoint| endpoint.reveal(bytes));
-        if is_mixed && super::frames::is_too_new(plain.as_deref().unwrap_or(bytes), &self.first_release) {
-            let what = format!("{from} sends a frame that its receiver, of release 0.1.0, cannot read");
-            history.violate(Violation { at: now, promise: "capabilities", what });
-        }
         if let Some((trace, plain)) = history.trace.as_mut().zip(plain.as_ref()) {
             trace.reveal(bytes, plain);
         }

@@ -202,29 +202,15 @@ impl World {
         let disk = host.disk.take();
         let protection = Boot::protection(id, name, self.is_sealed, random);
         let incarnation = protection.incarnation();
-        let (local, capabilities) = (host.habits.clock.local(now), host.habits.capabilities());
+        let local = host.habits.clock.local(now);
         let bounds = host.habits.bounds();
         let Habits { rests, multicast, textbook, .. } = host.habits;
-        let boot = Boot {
-            host: id,
-            name,
-            protection,
-            capabilities,
-            bounds,
-            rests,
-            multicast,
-            textbook,
-            seed,
-            now: local,
-            disk,
-        };
+        let boot =
+            Boot { host: id, name, protection, bounds, rests, multicast, textbook, seed, now: local, disk };
         let remembers = match &boot.disk {
             Some(Disk::Node(disk)) => Some(HostEvent::Restored { former: disk.restored().former }),
             Some(Disk::Tracker(_)) | None => None,
         };
-        self.wire
-            .first_release
-            .extend(host.habits.is_of_first_release.then_some((incarnation, self.is_sealed)));
         host.program = Some((host.starter)(boot));
         host.last_audit = LastAudit::default();
         host.boots += 1;
@@ -601,10 +587,9 @@ impl World {
         }
     }
 
-    /// Checks every host's bounded lengths, and what it has learned about the capabilities of the others.
+    /// Checks every host's bounded lengths.
     pub fn check_gauges(&mut self) {
         inspection::check_gauges(self.now, &self.hosts, &mut self.history);
-        inspection::check_capabilities(self.now, &self.hosts, &mut self.history);
     }
 
     /// Whether the machines have taken all commands of their users.

@@ -228,10 +228,11 @@ impl Duty<'_> {
     }
 }
 
-/// Checks everything among those of the members that sync. Promised: "Older releases lack some of them."
+/// Checks everything among those of the members that sync. Promised: "Everyone ends with the same conversation in the
+/// messenger."
 pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
     let mut stores = Vec::new();
-    for &host in members.iter().filter(|host| Some(**host) != setup.outdated) {
+    for &host in members.iter().filter(|host| Some(**host) != setup.library) {
         let user = &diary.users[host.0];
         let Some(disk) = user.disk.as_ref().filter(|_| user.joined.is_some()) else { continue };
         let times = times(disk, Chat::Group(setup.group));

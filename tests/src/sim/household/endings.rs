@@ -12,9 +12,9 @@ use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
     /// Returns the members whose programs sync, in the order in which they have joined.
-    pub(super) fn modern_people(&self) -> Vec<HostId> {
+    pub(super) fn syncing_people(&self) -> Vec<HostId> {
         let mut people = self.people();
-        people.retain(|host| Some(*host) != self.setup.outdated);
+        people.retain(|host| Some(*host) != self.setup.library);
         people
     }
 
@@ -118,7 +118,7 @@ impl HouseholdRun<'_> {
     }
 
     pub(super) fn departure(&mut self) -> Verdict {
-        let people = self.modern_people();
+        let people = self.syncing_people();
         let leaver = self.pick(&people[1..]);
         if Some(leaver) == self.setup.always_on {
             return Ok(());
@@ -130,8 +130,8 @@ impl HouseholdRun<'_> {
         self.count("departures");
         self.leave(leaver, FOUNDER)?;
         match computers[..] {
-            // An outdated program would let the other computer in.
-            [_, other] if !self.has_outdated_member() => self.return_unaware(other),
+            // A program of the library would let the other computer in.
+            [_, other] if !self.has_library_member() => self.return_unaware(other),
             _ => Ok(()),
         }
     }
@@ -156,11 +156,11 @@ impl HouseholdRun<'_> {
         let stolen = self.setup.twin().filter(|twin| members.contains(twin));
         let has_one_computer = |user| self.computers(user).len() == 1;
         match (rng.below(8), stolen) {
-            _ if self.modern_people().len() < 2 => None,
+            _ if self.syncing_people().len() < 2 => None,
             (3, _) => Some(Story::HandOver),
             (4, _) => Some(Story::Continuation),
             // A member whose program knows nothing of retired keys passes messages on to them.
-            _ if self.has_outdated_member() => {
+            _ if self.has_library_member() => {
                 [Some(Story::HandOver), Some(Story::Continuation), None][rng.below(3) as usize]
             }
             (0..3, Some(laptop)) => Some(Story::Theft(laptop)),
@@ -172,9 +172,9 @@ impl HouseholdRun<'_> {
         }
     }
 
-    /// Whether an outdated program may have let in a computer that has not heard of its user's departure.
+    /// Whether a program of the library may have let in a computer that has not heard of its user's departure.
     fn may_have_returned(&self) -> bool {
-        self.setup.outdated.is_some()
+        self.setup.library.is_some()
             && self.setup.twin_of.is_some_and(|user| self.diary.borrow().users[user.0].is_removed)
     }
 
@@ -184,7 +184,7 @@ impl HouseholdRun<'_> {
         if self.may_have_returned() {
             return Ok(());
         }
-        let mut people = self.modern_people();
+        let mut people = self.syncing_people();
         people.retain(|host| *host != FOUNDER && Some(*host) != self.setup.pi());
         let Some(&first) = people.first() else { return Ok(()) };
         self.meet(&self.members())?;
@@ -234,12 +234,12 @@ impl HouseholdRun<'_> {
             self.world.kill(host);
             self.diary.borrow_mut().users[host.0].joined = None;
         }
-        let mut people = self.modern_people();
+        let mut people = self.syncing_people();
         let unattended = people.iter().position(|host| Some(*host) == self.setup.pi() && people.len() > 1);
         let unattended = unattended.map(|place| people.remove(place));
         let founder = people[0];
         self.meet(&[founder])?;
-        self.setup.outdated.into_iter().for_each(|host| self.count_out(host));
+        self.setup.library.into_iter().for_each(|host| self.count_out(host));
         // A laptop that has just been opened, or that rests, still believes that the founder is there.
         self.world.run_for(Duration::from_secs(10));
         self.wait(|_, diary| checks::is_without(diary, founder, FOUNDER))?;

@@ -18,10 +18,10 @@ use decury_model::{Chat, JournalRecord, Notification, SessionEvent, StoreReply, 
 use decury_node::cli::DecuryArgs;
 use decury_node::runtime::config_of_options;
 
+use super::Verdict;
 use super::diary::Diary;
 use super::folders::{Folder, Folders};
 use super::setup::Setup;
-use super::{Verdict, WITHOUT_SYNC};
 use crate::sim::HostId;
 use crate::sim::checks::Violation;
 use crate::sim::person_host::{Person, PersonHost};
@@ -79,7 +79,9 @@ pub(super) fn start(
     if !restored.retirements.is_empty() || !is_first_key {
         boot.protection = Protection::Sealed(Box::new(keys));
     }
+    let is_messenger = setup.library != Some(host);
     let config = SessionConfig {
+        is_messenger,
         epoch: epoch.as_micros() as u64,
         is_unattended: setup.always_on == Some(host) || host == setup.club_pi(),
         host: if host == setup.visitor() { diary.borrow().visitors_host } else { None },
@@ -88,9 +90,7 @@ pub(super) fn start(
     let mut screens = Screens::new(&config, diary.borrow().ledger.clone());
     let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
     let mut rig = Rig::start_from(config, disk, restored, boot.now);
-    if setup.outdated == Some(host) {
-        rig.session.limit_capabilities(WITHOUT_SYNC);
-    } else if setup.has_files {
+    if setup.has_files && is_messenger {
         let limit = if setup.has_small_caches { SMALL_CACHE_BYTES } else { CACHE_BYTES };
         let [uploads, cache] = [Folder::Uploads, Folder::Cache].map(|it| folders.get(host, it).to_path_buf());
         let folders = FileFolders { uploads, cache, cache_limit: Some(limit), quota: None };

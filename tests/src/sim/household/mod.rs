@@ -33,9 +33,7 @@ use std::time::Duration;
 
 use decury::base::limits::SUSPECT_AFTER;
 use decury::base::rng::Rng;
-use decury::base::version::Capabilities;
 use decury::fault::{Fault, Ratio};
-use decury::wire::{BATCHES, CARDS, LONG_HISTORY, RECEIPTS};
 use decury_model::Chat;
 
 use super::checks::Violation;
@@ -52,9 +50,6 @@ use texts::{marker, serial};
 use year::Story;
 pub use year::Year;
 
-/// The capabilities of a program that does not sync.
-pub(super) const WITHOUT_SYNC: Capabilities =
-    Capabilities::NEGOTIATION.with(BATCHES).with(CARDS).with(LONG_HISTORY).with(RECEIPTS);
 /// Time within which users meet, or have synced. It covers the longest back-off.
 const HAPPENS_WITHIN: Duration = Duration::from_secs(150);
 const DAY: Duration = Duration::from_secs(24 * 3_600);
@@ -315,9 +310,9 @@ impl HouseholdRun<'_> {
             .collect()
     }
 
-    /// Whether a member's program is too old for most of what concerns people.
-    fn has_outdated_member(&self) -> bool {
-        self.setup.outdated.is_some_and(|host| self.members().contains(&host))
+    /// Whether a member's program is one of the library, which lacks most of what concerns people.
+    fn has_library_member(&self) -> bool {
+        self.setup.library.is_some_and(|host| self.members().contains(&host))
     }
 
     fn pick(&mut self, hosts: &[HostId]) -> HostId {

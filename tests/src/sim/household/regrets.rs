@@ -75,7 +75,7 @@ impl HouseholdRun<'_> {
     /// A user deletes a conversation on a laptop whose clock has been ahead. Her desktop gets a later message.
     pub(super) fn wrong_clock(&mut self, laptop: HostId) -> Verdict {
         let desktop = self.setup.owner(laptop);
-        let Some(friend) = self.modern_people().into_iter().find(|host| *host != desktop) else {
+        let Some(friend) = self.syncing_people().into_iter().find(|host| *host != desktop) else {
             return Ok(());
         };
         self.meet(&[desktop, laptop, friend])?;

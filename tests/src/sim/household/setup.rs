@@ -27,8 +27,8 @@ pub(super) struct Setup {
     pub(super) store: usize,
     /// How far each computer's clock is ahead, in seconds.
     pub(super) clocks: Vec<i64>,
-    /// The user whose program does not sync.
-    pub(super) outdated: Option<HostId>,
+    /// The user whose program the others take for one of the library. It does not sync.
+    pub(super) library: Option<HostId>,
     /// The user who gets a second computer, which is the last one.
     pub(super) twin_of: Option<HostId>,
     /// The member whose program never ends.
@@ -64,7 +64,7 @@ impl Setup {
             order: [Order::Fifo, Order::Causal, Order::Total, Order::Safe][rng.below(4) as usize],
             store: if rng.chance(2, 3) { 3 + rng.below(12) as usize } else { STORE_MESSAGES },
             clocks,
-            outdated: rng.chance(1, 4).then_some(HostId(2)),
+            library: rng.chance(1, 4).then_some(HostId(2)),
             twin_of,
             always_on: rng.chance(1, 4).then(|| HostId(1 + rng.below(2) as usize)),
             tracker: rng.chance(1, 2).then_some(HostId(hosts)),

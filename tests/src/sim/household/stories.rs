@@ -35,7 +35,7 @@ impl HouseholdRun<'_> {
     /// Returns three members whose programs sync, if there are so many.
     pub(super) fn cast(&mut self) -> Option<[HostId; 3]> {
         let mut people = self.people();
-        people.retain(|host| Some(*host) != self.setup.outdated);
+        people.retain(|host| Some(*host) != self.setup.library);
         while people.len() > 3 {
             people.swap_remove(self.rng.below(people.len() as u64) as usize);
         }
@@ -65,7 +65,7 @@ impl HouseholdRun<'_> {
         for &host in &hosts {
             let greeting = self.write(host, "", "");
             // Without sync, a text from a second computer waits until that one takes over.
-            if Some(newcomer) != self.setup.outdated || hosts.len() == 1 {
+            if Some(newcomer) != self.setup.library || hosts.len() == 1 {
                 self.wait(|_, diary| checks::has_text(diary, newcomer, greeting, "greetings"))?;
             }
         }

@@ -42,11 +42,11 @@ impl HouseholdRun<'_> {
     /// The stranger joins while the member is away. Then the member is either in, or told why not.
     fn share_a_group(&mut self, stranger: HostId) -> Verdict {
         let name = format!("n{}", self.serial);
-        let outdated = self.setup.outdated.filter(|_| self.has_outdated_member() && self.rng.chance(1, 2));
+        let library = self.setup.library.filter(|_| self.has_library_member() && self.rng.chance(1, 2));
         self.run_line(FOUNDER, format!("!j {name} --secret"));
         self.run_line(FOUNDER, "!invite".to_owned());
         let join = format!("!j {}", self.diary.borrow().users[FOUNDER.0].asked_invitation);
-        for host in outdated.into_iter().chain([NAMESAKE]) {
+        for host in library.into_iter().chain([NAMESAKE]) {
             self.morning(&[host]);
             self.run_line(host, join.clone());
         }
@@ -54,7 +54,7 @@ impl HouseholdRun<'_> {
         self.world.run_for(Duration::from_secs(10));
         self.run_line(stranger, join);
         self.morning(&[NAMESAKE]);
-        if outdated.is_some() {
+        if library.is_some() {
             self.await_notice(NAMESAKE, "merge_refused", "cut off")?;
             self.await_notice(FOUNDER, "merge_refused", "cut off")?;
         } else {
@@ -63,7 +63,7 @@ impl HouseholdRun<'_> {
                 self.wait(|_, diary| checks::has_text(diary, reader, text, "namesakes"))?;
             }
         }
-        for host in [NAMESAKE, stranger].into_iter().chain(outdated).chain([FOUNDER]) {
+        for host in [NAMESAKE, stranger].into_iter().chain(library).chain([FOUNDER]) {
             self.type_line(host, format!("!w {}", self.setup.group));
             self.run_line(host, format!("!e {name}"));
         }
@@ -94,12 +94,12 @@ impl HouseholdRun<'_> {
         if self
             .present()
             .iter()
-            .any(|host| self.setup.owner(*host) != desktop && Some(*host) != self.setup.outdated)
+            .any(|host| self.setup.owner(*host) != desktop && Some(*host) != self.setup.library)
         {
             for (writer, reader) in [(friend, laptop), (laptop, friend)] {
                 let text = self.write(writer, "", "");
                 // Without sync, a text from a second computer waits until that one takes over.
-                if Some(reader) != self.setup.outdated {
+                if Some(reader) != self.setup.library {
                     self.wait(|_, diary| checks::has_text(diary, reader, text, "trips"))?;
                 }
             }

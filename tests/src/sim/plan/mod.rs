@@ -34,8 +34,6 @@ pub struct Plan {
     pub seed: u64,
     /// The hosts of the users.
     pub hosts: Vec<Habits>,
-    /// The host of the tracker, if there is one.
-    pub tracker_habits: Habits,
     /// Whether the hosts run whole sessions.
     pub sessions: bool,
     /// Whether the hosts seal their datagrams.
@@ -213,11 +211,9 @@ impl Plan {
         let meeting = Meeting::draw(&mut Rng::from_seed(seed ^ 0x6d65_6574_0000), count);
         let sessions = features.sessions;
         let is_sealed = Rng::from_seed(seed ^ 0x7365_616c_0000_0000).chance(7, 8);
-        let tracker_habits = Habits::default();
         let mut plan = Plan {
             seed,
             hosts,
-            tracker_habits,
             sessions,
             is_sealed,
             meeting,
@@ -260,7 +256,7 @@ impl Plan {
             false if !is_crowd => self.draw_forger(&mut enemy),
             false => {}
         }
-        self.draw_releases(&mut own(0x7265_6c65_6173_6500));
+        self.draw_digests(&mut own(0x7265_6c65_6173_6500));
         self.draw_multicast(&mut own(0x6361_7374_0000_0000));
         self.draw_thin_links(&mut own(0x7468_696e_0000_0000));
         self.draw_rest(&mut own(0x7265_7374_0000_0000));
@@ -273,7 +269,6 @@ impl Plan {
         Plan {
             seed,
             hosts: vec![Habits::default(); hosts],
-            tracker_habits: Habits::default(),
             sessions: false,
             is_sealed: false,
             meeting: Meeting::Tracker,
@@ -330,12 +325,10 @@ impl Plan {
         rng.between(Duration::ZERO, self.length)
     }
 
-    /// Lets some hosts of every second plan announce no capabilities. In half of the other plans, digests overflow.
-    fn draw_releases(&mut self, rng: &mut Rng) {
-        let is_mixed = rng.chance(1, 2);
-        let digest = (!is_mixed && rng.chance(1, 2)).then(|| 2 + to_usize(rng.below(12)));
-        for habits in self.hosts.iter_mut().chain([&mut self.tracker_habits]) {
-            habits.is_of_first_release = is_mixed && rng.chance(1, 2);
+    /// Lets the digests of every fourth plan overflow.
+    fn draw_digests(&mut self, rng: &mut Rng) {
+        let digest = rng.chance(1, 4).then(|| 2 + to_usize(rng.below(12)));
+        for habits in &mut self.hosts {
             habits.digest = digest;
         }
     }
@@ -503,9 +496,6 @@ mod tests {
         let sizes: std::collections::BTreeSet<usize> = plans.iter().map(|plan| plan.hosts.len()).collect();
         assert_eq!(sizes.into_iter().collect::<Vec<_>>(), (2..=12).collect::<Vec<_>>());
         assert!((240..285).contains(&plans.iter().filter(|plan| plan.is_sealed).count()));
-        let is_mixed =
-            |plan: &Plan| plan.hosts.iter().any(|host| host.capabilities() != plan.hosts[0].capabilities());
-        assert!(plans.iter().any(|plan| plan.is_sealed && is_mixed(plan)));
         let by_the_textbook = plans.iter().filter(|plan| plan.hosts.iter().all(|host| host.textbook));
         let orders = Vec::from_iter(by_the_textbook.map(|plan| plan.groups[0].1));
         assert!(orders.contains(&Order::Total) && orders.contains(&Order::Safe));

@@ -63,7 +63,7 @@ impl Plan {
         for habits in &mut self.hosts {
             habits.rests = is_everyone || rng.chance(1, 2);
         }
-        if !is_everyone || self.hosts.iter().any(|habits| habits.is_of_first_release) {
+        if !is_everyone {
             return;
         }
         for _ in 0..rng.below(3) {

@@ -8,7 +8,7 @@ use decury::base::time::Instant;
 use decury::replica::{Change, CommandId, Engine, Outcome, Request};
 
 use super::journal::{Journal, Phase};
-use super::setup::{Kind, Setup, choose};
+use super::setup::{Setup, choose};
 use crate::linearizable::{Called, Registers, Seen, Swap};
 use crate::sim::HostId;
 use crate::sim::program::HostContext;
@@ -93,10 +93,7 @@ impl Client {
             let written = self.rng.chance(2, 3).then_some(place as u64 + 1);
             let at = context.world_now.as_micros() as i64;
             journal.calls.push(Called { register, written, at, seen: Seen::Unknown });
-            let has_id = written.is_some()
-                && matches!(setup.kind, Kind::Memory | Kind::Durable)
-                && !setup.is_careless
-                && self.rng.chance(1, 4);
+            let has_id = written.is_some() && !setup.is_careless && self.rng.chance(1, 4);
             journal.authors.extend(written.filter(|_| !has_id).map(|value| (value, self.id)));
             self.submit(engine, now, journal, place, if has_id { Attempt::First } else { Attempt::Only });
         }

@@ -149,13 +149,6 @@ impl ReplicaRun<'_> {
             self.cut_power(host);
             self.computer(host, Computer::heal);
         }
-        if self.setup.kind == Kind::Upgrading && !self.world.is_up(host) {
-            // An operator rolls back one member at a time.
-            let hosts = self.setup.hosts;
-            let may_be_old =
-                self.journal.borrow().writes.is_empty() || self.remembering(hosts, host) == hosts - 1;
-            self.world.habits(host).is_of_first_release = may_be_old && self.rng.chance(1, 3);
-        }
         self.world.start(host);
     }
 

@@ -59,7 +59,6 @@ impl ReplicaHost {
         config.addresses.push(boot.host.address());
         config.suspect_after = setup.suspect_after;
         let mut endpoint = Endpoint::new(config, boot.now);
-        endpoint.limit_capabilities(boot.capabilities);
         if boot.host.0 < setup.resting {
             endpoint.rest_when_idle();
         }
@@ -203,8 +202,7 @@ impl ReplicaHost {
                     journal.histories.observe(context.host, state, self.checked, self.setup.is_join_only)?;
                 } else {
                     journal.observe(context.host, &state.writes, self.checked)?;
-                    let has_time = matches!(self.setup.kind, Kind::Memory | Kind::Durable);
-                    journal.observe_stamps(state, self.checked, has_time)?;
+                    journal.observe_stamps(state, self.checked)?;
                 }
                 self.checked = state.writes.len();
             }

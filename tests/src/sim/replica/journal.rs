@@ -130,18 +130,13 @@ impl Journal {
         Ok(())
     }
 
-    /// Checks that all replicas see the same stamps, and that these rise. The classic protocol has no time.
-    pub(super) fn observe_stamps(
-        &mut self,
-        state: &Registers,
-        checked: usize,
-        has_time: bool,
-    ) -> Result<(), Broken> {
+    /// Checks that all replicas see the same stamps, and that these rise.
+    pub(super) fn observe_stamps(&mut self, state: &Registers, checked: usize) -> Result<(), Broken> {
         if self.has_recovered {
             return Ok(());
         }
         for (place, &stamp) in state.stamps.iter().enumerate().skip(checked.saturating_sub(1)) {
-            let goes_back = |last: &(u64, u64)| stamp.0 <= last.0 || (has_time && stamp.1 < last.1);
+            let goes_back = |last: &(u64, u64)| stamp.0 <= last.0 || stamp.1 < last.1;
             match self.stamps.get(place) {
                 Some(&known) if known != stamp => {
                     return Err((

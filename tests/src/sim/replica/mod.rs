@@ -39,7 +39,7 @@ use crate::linearizable::{Seen, judge};
 use computer::Computer;
 use host::ReplicaHost;
 use journal::{Journal, Phase};
-use setup::{Kind, Setup};
+use setup::Setup;
 
 /// A broken promise, and how it is broken.
 type Broken = (&'static str, String);
@@ -55,8 +55,7 @@ pub fn run(seed: u64, is_printed: bool) -> (RunOutcome, Reached) {
     }
     let mut rng = Rng::from_seed(!seed);
     let setup = Setup::draw(&mut rng);
-    // Only a handshake shows a peer's capabilities.
-    world.is_sealed = matches!(setup.kind, Kind::Classic | Kind::Upgrading) || rng.chance(1, 8);
+    world.is_sealed = rng.chance(1, 8);
     let (outcome, _) =
         conduct_with(world, |world| ReplicaRun::new(setup, rng, world, Rc::clone(&journal)).all());
     conclude(outcome, &journal)
@@ -82,19 +81,14 @@ struct ReplicaRun<'a> {
 impl ReplicaRun<'_> {
     fn new(setup: Setup, mut rng: Rng, world: &mut World, journal: Rc<RefCell<Journal>>) -> ReplicaRun<'_> {
         let setup = Rc::new(setup);
-        let old = rng.below(setup.voters.len() as u64) as usize;
-        for host in 0..setup.hosts {
-            let is_of_first_release = setup.kind == Kind::Classic && host == old;
+        for _ in 0..setup.hosts {
             let clock = HostClock { ppm: rng.below(20_000) as i32 - 10_000 };
             let gather = Duration::from_micros(if rng.chance(1, 3) { rng.below(10_000) } else { 0 });
             let (setup, journal) = (setup.clone(), journal.clone());
             let starter = move |boot| Box::new(ReplicaHost::new(boot, setup.clone(), journal.clone())) as _;
-            world.add_host(
-                Habits { clock, gather, is_of_first_release, ..Habits::default() },
-                Rc::new(starter),
-            );
+            world.add_host(Habits { clock, gather, ..Habits::default() }, Rc::new(starter));
         }
-        let is_reckless = setup.kind != Kind::Upgrading && setup.changing.is_empty() && rng.chance(1, 2);
+        let is_reckless = setup.changing.is_empty() && rng.chance(1, 2);
         ReplicaRun { is_reckless, has_forgotten: false, has_join_only: false, world, rng, setup, journal }
     }
 
@@ -166,9 +160,7 @@ impl ReplicaRun<'_> {
             });
         }
         drop(journal);
-        if self.world.hosts().all(|host| !self.world.habits(host).is_of_first_release) {
-            self.wait("a member leads", |journal| journal.leader().is_some())?;
-        }
+        self.wait("a member leads", |journal| journal.leader().is_some())?;
         self.wait("all have all writes", |all| all.standings.values().all(|it| it.writes == all.writes.len()))
     }
 

@@ -12,10 +12,6 @@ use crate::sim::HostId;
 pub(super) enum Kind {
     Memory,
     Durable,
-    /// One voter always lacks the capability for a leader, like a member of release 0.2.0.
-    Classic,
-    /// Hosts are upgraded and rolled back.
-    Upgrading,
 }
 
 /// The settings that all hosts of a run share.
@@ -57,10 +53,9 @@ pub(super) fn choose<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 
 impl Setup {
     pub(super) fn draw(rng: &mut Rng) -> Setup {
-        use Kind::{Classic, Durable, Memory, Upgrading};
-        let kind = choose(rng, &[Durable, Durable, Durable, Durable, Memory, Memory, Classic, Upgrading]);
+        let kind = choose(rng, &[Kind::Durable, Kind::Durable, Kind::Memory]);
         let voters = choose(rng, &[1, 2, 3, 3, 3, 3, 3, 4, 5, 5]);
-        let changes = matches!(kind, Memory | Durable) && rng.chance(1, 2);
+        let changes = rng.chance(1, 2);
         let hosts = voters + rng.below(2) as usize + usize::from(changes);
         let mut changing = names(if changes { hosts } else { 0 });
         // While two voters stay, any one host may forget.
@@ -83,9 +78,9 @@ impl Setup {
             sync: millis(rng, &[1, 10, 50]),
             limits: choose(rng, &[small, LogLimits::default()]),
             padding: choose(rng, &[0, 0, 70_000, 400_000]),
-            losses: if matches!(kind, Memory | Durable) { 10 } else { 2 },
-            is_careless: kind == Durable && rng.chance(1, 3),
-            is_join_only: kind == Durable && rng.chance(1, 2),
+            losses: 10,
+            is_careless: kind == Kind::Durable && rng.chance(1, 3),
+            is_join_only: kind == Kind::Durable && rng.chance(1, 2),
             resting: choose(rng, &[0, 0, 0, hosts - 1, hosts, hosts]),
         }
     }

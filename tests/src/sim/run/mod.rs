@@ -14,6 +14,7 @@ use decury::endpoint::ViewMember;
 
 use super::checks::Violation;
 use super::endpoint;
+use super::host::Habits;
 use super::host_id::HostId;
 use super::members::Stay;
 use super::panics;
@@ -140,10 +141,10 @@ impl SimRun<'_> {
         for habits in &plan.hosts {
             world.add_host(*habits, starter.clone());
         }
-        if let Some(patience) = plan.patience().filter(|_| !lasting::is_excused(plan)) {
+        if let Some(patience) = plan.patience() {
             world.history.expect_reach(patience);
         }
-        let tracker = plan.tracker().map(|_| world.add_host(plan.tracker_habits, tracker::starter()));
+        let tracker = plan.tracker().map(|_| world.add_host(Habits::default(), tracker::starter()));
         SimRun { plan, world, tracker, directory_until: None }
     }
 
@@ -399,7 +400,7 @@ impl SimRun<'_> {
 
     /// Checks that silence is nearly free if all nodes rest.
     fn rest(&mut self) {
-        let is_resting = self.plan.hosts.iter().all(|habits| habits.rests && !habits.is_of_first_release);
+        let is_resting = self.plan.hosts.iter().all(|habits| habits.rests);
         if self.world.violation().is_some() || !is_resting {
             return;
         }

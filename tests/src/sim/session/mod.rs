@@ -13,7 +13,6 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MemberId, UserName, ViewId};
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
 use decury::order::Order;
@@ -338,7 +337,6 @@ fn start(boot: &Boot, disk: NodeDisk, known: &StartKnowledge) -> Rig {
     let config =
         SessionConfig { syncs: false, ..config(boot, &known.trackers, &known.peers, known.suspect_after) };
     let mut rig = Rig::start(config, disk, boot.now);
-    rig.session.limit_capabilities(boot.capabilities);
     rig.session.set_bounds(boot.bounds, SENDERS_MAX);
     rig
 }
@@ -350,14 +348,6 @@ impl HostProgram for SessionHost {
 
     fn endpoint(&self) -> Option<&Endpoint> {
         Some(self.rig.session.endpoint())
-    }
-
-    fn capabilities(&self) -> Capabilities {
-        decury::wire::CAPABILITIES.with(decury::wire::PEOPLE)
-    }
-
-    fn tracker_capabilities(&self) -> Option<Capabilities> {
-        self.rig.session.tracker_capabilities()
     }
 
     fn streams(&mut self) -> Option<&mut dyn StreamMachine> {

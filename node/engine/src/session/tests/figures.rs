@@ -71,14 +71,6 @@ fn a_run_ends_with_its_figures_and_the_tracker_has_them() {
 }
 
 #[test]
-fn a_tracker_without_the_capability_gets_the_figures_without_the_counts() {
-    let mut world = SessionWorld::with(&["ann"]);
-    world.submit(0, Command::Quit);
-    world.wait(0, |event| matches!(event, SessionEvent::Bye { .. }));
-    assert_eq!(Vec::from_iter(world.runs().iter().map(|run| run.figures.all.protocol)), [None]);
-}
-
-#[test]
 fn a_run_that_ends_while_the_tracker_is_away_does_not_wait_for_it() {
     let mut world = SessionWorld::with(&["ann"]);
     world.stop_tracker();

@@ -1,7 +1,6 @@
 //! Computers that know less than the group: a laptop on a trip, a restored backup, a desktop that was off.
 
 use decury::base::id::GroupId;
-use decury::base::version::Capabilities;
 use decury_model::groups::presence::Presence;
 use decury_model::messages::rows::Receipt;
 use decury_model::payload::note::Note;
@@ -74,9 +73,10 @@ fn a_laptop_that_no_member_can_connect_with_the_desktop_is_told_so() {
     stop(&mut world, laptop);
     stop(&mut world, ANN);
     world.peers = vec![address(BOB)];
-    // Its program is too old to serve another computer.
+    // It does not serve another computer.
+    world.is_messenger = false;
     let desktop = world.restart(ANN);
-    world.nodes[desktop].session.limit_capabilities(Capabilities::NEGOTIATION);
+    world.is_messenger = true;
     world.pass(10 * SECOND);
     let laptop = travel(&mut world, laptop, &[desktop]);
     assert!(standing(&mut world, laptop).contains(&"place_taken"), "{:?}", world.nodes[laptop].events);
@@ -96,8 +96,9 @@ fn a_laptop_is_told_so_also_if_it_reaches_only_a_member_whom_it_does_not_know() 
         stop(&mut world, node);
     }
     world.peers = vec![address(dee)];
+    world.is_messenger = false;
     let desktop = world.restart(ANN);
-    world.nodes[desktop].session.limit_capabilities(Capabilities::NEGOTIATION);
+    world.is_messenger = true;
     world.pass(10 * SECOND);
     let laptop = travel(&mut world, laptop, &[desktop]);
     assert!(standing(&mut world, laptop).contains(&"place_taken"), "{:?}", world.nodes[laptop].events);

@@ -1,6 +1,5 @@
 //! People who do what their screens say about namesakes and new keys, and the computers that have no screen.
 
-use decury::wire::CAPABILITIES;
 use decury_model::Names;
 
 use super::devices::second;
@@ -225,12 +224,13 @@ fn namesakes_share_a_group_and_each_has_his_own_messages_and_receipts() {
 }
 
 #[test]
-fn where_an_older_member_keeps_namesakes_apart_all_who_can_act_are_told() {
+fn where_a_library_program_keeps_namesakes_apart_all_who_can_act_are_told() {
     let mut world = camp();
     let invitation = invite(&mut world, ANN);
-    let old = start(&mut world, "old", None);
-    world.nodes[old].session.limit_capabilities(CAPABILITIES);
-    accept(&mut world, old, &invitation);
+    world.is_messenger = false;
+    let bot = start(&mut world, "bot", None);
+    world.is_messenger = true;
+    accept(&mut world, bot, &invitation);
     let other = start(&mut world, "bob", None);
     let SessionEvent::Error { code: ErrorCode::NameTaken, text, .. } = accept(&mut world, other, &invitation)
     else {

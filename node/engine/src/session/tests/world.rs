@@ -54,6 +54,8 @@ pub(super) struct SessionWorld {
     pub(super) barred: BTreeSet<usize>,
     /// Whether new nodes encrypt what they send. They then cannot use this tracker.
     pub(super) is_sealed: bool,
+    /// Whether new nodes are messengers. Otherwise the others take them for programs of the library.
+    pub(super) is_messenger: bool,
     /// The open group that new nodes get as `--join`. They do not return to it by themselves.
     pub(super) join_argument: Option<GroupName>,
     /// Whether new sessions let silent peers rest, as those of `decury` do.
@@ -147,6 +149,7 @@ impl SessionWorld {
             largest: usize::MAX,
             barred: BTreeSet::new(),
             is_sealed: false,
+            is_messenger: true,
             join_argument: None,
             rests: !decury_test_support::wants_heartbeats(),
             has_accounts: false,
@@ -231,6 +234,7 @@ impl SessionWorld {
             seed: node as u64,
             faults: faults.iter().map(|fault| fault.parse().unwrap()).collect(),
             epoch: EPOCH,
+            is_messenger: self.is_messenger,
             input_can_wait,
             ..SessionConfig::new(name.parse().unwrap(), Protection::Plain(Incarnation(node as u64 + 1)))
         }

@@ -58,22 +58,10 @@ pub fn plan(seed: u64) -> Plan {
     };
     plan.seed = seed;
     plan.suspect_after = SUSPECT_AFTER;
-    if rng.chance(7, 8) {
-        for habits in &mut plan.hosts {
-            habits.is_of_first_release = false;
-        }
-    }
     let ailment = Ailment::draw(&mut rng, plan.hosts.len(), !plan.sessions);
     let length = Duration::from_secs(if rng.chance(1, 20) { 600 } else { 40 });
     plan.lasting = Some(Lasting { ailment, length });
     plan
-}
-
-/// Whether only the promises about messages, and that of the return, hold while the plan's fault lasts.
-///
-/// Promised: "Older releases lack some of them."
-pub(super) fn is_excused(plan: &Plan) -> bool {
-    plan.lasting.is_some() && plan.hosts.iter().any(|habits| habits.is_of_first_release)
 }
 
 /// Runs the phase in a world that has converged.
@@ -115,15 +103,12 @@ impl Phase<'_> {
         for rule in self.lasting.ailment.rules(Hosts::of(&self.healthy)) {
             self.world.add_rule(rule);
         }
-        let verdict = match self.lasting.ailment {
+        match self.lasting.ailment {
             Ailment::Links(ref links) => self.bad_links(links),
             Ailment::AllSlow { ref links, is_from_the_start } => self.all_slow(links, is_from_the_start),
             Ailment::Member(host, _, defect) => self.bad_member(host, defect),
             Ailment::Pause { host, length, calm, victim } => self.pause_and_crash(host, length, calm, victim),
-        };
-        if !is_excused(self.plan) {
-            verdict?;
-        }
+        }?;
         self.recover()
     }
 
@@ -266,7 +251,7 @@ impl Phase<'_> {
         }
         let Ailment::Member(host, ..) = self.lasting.ailment else { return Ok(()) };
         let blames_others = self.exclusions().skip(told_before).any(|(at, who)| at == host && who.is_some());
-        if blames_others && !is_excused(self.plan) {
+        if blames_others {
             return Err(("told why", format!("{host} is told that a healthy member is kept out")));
         }
         match waits::count_arrivals(self.records(), host, &missed) {
