@@ -76,7 +76,7 @@ class StateComparison:
     groups: tuple[tuple[str, ...], ...]
     """The members that have answered, grouped by their states, the largest group first. If all agree, there is one."""
     unanswered: tuple[str, ...]
-    """The members that are out of reach, too slow or still loading, cannot save their state, or run Decury 0.3.0."""
+    """The members that are out of reach, too slow or still loading, or cannot save their state."""
 
 
 class _Adapter:

@@ -48,6 +48,10 @@ impl Capabilities {
     }
 }
 
+/// The content of a variant that no program sends. Postcard numbers variants by position, so it keeps its place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reserved {}
+
 /// The version of a program that this one cannot talk to.
 ///
 /// As text it follows the program's address, and says which side must update.

@@ -314,14 +314,6 @@ impl Endpoint {
         self.advance(now, |known| known.name() == group);
     }
 
-    /// Asks for a new view of a group, even if it has the same members.
-    pub(crate) fn renew_view(&mut self, now: Instant, group: GroupName) {
-        if let Some(group) = self.group_mut(group) {
-            group.renew_view();
-        }
-        self.advance(now, |known| known.name() == group);
-    }
-
     /// Whether a node of a group is in reach, in whichever view it is. Returns `None` once the group has forgotten it.
     pub(crate) fn reaches_in(&self, group: GroupName, node: Incarnation) -> Option<bool> {
         self.group(group)?.knows(node).then(|| self.mesh.knows(node) && !self.mesh.suspects(node))

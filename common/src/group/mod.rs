@@ -234,11 +234,6 @@ impl Group {
         self.membership.take_wanted()
     }
 
-    /// Asks for a new view, even if it has the same members.
-    pub(crate) fn renew_view(&mut self) {
-        self.membership.renew();
-    }
-
     /// Adds a node that is said to be in the group.
     pub fn add_contact(&mut self, now: Instant, node: Incarnation, addresses: &Addresses) {
         self.membership.add_contact(now, node, addresses);

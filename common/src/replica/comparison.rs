@@ -12,6 +12,6 @@ pub struct StateComparison {
     pub index: u64,
     /// The members that have answered, grouped by their states, the largest group first. If all agree, there is one.
     pub groups: Vec<Vec<UserName>>,
-    /// The members that are out of reach, too slow or still loading, cannot save their state, or run Decury 0.3.0.
+    /// The members that are out of reach, too slow or still loading, or cannot save their state.
     pub unanswered: Vec<UserName>,
 }

@@ -23,16 +23,16 @@ pub(super) struct Run(pub(super) u64);
 pub(super) struct Lineage {
     /// The hash of the first voters.
     pub(super) founders: u64,
-    /// A random number from the first start. The classic protocol has none, which is 0.
+    /// A random number from the first start. It is 0 in a log that release 0.2.0 has begun.
     pub(super) origin: u64,
-    /// Rises with each forced recovery, and with each change to the classic protocol.
+    /// Rises with each forced recovery.
     pub(super) era: u64,
 }
 
 /// One step of a log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// The term of the leader that has appended it, or 0 in the classic protocol.
+    /// The term of the leader that has appended it, or 0 if it is from release 0.2.0.
     pub(super) term: u64,
     pub(super) author: Option<Author>,
     pub(super) content: Content,
@@ -42,7 +42,7 @@ pub struct Entry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Author {
     pub(super) run: Run,
-    /// It rises from 1, and is at least the agreed time in microseconds since 1970. Release 0.3.0 only counts.
+    /// It rises from 1, and is at least the agreed time in microseconds since 1970. Entries of release 0.3.0 only count.
     pub(super) number: u64,
 }
 
@@ -61,7 +61,7 @@ pub(super) enum Content {
     Mark {
         is_extended: bool,
     },
-    /// The last entry of its era. The classic protocol continues from here.
+    /// Has no effect. No leader appends it, but a directory may hold one.
     HandOver,
 }
 
@@ -100,7 +100,7 @@ impl Entry {
         (self.term > 0 && author == Author::leader(author.run)).then_some(author.run)
     }
 
-    /// Returns the time of its proposal. In the classic protocol, only the author knows that.
+    /// Returns the time of its proposal. An entry without a term has none.
     pub(super) fn time(&self) -> u64 {
         match self.author {
             Some(author) if self.term > 0 => author.number.min(NUMBER_MAX),
@@ -134,15 +134,15 @@ pub(super) struct Ledger {
     pub(super) version: u32,
     /// Whether there was any request. Until then, another first start loses nothing.
     pub(super) is_used: bool,
-    /// Whether the replicas depend on something that the classic protocol lacks.
+    /// Whether a snapshot begins with the callers' last numbers.
     pub(super) is_extended: bool,
-    /// Whether the classic protocol orders the further entries.
-    pub(super) is_classic: bool,
+    /// Keeps its place in the encoding.
+    reserved: bool,
 }
 
 impl Ledger {
     pub(super) fn new(voters: Voters, version: u32) -> Ledger {
-        Ledger { voters, version, is_used: false, is_extended: version > 0, is_classic: false }
+        Ledger { voters, version, is_used: false, is_extended: version > 0, reserved: false }
     }
 
     pub(super) fn add(&mut self, entry: &Entry) {
@@ -158,7 +158,7 @@ impl Ledger {
                 self.voters = voters.clone();
             }
             Content::Mark { is_extended } => self.is_extended |= is_extended,
-            Content::HandOver => self.is_classic = true,
+            Content::HandOver => {}
         }
     }
 }

@@ -44,8 +44,8 @@ pub enum NoQuorum {
     /// The group is whole, but does not move.
     #[error("the group is overloaded, or a member is stuck; try again")]
     Slow,
-    /// Some members have another [version](crate::ReplicaOptions::version), or run Decury 0.2.0 and lack a feature.
-    #[error("some members run another version of this program or of Decury; finish the upgrade")]
+    /// Some members have another [version](crate::ReplicaOptions::version).
+    #[error("some members run another version of this program; finish the upgrade")]
     OtherVersion,
     /// Other members hold a state from another first start, or have committed other commands than this one. Neither state
     /// replaces the other.
@@ -100,9 +100,6 @@ pub enum Broken {
     /// The state has this version, which is higher than the member's.
     #[error("the state has version {0}; upgrade this member")]
     Version(u32),
-    /// The others have changed to a protocol that lacks a feature of this member.
-    #[error("a member runs Decury 0.2.0, which has neither directories nor versions; upgrade that one first")]
-    OldMember,
     /// Most voters have committed other entries than this member.
     #[error(
         "most voters have committed other commands than this member; check that no two nodes have one name"

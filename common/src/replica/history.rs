@@ -15,7 +15,7 @@ use super::limits::LEADERSHIPS_MAX;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Leadership {
     pub(super) term: u64,
-    /// Release 0.3.0 does not record it.
+    /// It is unknown for entries that release 0.3.0 has stored.
     pub(super) leader: Option<Run>,
 }
 
@@ -59,7 +59,7 @@ impl History {
     /// Describes an entry. The log must have had it.
     pub(super) fn probe(&self, index: u64) -> Probe {
         let found = self.0.iter().rfind(|&&(first, _)| first <= index).map(|&(_, leadership)| leadership);
-        // The classic protocol has no leader.
+        // Term 0 has no leader.
         Probe { index, leadership: found.filter(|leadership| leadership.term > 0) }
     }
 

@@ -7,12 +7,11 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::engine::{Abilities, Engine};
+use super::engine::Engine;
 use crate::base::address::Addresses;
 use crate::base::id::{GroupName, Incarnation, UserName};
 use crate::base::time::Instant;
 use crate::endpoint::{Correspondent, Delivery, Endpoint, Event};
-use crate::wire::{REPLICA_CHECKS, REPLICA_LEADER, REPLICA_REST};
 
 #[derive(Clone, Debug)]
 struct Link {
@@ -27,18 +26,12 @@ struct Link {
 pub struct Links {
     group: GroupName,
     links: BTreeMap<UserName, Link>,
-    /// The message that the group had no room for.
-    held: Option<Bytes>,
-}
-
-fn is_current(endpoint: &Endpoint, node: Incarnation) -> bool {
-    endpoint.understands(node, REPLICA_LEADER)
 }
 
 impl Links {
     /// Begins without members.
     pub fn new(group: GroupName) -> Links {
-        Links { group, links: BTreeMap::new(), held: None }
+        Links { group, links: BTreeMap::new() }
     }
 
     fn connect(&mut self, engine: &mut Engine, name: UserName, incarnation: Incarnation) {
@@ -50,7 +43,7 @@ impl Links {
         }
     }
 
-    /// Handles an item of the group.
+    /// Handles an item of the group. Only its views matter.
     pub fn handle_delivery(
         &mut self,
         engine: &mut Engine,
@@ -58,21 +51,11 @@ impl Links {
         endpoint: &Endpoint,
         delivery: Delivery,
     ) {
-        match delivery {
-            Delivery::Batch(batch) => {
-                for message in batch {
-                    let node = message.id.sender.incarnation;
-                    let is_old = node != endpoint.incarnation() && !is_current(endpoint, node);
-                    engine.handle_group_message(now, &message, is_old);
-                }
+        if let Delivery::Event(Event::Joined { view, .. } | Event::View { view, .. }) = delivery {
+            for member in view.members.iter().filter(|it| it.id.incarnation != endpoint.incarnation()) {
+                self.connect(engine, member.name, member.id.incarnation);
             }
-            Delivery::Event(Event::Joined { view, .. } | Event::View { view, .. }) => {
-                for member in view.members.iter().filter(|it| it.id.incarnation != endpoint.incarnation()) {
-                    self.connect(engine, member.name, member.id.incarnation);
-                }
-                engine.handle_view(now, view.id, view.names().collect());
-            }
-            _ => {}
+            engine.handle_view(now, view.names().collect());
         }
     }
 
@@ -107,31 +90,14 @@ impl Links {
             link.is_up = reach == Some(true);
             match reach {
                 None => engine.handle_gone(name),
-                Some(is_up) => {
-                    let node = link.node.incarnation;
-                    let abilities = Abilities {
-                        checks: endpoint.understands(node, REPLICA_CHECKS),
-                        rests: endpoint.understands(node, REPLICA_REST),
-                    };
-                    engine.handle_reach(now, name, is_up && is_current(endpoint, node), abilities);
-                }
+                Some(is_up) => engine.handle_reach(now, name, is_up),
             }
             reach.is_some()
         });
         engine.may_rest = endpoint.rests();
         engine.advance(now);
 
-        let mut has_sent = engine.take_wish_for_view();
-        if has_sent {
-            endpoint.renew_view(now, self.group);
-        }
-        while let Some(message) = self.held.take().or_else(|| engine.poll_group_message(now)) {
-            if endpoint.send(now, self.group, message.clone()).is_err() {
-                self.held = Some(message);
-                break;
-            }
-            has_sent = true;
-        }
+        let mut has_sent = false;
         for (&name, link) in self.links.iter_mut().filter(|(_, link)| link.is_up) {
             while let Some(message) = link.held.take().or_else(|| engine.poll_direct(now, name, tag)) {
                 if endpoint.send_private(now, &link.node, message.clone()).is_err() {

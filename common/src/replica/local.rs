@@ -1,4 +1,4 @@
-//! This member's log, and all that follows from a change of it: jobs, writes and outcomes. Both protocols work on it.
+//! This member's log, and all that follows from a change of it: jobs, writes and outcomes.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -117,11 +117,6 @@ impl Local {
         self.log.as_ref().is_some_and(|log| log.latest().is_used)
     }
 
-    /// Whether this member needs something that the classic protocol lacks.
-    pub(super) fn is_extended(&self) -> bool {
-        self.storage.is_some() || self.version > 0 || self.is_join_only
-    }
-
     pub(super) fn header(&self) -> Header {
         Header { term: self.term, lineage: self.lineage(), is_holder: self.is_holder, commit: self.commit() }
     }
@@ -184,14 +179,12 @@ impl Local {
 
     pub(super) fn commit_to(&mut self, index: u64) {
         while self.broken.is_none()
-            && let Some(log) = self.log.as_mut().filter(|log| log.commit() < index && !log.is_handed_over())
+            && let Some(log) = self.log.as_mut().filter(|log| log.commit() < index)
             && let Some(entry) = log.commit_next(self.limits.callers)
         {
             let version = log.committed().version;
             if version > self.version {
                 self.broken = Some(Broken::Version(version));
-            } else if entry.content == Content::HandOver && self.is_extended() {
-                self.broken = Some(Broken::OldMember);
             } else {
                 self.apply(self.commit(), &entry);
             }
@@ -202,9 +195,7 @@ impl Local {
         let number = self.own_number(entry);
         let is_declined = matches!(entry.content, Content::Mark { .. });
         self.requests.take_back(|proposal| {
-            proposal.term < entry.term
-                || entry.content == Content::HandOver
-                || (is_declined && Some(proposal.number) == number)
+            proposal.term < entry.term || (is_declined && Some(proposal.number) == number)
         });
         let own = number.and_then(|number| self.requests.handle_committed(number, index));
         let tickets = own.as_ref().map(|(tickets, _)| tickets.clone()).unwrap_or_default();
@@ -330,12 +321,5 @@ impl Local {
         while log.first() <= safe && (log.first() <= unneeded || log.size_from(log.first()) > limit) {
             log.drop_first();
         }
-    }
-
-    /// Becomes a member without a copy, as if it had restarted.
-    pub(super) fn forget(&mut self) {
-        self.log = None;
-        self.is_holder = false;
-        self.requests.abandon();
     }
 }

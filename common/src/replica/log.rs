@@ -197,18 +197,4 @@ impl Log {
         self.entries.pop_front();
         self.first += 1;
     }
-
-    /// Whether a leader's last entry is committed, and the classic protocol has not begun.
-    pub(super) fn is_handed_over(&self) -> bool {
-        self.committed.is_classic && self.commit_term > 0
-    }
-
-    /// Lets a leader continue a classic log. Only its author has noted who wrote an entry, and now copies must be equal.
-    pub(super) fn leave_classic(&mut self) {
-        self.committed.is_classic = false;
-        self.latest.is_classic = false;
-        for (_, entry) in &mut self.entries {
-            entry.author = None;
-        }
-    }
 }

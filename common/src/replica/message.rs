@@ -16,8 +16,9 @@ use super::snapshot::Head;
 use super::voters::Voters;
 use crate::base::id::ViewId;
 use crate::base::time::Instant;
+use crate::base::version::Reserved;
 
-/// The first byte. A classic note has another one.
+/// The first byte.
 const MARK: u8 = 0xFD;
 
 /// A message, with the runs that it is from and for. So nothing that was said to a member reaches its successor.
@@ -30,7 +31,7 @@ pub struct Envelope {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Message {
-    Status(Box<Status>, Ping),
+    Reserved(Reserved),
     Propose(Propose),
     Append(Append),
     Ack(Ack),
@@ -38,16 +39,16 @@ pub(super) enum Message {
     Part(Part),
     /// The state cannot be saved, for this reason.
     CannotSave(String),
-    /// A status for a member with the capability `REPLICA_CHECKS`. The further messages need that too.
+    /// The sender's status.
     Report(Box<(Status, Checks)>, Ping),
     /// A part of a snapshot's appendix. These come first, and count with the other parts.
     Appendix(Part),
     /// The answer to the comparison with this proposal's number. It has no hash if the state cannot be saved.
     Hash(u64, Option<StateHash>),
-    /// A report whose sender needs no further statuses. It needs the capability `REPLICA_REST`.
+    /// A report whose sender needs no further statuses.
     RestingReport(Box<(Status, Checks)>, Ping),
     /// The voters that are not committed yet in a log with this end. A member without a leader sends them after its status.
-    /// They only explain a standstill, so older releases lose nothing when they drop this.
+    /// They only explain a standstill.
     NextVoters(LogEnd, Voters),
 }
 
@@ -80,7 +81,7 @@ pub(super) struct Status {
     pub(super) is_voter: bool,
     /// Whether it has met a used copy since its start.
     pub(super) knows_of_use: bool,
-    /// Whether it needs something that the classic protocol lacks.
+    /// Always true. It keeps a leader of release 0.8.0 from changing to a protocol without terms.
     pub(super) is_extended: bool,
     /// Whether its application and its disk keep up well enough for it to lead.
     pub(super) is_fit: bool,
@@ -94,8 +95,6 @@ pub(super) enum Stance {
     Candidate,
     Following,
     Leading,
-    /// It runs the classic protocol, and takes no part in terms.
-    Classic,
 }
 
 /// The description of a member's copy.
@@ -117,7 +116,7 @@ pub(super) struct Holding {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct LogEnd {
     pub(super) term: u64,
-    /// For term 0, the last view in which the classic protocol has elected the log.
+    /// Always `None`. It keeps its place in the encoding.
     pub(super) view: Option<ViewId>,
     pub(super) index: u64,
 }
@@ -202,7 +201,7 @@ impl Envelope {
 impl Message {
     fn is_valid(&self) -> bool {
         match self {
-            Message::Status(status, _) => status.term < NUMBER_MAX,
+            Message::Reserved(never) => match *never {},
             Message::Report(report, _) | Message::RestingReport(report, _) => {
                 report.0.term.max(report.1.time_of_day) < NUMBER_MAX
             }

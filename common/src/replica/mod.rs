@@ -4,7 +4,6 @@
 //! [`Applier`], which runs the application's code, and [`Write`]s to the disk. [`Links`] connect it to an endpoint.
 
 mod applier;
-mod classic;
 mod comparison;
 mod engine;
 mod entry;
@@ -25,7 +24,6 @@ mod used_ids;
 mod voters;
 
 pub use applier::{Applier, Done, Job, decode_command};
-pub use classic::Note;
 pub use comparison::StateComparison;
 pub use engine::{Engine, ReplicaInfo, Settings};
 pub use entry::Entry;

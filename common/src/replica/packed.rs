@@ -21,7 +21,7 @@ impl CommandId {
     }
 }
 
-/// One request. Release 0.2.0 reads the first two variants as an `Option`.
+/// One request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub(super) enum Packed<'a> {
     Barrier,

@@ -1,6 +1,6 @@
 //! This member's requests, from their submission to their outcome.
 //!
-//! Requests travel in numbered proposals. A proposal counts only in the term, or the classic view, in which it was made. Once
+//! Requests travel in numbered proposals. A proposal counts only in the term in which it was made. Once
 //! a later one has committed anything, the member knows the fate of all earlier proposals, and sends the lost ones again.
 
 use std::collections::VecDeque;
@@ -176,10 +176,7 @@ impl Requests {
                 self.get(first),
                 Some(Open { request: Request::Comparison, is_sent: false, .. })
             ) {
-                match term {
-                    0 => self.finish(first, Outcome::Refused(NoQuorum::OtherVersion)),
-                    _ => self.add_proposal(term, first..first + 1, Proposed::Requests(Batch::default())),
-                }
+                self.add_proposal(term, first..first + 1, Proposed::Requests(Batch::default()));
             }
             self.unsent = end.max(first + 1);
         }

@@ -23,7 +23,7 @@ pub struct Head {
     pub version: u32,
 }
 
-/// What a snapshot has beyond that of release 0.3.0. It is stored and sent separately, and can be missing.
+/// What a snapshot has beside the state. It is stored and sent separately, and a directory of release 0.3.0 lacks it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appendix {
     /// The snapshot's place. Release 0.3.0 replaces a snapshot in a directory, and leaves the former one's appendix.

@@ -1,7 +1,7 @@
 //! The ids of all commands of the last minutes, with which a leader turns a repeat into a barrier.
 //!
-//! The applier's own table has only the latest callers. It cannot grow, because members of release 0.3.0 must come to the
-//! same decisions. This one need not be equal everywhere, since only the leader's counts.
+//! The applier's own table has only the latest callers. Its size is fixed, because all members must come to the same
+//! decisions. This one need not be equal everywhere, since only the leader's counts.
 //!
 //! The applier skips a repeat if its caller is among the latest 65,536. Each member also keeps all ids of the last six
 //! minutes, with which a leader replaces older repeats with empty commands. It declines proposals with ids that are over a

@@ -55,10 +55,7 @@ pub(super) fn letter(bytes: &[u8]) {
     }
 }
 
-pub(super) fn replica_note(bytes: &[u8]) {
-    if let Some(note) = decury::replica::Note::decode(bytes) {
-        assert_eq!(decury::replica::Note::decode(&note.encode()), Some(note));
-    }
+pub(super) fn replica_message(bytes: &[u8]) {
     if let Some(envelope) = decury::replica::Envelope::decode(bytes) {
         assert_eq!(decury::replica::Envelope::decode(&envelope.encode(&[])), Some(envelope));
     }

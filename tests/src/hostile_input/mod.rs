@@ -27,7 +27,7 @@ pub const TARGETS: [FuzzTarget; 19] = [
     ("identity_file", decoders::identity_file),
     ("stored_text", decoders::stored_text),
     ("typed_lines", decoders::typed_lines),
-    ("replica_note", decoders::replica_note),
+    ("replica_message", decoders::replica_message),
     ("people", decoders::people),
     ("sync", decoders::sync),
     ("http", decoders::http),

@@ -255,8 +255,8 @@ impl Stay {
     }
 
     fn has_room(&self, sets_aside: bool) -> bool {
-        if let Some(tenant) = self.running_tenant() {
-            return tenant.takes_deliveries();
+        if self.running_tenant().is_some() {
+            return true;
         }
         let mut inbox = self.inbox.lock();
         let has_room = match self.stage {

@@ -11,8 +11,6 @@ use crate::node::GroupError;
 
 /// None of these functions may wait. Wakers go to `woken`, because the node's lock is held.
 pub(in crate::node) trait Tenant: Debug + Send + Sync {
-    fn takes_deliveries(&self) -> bool;
-
     fn handle_delivery(&self, now: Instant, endpoint: &Endpoint, delivery: Delivery);
 
     fn handle_direct(&self, now: Instant, endpoint: &Endpoint, from: (UserName, Incarnation), message: &[u8]);

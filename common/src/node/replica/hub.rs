@@ -123,10 +123,6 @@ impl<T> Hub<T> {
 }
 
 impl<T: Send> Tenant for Hub<T> {
-    fn takes_deliveries(&self) -> bool {
-        self.protocol.lock().engine.takes_deliveries()
-    }
-
     fn handle_delivery(&self, now: Instant, endpoint: &Endpoint, delivery: Delivery) {
         if let Some(Protocol { engine, links, .. }) = self.running().as_deref_mut() {
             links.handle_delivery(engine, now, endpoint, delivery);

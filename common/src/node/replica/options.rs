@@ -22,6 +22,7 @@ impl ReplicaOptions {
     /// Other members hold the state and submit commands too, but do not count. The list matters only for the first
     /// start, where all need the same one. After that, use [`Replica::add_voter`](crate::Replica::add_voter).
     pub fn new(voters: impl IntoIterator<Item: AsRef<str>>) -> ReplicaOptions {
+        // The group carries no commands. But its order is a part of its id, so all members need the same one.
         let group = GroupOptions::new(Order::Safe).history(0).voters(voters);
         ReplicaOptions {
             group,

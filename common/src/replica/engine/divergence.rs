@@ -64,8 +64,7 @@ impl Engine {
 
     fn continuity(&self, leader: UserName) -> Continuity {
         let Some((log, _)) = self.comparable(leader) else { return Continuity::Unchecked };
-        // A leader of release 0.3.0 has to be trusted.
-        let Some(checks) = self.peers.checks(leader) else { return Continuity::Continues };
+        let Some(checks) = self.peers.checks(leader) else { return Continuity::Unchecked };
         let current = Leadership { term: self.local.term, leader: self.peers.run(leader) };
         if log.history().probe(log.commit()).leadership.is_none_or(|own| own == current) {
             return Continuity::Continues;

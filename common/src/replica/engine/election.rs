@@ -115,10 +115,6 @@ impl Engine {
 
     /// Moves on to the highest term in reach, and follows its leader or votes.
     pub(super) fn consider_leader(&mut self) {
-        if self.is_classic() {
-            self.role = Role::Seeker;
-            return;
-        }
         let highest = self.fellows().map(|(_, status)| status.term).max().unwrap_or(0);
         let term = highest.max(self.local.term + u64::from(self.has_second_leader()));
         let leads = |status: &Status| status.term == term && status.stance == Stance::Leading;
@@ -227,7 +223,6 @@ impl Engine {
             || !own.is_voter
             || own.is_fetching
             || self.waits_to_join(me)
-            || self.runs_classic()
             || self.shuns(me)
         {
             return None;

@@ -54,9 +54,6 @@ impl Download {
 
 impl Engine {
     fn need(&self) -> Option<Need> {
-        if self.is_classic() || self.local.log.as_ref().is_some_and(|log| log.is_handed_over()) {
-            return None;
-        }
         let better = self.peers.present().filter(|(_, status)| self.is_superseded_by(status));
         let best = better.filter_map(|(_, it)| Some((it.stance == Stance::Leading, it.copy?.lineage)));
         if let Some((_, lineage)) = best.max_by_key(|&(leads, lineage)| (leads, lineage.era)) {
@@ -86,9 +83,6 @@ impl Engine {
     /// Whether a member's copy must replace this one's, whoever leads.
     fn is_superseded_by(&self, status: &Status) -> bool {
         let Some(Holding { lineage: theirs, is_used, .. }) = status.copy else { return false };
-        if status.stance == Stance::Classic && (self.local.is_extended() || self.local.log.is_none()) {
-            return false;
-        }
         match self.local.lineage() {
             None => is_used,
             Some(mine) if self.is_related(mine, theirs) => theirs.era > mine.era,
@@ -219,23 +213,17 @@ impl Engine {
             );
         }
         let is_stale = is_same && head.index <= self.local.commit() && !is_contradicted;
-        if is_stale || self.is_classic() || !self.accepts(head.lineage) {
-            return;
-        }
-        if head.ledger.is_classic && self.local.is_extended() {
-            self.local.broken = Some(Broken::OldMember);
+        if is_stale || !self.accepts(head.lineage) {
             return;
         }
         if !is_same {
             // A holder has acknowledged nothing in a later era.
             self.local.is_holder &=
                 mine.is_some_and(|it| it.era < head.lineage.era && self.is_related(it, head.lineage));
-            self.classic_view = None;
         }
         self.role = Role::Seeker;
         self.has_news = true;
         self.local.install(snapshot);
-        self.leave_round();
     }
 
     pub(super) fn handle_cannot_save(&mut self, from: UserName, reason: String) {

@@ -45,10 +45,9 @@ impl Follower {
 
 impl Engine {
     pub(super) fn handle_append(&mut self, from: UserName, append: Append) {
-        let is_classic = self.is_classic();
         let Role::Follower(follower) = &mut self.role else { return };
         let Some(matched) = follower.matched(&self.local) else { return };
-        if follower.leader != from || append.term != self.local.term || is_classic {
+        if follower.leader != from || append.term != self.local.term {
             return;
         }
         if follower.continuity != Continuity::Continues {

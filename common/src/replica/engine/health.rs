@@ -55,12 +55,10 @@ impl Engine {
 
     /// Returns whether this member can send requests now.
     pub(super) fn readiness(&self) -> Result<(), NoQuorum> {
-        let view = self.view.as_ref().ok_or(NoQuorum::Forming)?;
-        if self.runs_classic() {
-            view.status()?;
-        } else {
-            self.term_status()?;
+        if self.view.is_none() {
+            return Err(NoQuorum::Forming);
         }
+        self.term_status()?;
         if self.local.is_loading() || (self.pace.lags && self.local.applied == self.local.commit()) {
             Err(NoQuorum::CatchingUp)
         } else if self.pace.lags {
@@ -91,7 +89,6 @@ impl Engine {
             }
         };
         match (&self.local.log, continuity) {
-            (Some(log), _) if log.latest().is_classic => Err(NoQuorum::Forming),
             (_, Continuity::Contradicts) => Err(NoQuorum::OtherState),
             (Some(log), Continuity::Continues)
                 if log.commit_term() == self.local.term && self.local.stored_header().is_holder =>
@@ -169,8 +166,7 @@ impl Engine {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::id::{Incarnation, MemberId, ViewId};
-    use crate::replica::engine::{Abilities, Settings};
+    use crate::replica::engine::Settings;
     use crate::replica::entry::{Entry, Ledger, Lineage};
     use crate::replica::limits::{HEARTBEAT, LogLimits};
     use crate::replica::log::Log;
@@ -197,10 +193,9 @@ mod tests {
         let ledger = Ledger::new(engine.founders.clone(), 0);
         engine.local.log = Some(Log::after(&Head { lineage, index: 0, term: 0, ledger, version: 0 }));
         engine.local.is_holder = true;
-        let view = ViewId { number: 1, coordinator: MemberId { incarnation: Incarnation(1), join: 0 } };
-        engine.handle_view(Instant::ZERO, view, names("ann bob dan"));
+        engine.handle_view(Instant::ZERO, names("ann bob dan"));
         for name in names("ann bob dan").into_iter().filter(|name| name.as_str() != me) {
-            engine.handle_reach(Instant::ZERO, name, true, Abilities::default());
+            engine.handle_reach(Instant::ZERO, name, true);
         }
         engine
     }

@@ -16,7 +16,7 @@ pub struct ReplicaInfo {
     /// The voters out of reach, and the members that are over a second behind, wait that long for their disks,
     /// or answer much later than the rest.
     pub lagging: Vec<UserName>,
-    /// The member that orders the commands. There is none without a quorum, or beside a member of Decury 0.2.0.
+    /// The member that orders the commands. There is none without a quorum.
     pub leader: Option<UserName>,
     /// The leader's term, or the latest one that this member knows while there is none. Each election has a higher term, and no
     /// term has two leaders. So it shows a change back to the same leader, and serves as a fence against a former one.
@@ -48,9 +48,7 @@ impl Engine {
     /// Describes the replica.
     pub fn info(&self) -> ReplicaInfo {
         let members = self.members();
-        let classic = self.view.as_ref().filter(|_| self.runs_classic()).map(|view| view.classic.holders());
-        let holds =
-            |&name: &UserName| self.holds(name) || classic.is_some_and(|holders| holders.contains(&name));
+        let holds = |&name: &UserName| self.holds(name);
         let lags = |name: &UserName| {
             let is_behind = if *name == self.local.me { self.pace.lags } else { self.peers.lags(*name) };
             let is_present = *name == self.local.me || self.peers.status(*name).is_some();
@@ -106,7 +104,6 @@ impl Engine {
         // A vote that a power cut could undo might be given twice.
         let is_term_stored = self.local.stored_header().term == self.local.term;
         let stance = match &self.role {
-            _ if self.is_classic() => Stance::Classic,
             Role::Leader(_) => Stance::Leading,
             Role::Follower(follower) if self.is_content_with(follower.leader) => Stance::Following,
             Role::Candidate(_) => Stance::Candidate,
@@ -122,18 +119,15 @@ impl Engine {
             forced: self.forced(),
             is_voter: self.is_voter(self.local.me),
             knows_of_use: self.expects_state(),
-            is_extended: self.local.is_extended(),
+            is_extended: true,
             is_fit: self.is_fit(),
             is_fetching: self.download.is_some(),
         }
     }
 
-    /// Returns the status in the form that a member understands.
+    /// Returns the status for a member. `asks` says whether this one wants that member's status at each heartbeat.
     pub(super) fn status_for(&self, to: UserName, ping: Ping, asks: bool) -> Message {
         let status = self.own_status();
-        if !self.peers.has_checks(to) {
-            return Message::Status(Box::new(status), ping);
-        }
         let (committed, continued) = self.probes_for(to);
         let checks = Checks {
             committed,
@@ -148,10 +142,9 @@ impl Engine {
 
     fn holding(&self, log: &Log) -> Holding {
         let stored = self.local.stored_header();
-        let term = log.last_term();
         Holding {
             lineage: log.lineage,
-            end: LogEnd { term, view: self.classic_view.filter(|_| term == 0), index: log.last() },
+            end: LogEnd { term: log.last_term(), view: None, index: log.last() },
             first: log.first(),
             commit: log.commit(),
             stored_commit: stored.commit,

@@ -87,12 +87,8 @@ impl Engine {
             log.lineage.era =
                 era.max(log.lineage.era).max(newest_era.unwrap_or(0)).saturating_add(self.local.term);
         }
-        self.leave_round();
         self.role = Role::Leader(Leader {
-            start: self.append(
-                Some(Author::leader(self.local.run)),
-                Content::Mark { is_extended: self.local.is_extended() },
-            ),
+            start: self.append(Some(Author::leader(self.local.run)), Content::Mark { is_extended: true }),
             founders: if mandate == Mandate::Memory { Vec::new() } else { supporters },
             witnessed: 0,
             followers: BTreeMap::new(),
@@ -114,17 +110,12 @@ impl Engine {
     }
 
     /// Appends a proposal if it is its author's next one. Otherwise the author repeats it.
-    pub(super) fn handle_propose(
-        &mut self,
-        from: UserName,
-        run: Run,
-        Propose { term, number, after, content }: Propose,
-    ) {
+    pub(super) fn handle_propose(&mut self, run: Run, Propose { term, number, after, content }: Propose) {
         let (Role::Leader(leader), Some(log)) = (&mut self.role, &self.local.log) else { return };
         let last = leader.authors.get(&run).copied();
         let is_next = term == self.local.term && Some(number) > last && (after.is_none() || after == last);
         let has_room = !self.local.is_clogged() && log.size_from(log.commit() + 1) < UNCOMMITTED_MAX;
-        if !is_next || !has_room || log.latest().is_classic {
+        if !is_next || !has_room {
             return;
         }
         if matches!(&content, Proposed::Requests(batch) if !log.has_room_for_ids(batch, self.local.limits.callers))
@@ -132,9 +123,8 @@ impl Engine {
             return;
         }
         leader.authors.insert(run, number);
-        // The numbers of release 0.3.0 are no times.
         let age = Duration::from_micros(log.time().saturating_sub(number));
-        let is_stale = age > PROPOSAL_AGE_MAX && self.peers.has_checks(from);
+        let is_stale = age > PROPOSAL_AGE_MAX;
         let content = match content {
             Proposed::Requests(batch) if batch.has_ids && is_stale => Content::Mark { is_extended: false },
             Proposed::Requests(batch) => Content::Requests(log.used_ids().without_repeats(batch)),

@@ -3,14 +3,12 @@
 //! The voters elect a leader for a term (`election`), if enough of them remember (`quorum`). It appends the members'
 //! proposals (`leading`), the others copy its log (`following`), and an entry is committed once a majority has stored it.
 //! A member that is too far behind gets a snapshot (`fetching`, `serving`), unless it has committed other entries
-//! (`divergence`). Beside a member of release 0.2.0, all change to the classic protocol (`handover`). An idle
-//! replica may fall silent (`resting`).
+//! (`divergence`). An idle replica may fall silent (`resting`).
 
 mod divergence;
 mod election;
 mod fetching;
 mod following;
-mod handover;
 mod health;
 mod info;
 mod leading;
@@ -27,16 +25,15 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::applier::{Done, Job};
-use super::classic::Note;
 use super::entry::Run;
 use super::errors::{Broken, NoQuorum};
-use super::limits::{HEARTBEAT, LogLimits, NUMBER_MAX};
+use super::limits::{HEARTBEAT, LATE, LogLimits, NUMBER_MAX};
 use super::local::Local;
 use super::message::{Checks, Envelope, Message, Ping, Status};
 use super::requests::{Outcome, Request};
 use super::storage::{Stored, Write};
 use super::voters::Voters;
-use crate::base::id::{UserName, ViewId};
+use crate::base::id::UserName;
 use crate::base::logging;
 use crate::base::rng::Rng;
 use crate::base::time::Instant;
@@ -44,11 +41,9 @@ use crate::machine::Wakeup;
 use election::{Ballot, Candidacy};
 use fetching::Download;
 use following::Follower;
-use handover::View;
 use health::Health;
 pub use info::ReplicaInfo;
 use leading::Leader;
-pub(super) use peers::Abilities;
 use peers::{Pace, Peers};
 use serving::Uploads;
 use settling::Hashes;
@@ -80,6 +75,13 @@ enum Role {
     Leader(Leader),
 }
 
+/// This member's current view of the group.
+#[derive(Clone, Debug)]
+struct View {
+    members: Vec<UserName>,
+    since: Instant,
+}
+
 /// One member's replica, without its state. Messages, requests and the time go in; messages, jobs and writes come out.
 #[derive(Clone, Debug)]
 pub struct Engine {
@@ -89,8 +91,6 @@ pub struct Engine {
     rng: Rng,
     /// `None` until this member has joined the group.
     view: Option<View>,
-    /// The last view in which the classic protocol has elected this member's log.
-    classic_view: Option<ViewId>,
     peers: Peers,
     role: Role,
     ballot: Ballot,
@@ -134,7 +134,6 @@ impl Engine {
             patience: settings.patience,
             rng,
             view: None,
-            classic_view: None,
             peers: Peers::default(),
             role: Role::Seeker,
             download: None,
@@ -199,9 +198,6 @@ impl Engine {
             }
             Done::Saved(saved) => {
                 self.local.handle_saved(&saved);
-                if let Some(view) = &mut self.view {
-                    view.classic.handle_saved(&saved);
-                }
                 self.uploads.handle_saved(self.rng.bits(), *saved);
                 true
             }
@@ -266,17 +262,20 @@ impl Engine {
         self.view.is_some() && name != self.local.me
     }
 
-    pub(super) fn handle_reach(
-        &mut self,
-        now: Instant,
-        name: UserName,
-        is_reachable: bool,
-        abilities: Abilities,
-    ) {
+    pub(super) fn handle_view(&mut self, now: Instant, members: Vec<UserName>) {
+        self.view = Some(View { members, since: now });
+        self.has_news = true;
+    }
+
+    /// Whether all members of the view have said what they hold, or have had the time.
+    fn has_heard_all(&self) -> bool {
+        let Some(view) = &self.view else { return false };
+        let is_heard = |&name: &UserName| name == self.local.me || self.peers.status(name).is_some();
+        view.members.iter().all(is_heard) || self.now.since(view.since) > 3 * LATE
+    }
+
+    pub(super) fn handle_reach(&mut self, now: Instant, name: UserName, is_reachable: bool) {
         self.has_news |= self.peers.set_reachable(now, name, is_reachable);
-        if let Some(peer) = self.peers.0.get_mut(&name) {
-            peer.abilities = abilities;
-        }
     }
 
     /// Forgets a member's run, which has ended.
@@ -293,23 +292,18 @@ impl Engine {
 
     pub(super) fn handle_direct(&mut self, now: Instant, from: UserName, bytes: &[u8]) {
         self.now = now;
-        if let Some((note, view)) = Note::decode(bytes).zip(self.view.as_mut()) {
-            return view.classic.handle_direct(&mut self.local, now, from, note);
-        }
         let Some(Envelope { from: run, to, message }) = Envelope::decode(bytes) else { return };
         let is_for_me = to == Some(self.local.run);
         let own = |ping: Ping| if is_for_me { ping } else { Ping { echo: None, ..ping } };
         match message {
-            Message::Status(status, ping) => self.handle_status(from, run, *status, None, own(ping)),
-            Message::Report(report, ping) => {
-                self.handle_status(from, run, report.0, Some(report.1), own(ping))
-            }
+            Message::Reserved(never) => match never {},
+            Message::Report(report, ping) => self.handle_status(from, run, report.0, report.1, own(ping)),
             Message::RestingReport(report, ping) => {
-                self.handle_status(from, run, report.0, Some(report.1), own(ping));
+                self.handle_status(from, run, report.0, report.1, own(ping));
                 self.peers.0.entry(from).and_modify(|peer| peer.is_asking = false);
             }
             _ if !is_for_me || self.peers.run(from) != Some(run) => {}
-            Message::Propose(propose) => self.handle_propose(from, run, propose),
+            Message::Propose(propose) => self.handle_propose(run, propose),
             Message::Append(append) => self.handle_append(from, append),
             Message::Ack(ack) => self.handle_ack(from, ack),
             Message::Fetch(fetch) => self.uploads.handle_fetch(from, fetch),
@@ -323,14 +317,7 @@ impl Engine {
         }
     }
 
-    fn handle_status(
-        &mut self,
-        from: UserName,
-        run: Run,
-        status: Status,
-        checks: Option<Checks>,
-        ping: Ping,
-    ) {
+    fn handle_status(&mut self, from: UserName, run: Run, status: Status, checks: Checks, ping: Ping) {
         if self.peers.run(from).is_some_and(|known| known != run) {
             self.handle_gone(from);
         }
@@ -362,7 +349,6 @@ impl Engine {
             self.tick();
         }
         if std::mem::take(&mut self.has_news) && self.view.is_some() {
-            self.consider_handover();
             self.consider_leader();
             self.consider_divergence();
             self.consider_download();
@@ -397,10 +383,6 @@ impl Engine {
                 _ => {}
             }
         }
-        let forced = self.forced();
-        if let Some(view) = &mut self.view {
-            view.classic.tick(self.now, forced);
-        }
         self.repeat_proposals();
         self.ballot.tick(self.now);
         self.try_disks();
@@ -424,9 +406,7 @@ impl Engine {
         let others = self.voters().iter().chain(self.peers.0.keys().copied());
         let unneeded = others.filter(|&name| name != self.local.me).map(has_up_to).min();
         let limits = self.local.limits;
-        let limit = if self.is_classic() {
-            limits.snapshot
-        } else if self.peers.present().any(|(_, status)| status.is_fetching) {
+        let limit = if self.peers.present().any(|(_, status)| status.is_fetching) {
             8 * limits.kept
         } else {
             limits.kept
@@ -436,9 +416,7 @@ impl Engine {
 
     /// Returns the next message for a member, after `tag`.
     pub(super) fn poll_direct(&mut self, now: Instant, to: UserName, tag: &[u8]) -> Option<Bytes> {
-        if let Some(note) = self.view.as_mut()?.classic.poll_direct(to) {
-            return Some([tag, &note].concat().into());
-        }
+        self.view.as_ref()?;
         let peer = self.peers.0.get_mut(&to).filter(|peer| peer.is_reachable)?;
         let run = peer.run();
         let message = if std::mem::take(&mut peer.is_status_due) {
@@ -453,7 +431,7 @@ impl Engine {
                 .or_else(|| self.poll_append(to))
                 .or_else(|| self.poll_fetch(to))
                 .or_else(|| self.poll_next_voters(to))
-                .or_else(|| self.uploads.poll(to, self.peers.has_checks(to)))?
+                .or_else(|| self.uploads.poll(to))?
         };
         Some(Envelope { from: self.local.run, to: run, message }.encode(tag).into())
     }

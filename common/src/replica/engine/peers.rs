@@ -20,15 +20,6 @@ const REFRESH_AFTER: Duration = Duration::from_secs(120);
 /// Number of regular statuses in a round trip at most. More would fill the window of a slow link, and commands would queue.
 const STATUSES_PER_TRIP: u32 = 8;
 
-/// The capabilities of a member's node.
-#[derive(Clone, Copy, Debug, Default)]
-pub(in crate::replica) struct Abilities {
-    /// `REPLICA_CHECKS`.
-    pub(in crate::replica) checks: bool,
-    /// `REPLICA_REST`.
-    pub(in crate::replica) rests: bool,
-}
-
 /// Notices that one number takes too long to catch up with another, such as the applied index with the committed one.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Pace {
@@ -68,7 +59,6 @@ pub(super) struct Peer {
     /// The smoothed time that it takes to answer. It grows while an answer is missing.
     pub(super) delay: Duration,
     pub(super) pace: Pace,
-    pub(super) abilities: Abilities,
     /// What has come with its last status.
     checks: Option<Checks>,
     /// The uncommitted voters that it has last told of, and whether this member's own may be due for it.
@@ -94,7 +84,6 @@ impl Peer {
             round_trip: Duration::ZERO,
             delay: Duration::ZERO,
             pace: Pace::default(),
-            abilities: Abilities::default(),
             checks: None,
             next_voters: None,
             are_next_voters_due: false,
@@ -129,10 +118,10 @@ impl Peer {
         now: Instant,
         run: Run,
         status: Status,
-        checks: Option<Checks>,
+        checks: Checks,
         ping: Ping,
     ) {
-        self.checks = checks;
+        self.checks = Some(checks);
         self.is_status_due |= !self.is_present;
         self.is_present = true;
         self.is_asking = true;
@@ -151,7 +140,7 @@ impl Peer {
     pub(super) fn tick(&mut self, now: Instant, commit: u64, is_resting: bool) {
         let heard_at = self.ping.map_or(self.since, |(_, arrived)| arrived);
         let is_up_to_date = self.is_present && now.since(heard_at) < REFRESH_AFTER;
-        let asks = !(is_resting && is_up_to_date && self.abilities.rests);
+        let asks = !(is_resting && is_up_to_date);
         // An echo that is held for too long measures nothing, which limits the pause.
         let has_paused = now.since(self.told_at) >= (self.round_trip / STATUSES_PER_TRIP).min(LATE / 2);
         // The first status after the last question says that there are no more.
@@ -172,7 +161,7 @@ impl Peer {
     }
 }
 
-/// The members of today's release that the group knows of.
+/// The members that the group knows of.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Peers(pub(super) BTreeMap<UserName, Peer>);
 
@@ -199,10 +188,6 @@ impl Peers {
 
     pub(super) fn checks(&self, name: UserName) -> Option<Checks> {
         self.0.get(&name).filter(|peer| peer.is_present)?.checks
-    }
-
-    pub(super) fn has_checks(&self, name: UserName) -> bool {
-        self.0.get(&name).is_some_and(|peer| peer.abilities.checks)
     }
 
     pub(super) fn present(&self) -> impl Iterator<Item = (UserName, &Status)> {

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use super::Engine;
 use crate::base::id::UserName;
-use crate::replica::classic::Classic;
 use crate::replica::errors::{BadChange, NoQuorum};
 use crate::replica::limits::LATE;
 use crate::replica::log::Log;
@@ -17,9 +16,6 @@ impl Engine {
     pub(super) fn propose(&mut self) {
         loop {
             if self.local.requests.has_waiting() && self.readiness().is_ok() {
-                if self.is_classic() {
-                    return Classic::propose(&mut self.local);
-                }
                 let time = self.agreed_time();
                 if let Some(allowed) = self.allowed(time) {
                     self.local.requests.set_time(time);
@@ -28,7 +24,7 @@ impl Engine {
             }
             // A leader takes its own proposals at once. If it is the only voter, that may make room for more.
             let Some(propose) = self.poll_proposal(self.local.me) else { return };
-            self.handle_propose(self.local.me, self.local.run, propose);
+            self.handle_propose(self.local.run, propose);
             self.lead();
         }
     }
@@ -63,9 +59,6 @@ impl Engine {
         let Some((ticket, change)) = self.local.requests.waiting_change() else { return };
         if self.readiness().is_err() || self.electorates().count() > 1 {
             return;
-        }
-        if self.is_classic() {
-            return Classic::propose(&mut self.local);
         }
         if self.change_since.is_none_or(|(known, _)| known != ticket) {
             self.change_since = Some((ticket, self.now));
@@ -102,8 +95,7 @@ impl Engine {
         let proposals = &mut self.local.requests.proposals;
         let first = proposals.iter().find(|proposal| !proposal.is_logged);
         if first.and_then(|it| it.sent_at).is_some_and(|at| self.now.since(at) > overdue_after) {
-            // The group's order loses no classic proposal.
-            for proposal in proposals.iter_mut().filter(|it| !it.is_logged && it.term > 0) {
+            for proposal in proposals.iter_mut().filter(|it| !it.is_logged) {
                 proposal.sent_at = None;
             }
         }

@@ -10,7 +10,7 @@ use crate::base::id::UserName;
 use crate::replica::entry::Lineage;
 use crate::replica::errors::{BadChange, NoQuorum};
 use crate::replica::limits::LATE;
-use crate::replica::message::{Stance, Status};
+use crate::replica::message::Status;
 use crate::replica::voters::{Change, Voters};
 
 /// The ground on which members may elect a leader.
@@ -57,9 +57,7 @@ impl Engine {
 
     /// Returns the other members in reach that take part in this one's terms.
     pub(super) fn fellows(&self) -> impl Iterator<Item = (UserName, &Status)> {
-        self.peers
-            .present()
-            .filter(|&(name, status)| status.stance != Stance::Classic && !self.is_stranger(name))
+        self.peers.present().filter(|&(name, _)| !self.is_stranger(name))
     }
 
     /// Whether this member knows that a state exists, and so rules out a first start. For a voter, `join_only` says so.
@@ -124,8 +122,6 @@ impl Engine {
     fn discord(&self) -> Option<NoQuorum> {
         if self.has_strange_voter() {
             Some(NoQuorum::OtherState)
-        } else if self.view.as_ref().is_some_and(|view| view.classic.is_needed()) {
-            Some(NoQuorum::OtherVersion)
         } else if self.local.log.is_none() {
             self.check_founders().err()
         } else {

@@ -26,14 +26,13 @@ impl Parts {
         Parts { id, head: snapshot.head.clone(), appendix, state: Snapshot::split(&snapshot.bytes).collect() }
     }
 
-    fn message(&self, index: u64, has_appendix: bool) -> Option<Message> {
+    fn message(&self, index: u64) -> Option<Message> {
         let part = |bytes: &Bytes, head| Part { id: self.id, index, bytes: bytes.clone(), head };
-        let appendix = if has_appendix { &self.appendix[..] } else { &[] };
         let place = usize::try_from(index).ok()?;
-        if let Some(bytes) = appendix.get(place) {
+        if let Some(bytes) = self.appendix.get(place) {
             return Some(Message::Appendix(part(bytes, None)));
         }
-        let place = place - appendix.len();
+        let place = place - self.appendix.len();
         let bytes = self.state.get(place)?;
         Some(Message::Part(part(bytes, (place + 1 == self.state.len()).then(|| self.head.clone()))))
     }
@@ -93,12 +92,12 @@ impl Uploads {
         }
     }
 
-    /// Returns the next message for a member. One of release 0.3.0 knows no appendix.
-    pub(super) fn poll(&mut self, to: UserName, has_appendix: bool) -> Option<Message> {
+    /// Returns the next message for a member.
+    pub(super) fn poll(&mut self, to: UserName) -> Option<Message> {
         match self.0.get_mut(&to)? {
             Upload::Waiting(_) => None,
             Upload::Sending { parts, next } => {
-                let message = parts.message(*next, has_appendix)?;
+                let message = parts.message(*next)?;
                 *next += 1;
                 Some(message)
             }

@@ -64,7 +64,7 @@ impl Engine {
     fn comparison(&self, request: Committed) -> Option<StateComparison> {
         let hashes = self.hashes.get(&request.number);
         let answer = |name| hashes.and_then(|hashes| hashes.get(&name).copied());
-        let can_answer = |name| name == self.local.me || (self.peers.has_checks(name) && self.holds(name));
+        let can_answer = |name| name == self.local.me || self.holds(name);
         let members = self.members();
         let is_awaited = members.iter().any(|&name| can_answer(name) && answer(name).is_none());
         if is_awaited && !self.local.requests.is_over(request.ticket, self.now) {

@@ -133,9 +133,7 @@ impl ReplicaHost {
     /// Returns whether anything has arrived.
     fn receive(&mut self, now: Instant, journal: &mut Journal) -> Result<bool, Broken> {
         let mut has_any = false;
-        while self.engine.takes_deliveries()
-            && let Some(delivery) = self.endpoint.poll_group(self.setup.group)
-        {
+        while let Some(delivery) = self.endpoint.poll_group(self.setup.group) {
             self.check(&delivery, journal)?;
             self.links.handle_delivery(&mut self.engine, now, &self.endpoint, delivery);
             has_any = true;
