@@ -13,7 +13,7 @@ use crate::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
 use crate::protocol::roster::RosterEntry;
-use crate::protocol::stream::{self, ACCESS};
+use crate::protocol::stream;
 use crate::protocol::token::{StreamEnds, TrackerToken};
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::time::Instant;
@@ -133,11 +133,7 @@ impl Query {
 
     /// Sends the first request, once the stream to the tracker with this key is open.
     fn begin(&mut self, now: Instant, tracker: Option<[u8; 32]>) {
-        let knows_access = self.frames.shares(ACCESS);
-        if self.question.manages_users() && !knows_access {
-            return self.give_up(now, QueryError::Version(OtherVersion::Older));
-        }
-        if let Some(token) = self.token.filter(|_| knows_access) {
+        if let Some(token) = self.token {
             self.ask(TrackerRequest::Token(
                 token.prove(StreamEnds { client: self.protection.key(), tracker }),
             ));

@@ -30,6 +30,11 @@ impl Capabilities {
         Capabilities(1 << number)
     }
 
+    /// Returns all capabilities with a lower number than this one.
+    pub const fn below(number: u32) -> Capabilities {
+        Capabilities((1 << number) - 1)
+    }
+
     /// Returns those that either set has.
     #[must_use]
     pub const fn with(self, other: Capabilities) -> Capabilities {

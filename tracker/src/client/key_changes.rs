@@ -5,7 +5,6 @@ use decury::identity::KeyChange;
 
 use super::TrackerClient;
 use crate::protocol::messages::TrackerRequest;
-use crate::protocol::stream::{KEY_CHANGES, RECALL_BY_SENDER};
 
 /// The statements that lead to the user's present key.
 #[derive(Clone, Debug, Default)]
@@ -31,28 +30,12 @@ impl TrackerClient {
         self.signed_in_before = former.signed_in_before;
     }
 
-    /// Whether the tracker that this node is signed in at can recall letters.
-    pub fn can_recall(&self) -> bool {
-        self.tracker().is_some() && self.has_key_changes()
-    }
-
-    /// Whether it can also recall only some of them.
-    pub fn can_recall_by_sender(&self) -> bool {
-        self.can_recall() && self.shared_capabilities().is_some_and(|shared| shared.has(RECALL_BY_SENDER))
-    }
-
-    fn has_key_changes(&self) -> bool {
-        self.shared_capabilities().is_some_and(|shared| shared.has(KEY_CHANGES))
-    }
-
     pub(super) fn move_account(&mut self, now: Instant) {
         self.key_changes.requests.clear();
-        if self.has_key_changes() {
-            for statement in self.key_changes.statements.clone() {
-                let number = self.number();
-                self.key_changes.requests.push(number);
-                self.send(now, number, TrackerRequest::MoveAccount(Box::new(statement)));
-            }
+        for statement in self.key_changes.statements.clone() {
+            let number = self.number();
+            self.key_changes.requests.push(number);
+            self.send(now, number, TrackerRequest::MoveAccount(Box::new(statement)));
         }
     }
 }

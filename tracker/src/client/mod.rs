@@ -40,7 +40,6 @@ use crate::protocol::messages::{
     TrackerRequest, TrackerRequestFrame, Welcome,
 };
 use crate::protocol::stream;
-use crate::protocol::stream::PROTOCOL_COUNTS;
 use crate::protocol::tracker_key::TrackerKey;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::address::Addresses;
@@ -48,7 +47,6 @@ use decury::base::id::GroupName;
 use decury::base::logging::logger;
 use decury::base::rng::Rng;
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::machine::Wakeup;
 
 use link::{Open, TrackerLink};
@@ -140,17 +138,6 @@ impl TrackerClient {
         }
     }
 
-    /// Announces only these capabilities to trackers from now on.
-    pub fn limit_capabilities(&mut self, limit: Capabilities) {
-        self.config.protection.limit_capabilities(limit);
-    }
-
-    /// Returns the capabilities that this node shares with the tracker that it is connected to.
-    pub fn shared_capabilities(&self) -> Option<Capabilities> {
-        let TrackerLink::Open(open) = &self.link else { return None };
-        open.frames.shared_capabilities()
-    }
-
     /// Returns the tracker that this node is signed in at.
     pub fn tracker(&self) -> Option<SocketAddr> {
         match &self.link {
@@ -200,14 +187,9 @@ impl TrackerClient {
         if self.tracker().is_none() {
             return;
         }
-        let request = if self.shared_capabilities().is_some_and(|shared| shared.has(PROTOCOL_COUNTS)) {
-            let counts = figures.counts();
-            TrackerRequest::CountedRun(figures, counts)
-        } else {
-            TrackerRequest::Run(figures)
-        };
+        let counts = figures.counts();
         let number = self.number();
-        self.send(now, number, request);
+        self.send(now, number, TrackerRequest::CountedRun(figures, counts));
     }
 
     /// Signs out and ends. The client makes no more attempts.

@@ -8,7 +8,6 @@ use decury::base::time::Instant;
 use super::TrackerClient;
 use super::link::{TokenState, TrackerLink};
 use crate::protocol::messages::TrackerRequest;
-use crate::protocol::stream::ACCESS;
 use crate::protocol::token::{StreamEnds, TrackerToken};
 
 /// The tokens that this node holds.
@@ -62,13 +61,11 @@ impl TrackerClient {
         self.tokens.given.or_else(|| self.tokens.introduced.get(&tracker?).copied())
     }
 
-    /// Begins a connection to a tracker whose key is accepted: proves the token, if both sides have any, and signs in.
+    /// Begins a connection to a tracker whose key is accepted: proves the token, if there is one, and signs in.
     pub(super) fn greet(&mut self, now: Instant) {
         if let Some(token) = self.token_for(self.address()) {
             let number = self.number();
-            if let TrackerLink::Open(open) = &mut self.link
-                && open.frames.shares(ACCESS)
-            {
+            if let TrackerLink::Open(open) = &mut self.link {
                 open.token = TokenState::Shown(number, token);
                 let ends =
                     StreamEnds { client: self.config.protection.key(), tracker: open.key.map(|key| key.0) };

@@ -38,7 +38,7 @@ pub struct Tally {
     pub retransmitted: u64,
     /// Latency of the messages, if any was measured.
     pub latency: Option<Percentiles>,
-    /// What the protocol has sent. A node of release 0.5.0 or earlier does not report it.
+    /// What the protocol has sent. Runs that were stored before release 0.6.0 lack it.
     ///
     /// The encoding of a tally is released, so this travels beside it, in [`RunCounts`].
     #[serde(skip)]

@@ -4,6 +4,9 @@
 //! which proves that it owns it and announces its capabilities. Then each frame is sealed with the number of its place, so
 //! none can be changed, left out, repeated or moved. All state is plain data: a handshake is computed again from its
 //! random bytes when its next message arrives.
+//!
+//! Only the client checks the capabilities. The tracker learns the client's after its own last message, so a refusal
+//! would look like an absent tracker. The client's peers tell it to update instead.
 
 use decury::base::version::Capabilities;
 use decury::identity::{KeyPair, SecretRng};
@@ -31,7 +34,6 @@ pub struct StreamKeys {
     pair: KeyPair,
     /// Randomness for the handshakes.
     rng: SecretRng,
-    capabilities: Capabilities,
 }
 
 /// The result of reading from a stream.
@@ -71,7 +73,6 @@ enum StreamState {
 struct Ours {
     pair: KeyPair,
     random: [u8; 32],
-    capabilities: Capabilities,
 }
 
 /// The keys of an open stream, each with the number of its next frame.
@@ -79,22 +80,13 @@ struct Ours {
 struct Seals {
     send: (TrafficKey, u64),
     receive: (TrafficKey, u64),
-    /// The capabilities that both sides have announced.
-    shared: Capabilities,
 }
 
 impl StreamProtection {
     /// Creates the protection of a side with these keys, from 32 random bytes that are never used again.
     pub fn sealed(pair: KeyPair, random: [u8; 32]) -> StreamProtection {
         let rng = SecretRng::from_seed(random);
-        StreamProtection::Sealed(Box::new(StreamKeys { pair, rng, capabilities: CAPABILITIES }))
-    }
-
-    /// Announces only these capabilities in later handshakes, as an earlier version would.
-    pub fn limit_capabilities(&mut self, limit: Capabilities) {
-        if let StreamProtection::Sealed(keys) = self {
-            keys.capabilities = keys.capabilities.shared_with(limit);
-        }
+        StreamProtection::Sealed(Box::new(StreamKeys { pair, rng }))
     }
 
     /// Returns this side's public key, if it has one.
@@ -121,11 +113,9 @@ impl StreamProtection {
 
     fn ours(&mut self) -> Option<Ours> {
         match self {
-            StreamProtection::Sealed(keys) => Some(Ours {
-                pair: keys.pair.clone(),
-                random: keys.rng.bytes(),
-                capabilities: keys.capabilities,
-            }),
+            StreamProtection::Sealed(keys) => {
+                Some(Ours { pair: keys.pair.clone(), random: keys.rng.bytes() })
+            }
             StreamProtection::Plain => None,
         }
     }
@@ -142,36 +132,38 @@ impl Ours {
         }
     }
 
-    /// Reads the tracker's answer. Returns its key, the last message and the keys of the stream.
-    fn conclude(&self, second: &[u8]) -> Option<([u8; 32], Vec<u8>, Seals)> {
+    /// Reads the tracker's answer. Returns its key, its capabilities, the last message and the keys of the stream.
+    fn conclude(&self, second: &[u8]) -> Option<([u8; 32], Capabilities, Vec<u8>, Seals)> {
         let mut handshake = self.setup().initiate(None)?;
         handshake.write(&())?;
         let ((), theirs) = handshake.read_announced(second)?;
-        let (peer, last) = (handshake.peer()?, handshake.write_announcing(&(), self.capabilities)?);
+        let (peer, last) = (handshake.peer()?, handshake.write_announcing(&(), CAPABILITIES)?);
         let (send, receive) = handshake.finish()?;
-        Some((peer, last, self.seals(send, receive, theirs)))
+        Some((peer, theirs, last, Seals::new(send, receive)))
     }
 
     /// Reads a client's first message, and returns the answer to it.
     fn answer(&self, first: &[u8]) -> Option<Vec<u8>> {
         let mut handshake = self.setup().respond()?;
         handshake.read::<()>(first)?;
-        handshake.write_announcing(&(), self.capabilities)
+        handshake.write_announcing(&(), CAPABILITIES)
     }
 
     /// Reads a client's last message. Returns its key and the keys of the stream.
     fn complete(&self, first: &[u8], third: &[u8]) -> Option<([u8; 32], Seals)> {
         let mut handshake = self.setup().respond()?;
         handshake.read::<()>(first)?;
-        handshake.write_announcing(&(), self.capabilities)?;
-        let ((), theirs) = handshake.read_announced(third)?;
+        handshake.write_announcing(&(), CAPABILITIES)?;
+        handshake.read::<()>(third)?;
         let peer = handshake.peer()?;
         let (receive, send) = handshake.finish()?;
-        Some((peer, self.seals(send, receive, theirs)))
+        Some((peer, Seals::new(send, receive)))
     }
+}
 
-    fn seals(&self, send: TrafficKey, receive: TrafficKey, theirs: Capabilities) -> Seals {
-        Seals { send: (send, 0), receive: (receive, 0), shared: self.capabilities.shared_with(theirs) }
+impl Seals {
+    fn new(send: TrafficKey, receive: TrafficKey) -> Seals {
+        Seals { send: (send, 0), receive: (receive, 0) }
     }
 }
 
@@ -183,21 +175,6 @@ impl FrameStream {
     /// Whether frames can be sent. Otherwise [`StreamItem::Open`] follows.
     pub fn is_open(&self) -> bool {
         matches!(self.state, StreamState::Plain | StreamState::Open(_))
-    }
-
-    /// Returns the capabilities that both sides have, once the handshake has shown them.
-    pub fn shared_capabilities(&self) -> Option<Capabilities> {
-        match &self.state {
-            StreamState::Open(seals) => Some(seals.shared),
-            StreamState::Plain => Some(CAPABILITIES),
-            _ => None,
-        }
-    }
-
-    /// Whether the other side understands what needs this capability. In tests without a handshake, it does.
-    pub fn shares(&self, wanted: Capabilities) -> bool {
-        matches!(self.state, StreamState::Plain)
-            || self.shared_capabilities().is_some_and(|all| all.has(wanted))
     }
 
     /// Returns the bytes that this side must send now: its version, and its part of the handshake.
@@ -243,7 +220,10 @@ impl FrameStream {
             }
             _ if !is_handshake => Ok(Some(StreamItem::Unproven(frame))),
             StreamState::Called(ours) => {
-                let (peer, last, seals) = ours.conclude(&frame).ok_or(StreamError::Seal)?;
+                let (peer, theirs, last, seals) = ours.conclude(&frame).ok_or(StreamError::Seal)?;
+                if !theirs.has(CAPABILITIES) {
+                    return Err(StreamError::Outdated);
+                }
                 self.answer.extend(stream::framed(&last));
                 self.state = StreamState::Open(Box::new(seals));
                 Ok(Some(StreamItem::Open(peer)))
@@ -282,14 +262,7 @@ mod tests {
 
     /// Creates the two ends of an open stream.
     fn open() -> (FrameStream, FrameStream) {
-        open_between(side(1), side(2))
-    }
-
-    fn open_between(
-        mut client: StreamProtection,
-        mut tracker: StreamProtection,
-    ) -> (FrameStream, FrameStream) {
-        let (mut client, mut tracker) = (client.call(), tracker.accept());
+        let (mut client, mut tracker) = (side(1).call(), side(2).accept());
         assert_eq!(pass(&mut tracker, &client.take_answer()), Ok(vec![]));
         let theirs = KeyPair::from_bytes([2; 32]).public();
         assert_eq!(pass(&mut client, &tracker.take_answer()), Ok(vec![StreamItem::Open(theirs)]));
@@ -320,17 +293,15 @@ mod tests {
     }
 
     #[test]
-    fn both_sides_learn_which_capabilities_they_share() {
-        let limits = [Capabilities::NONE, CAPABILITIES];
-        for (one, other) in limits.into_iter().flat_map(|one| limits.map(|other| (one, other))) {
-            let (mut client, mut tracker) = (side(1), side(2));
-            client.limit_capabilities(one);
-            tracker.limit_capabilities(other);
-            let (client, tracker) = open_between(client, tracker);
-            assert_eq!(
-                [client, tracker].map(|end| end.shared_capabilities()),
-                [Some(one.shared_with(other)); 2]
-            );
+    fn a_client_refuses_a_tracker_that_lacks_a_capability() {
+        let later = CAPABILITIES.with(Capabilities::numbered(63));
+        for (announced, error) in [(Capabilities::below(4), Some(StreamError::Outdated)), (later, None)] {
+            let (mut client, tracker) = (side(1).call(), side(2).ours().unwrap());
+            let mut handshake = tracker.setup().respond().unwrap();
+            handshake.read::<()>(&client.take_answer()[1 + stream::LENGTH..]).unwrap();
+            let second = stream::framed(&handshake.write_announcing(&(), announced).unwrap());
+            assert_eq!(pass(&mut client, &[&[VERSION], &second[..]].concat()).err(), error);
+            assert_eq!(client.is_open(), error.is_none());
         }
     }
 

@@ -22,6 +22,7 @@ use decury::base::limits::{CONTACTS_MAX, DATAGRAM_MAX, GROUPS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
 use decury::base::member::NamedNode;
 use decury::base::order::Order;
+use decury::base::version::Reserved;
 use decury::identity::{Certificate, KeyChange, UserKey};
 
 /// A datagram between two nodes. Only they can read it.
@@ -82,10 +83,8 @@ pub enum TrackerRequest {
         /// The user.
         user: UserName,
     },
-    /// Reports the figures of the node's run, which ends. Answer: [`TrackerAnswer::Done`].
-    ///
-    /// A later report of the same node replaces it.
-    Run(Figures),
+    /// No client sends this.
+    Reserved(Reserved),
     /// Lists the reported runs, the oldest first. Answer: [`TrackerAnswer::Runs`].
     ///
     /// This request needs no sign-in.
@@ -153,8 +152,7 @@ pub enum TrackerRequest {
     },
     /// Shows that the client holds the tracker's token. Answer: [`TrackerAnswer::Admitted`].
     ///
-    /// A closed tracker refuses all requests before this one, except those of its operator. This and the following
-    /// requests need the capability [`ACCESS`](super::stream::ACCESS).
+    /// A closed tracker refuses all requests before this one, except those of its operator.
     Token(TokenProof),
     /// Lists the users for the operator. Answer: [`TrackerAnswer::Roster`]. Needs the tracker's own key.
     Roster {
@@ -179,10 +177,9 @@ pub enum TrackerRequest {
         /// The mailbox's owner.
         to: UserName,
     },
-    /// Replaces [`TrackerRequest::Run`] with the capability [`PROTOCOL_COUNTS`](super::stream::PROTOCOL_COUNTS).
+    /// Reports the statistics of a run that ends. Answer: [`TrackerAnswer::Done`].
     CountedRun(Figures, RunCounts),
-    /// Removes some of the sender's letters from a mailbox. It needs the capability
-    /// [`RECALL_BY_SENDER`](super::stream::RECALL_BY_SENDER).
+    /// Removes some of the sender's letters from a mailbox.
     RecallFrom {
         /// The mailbox's owner.
         to: UserName,
@@ -194,12 +191,14 @@ pub enum TrackerRequest {
 impl TrackerRequest {
     /// Whether only a client with the tracker's own key may send it.
     pub(crate) fn needs_operator(&self) -> bool {
-        matches!(self, Self::Forget { .. } | Self::Backup { .. }) || self.manages_users()
-    }
-
-    /// Whether it is one of the operator's requests that release 0.1.0 does not know.
-    pub(crate) fn manages_users(&self) -> bool {
-        matches!(self, Self::Roster { .. } | Self::Ban { .. } | Self::Unban { .. })
+        matches!(
+            self,
+            Self::Forget { .. }
+                | Self::Backup { .. }
+                | Self::Roster { .. }
+                | Self::Ban { .. }
+                | Self::Unban { .. }
+        )
     }
 }
 
@@ -352,7 +351,7 @@ pub enum TrackerAnswer {
         /// Whether there are more after the last.
         more: bool,
     },
-    /// Carries [`TrackerAnswer::Runs`] to a client with the capability [`PROTOCOL_COUNTS`](super::stream::PROTOCOL_COUNTS).
+    /// Carries [`TrackerAnswer::Runs`] with the counts of the protocol, which its own encoding lacks.
     CountedRuns {
         /// The runs, sorted by number.
         runs: List<(ReportedRun, RunCounts), LISTING_MAX>,
@@ -506,16 +505,6 @@ pub enum TrackerRefusal {
     /// No ban belongs to this name.
     #[error("no user with this name is banned")]
     NotBanned,
-}
-
-impl TrackerRefusal {
-    /// Returns the nearest refusal that a client without the capability [`ACCESS`](super::stream::ACCESS) can decode.
-    pub(crate) fn without_access(self) -> TrackerRefusal {
-        match self {
-            Self::TokenNeeded | Self::WrongToken | Self::Banned | Self::NotBanned => Self::NotOperator,
-            known => known,
-        }
-    }
 }
 
 /// A message that the tracker sends without a request.

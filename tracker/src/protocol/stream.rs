@@ -13,19 +13,8 @@ use crate::limits::STREAM_FRAME_MAX as FRAME_MAX;
 
 /// Version of the stream protocol. A stream that begins with another byte is refused.
 pub const VERSION: u8 = 4;
-/// The additions to the protocol that this version understands.
-///
-/// A request or frame that its receiver does not know closes the connection, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities =
-    Capabilities::NEGOTIATION.with(ACCESS).with(KEY_CHANGES).with(PROTOCOL_COUNTS).with(RECALL_BY_SENDER);
-/// The program knows tokens and bans: the requests `Token`, `Roster`, `Ban` and `Unban`, and their answers and refusals.
-pub const ACCESS: Capabilities = Capabilities::numbered(1);
-/// The capability to move an account to a new key, and to recall letters.
-pub const KEY_CHANGES: Capabilities = Capabilities::numbered(2);
-/// The program knows the request `CountedRun` and the answer `CountedRuns`.
-pub const PROTOCOL_COUNTS: Capabilities = Capabilities::numbered(3);
-/// The program knows the request `RecallFrom`.
-pub const RECALL_BY_SENDER: Capabilities = Capabilities::numbered(4);
+/// The capabilities that both sides announce, and that a client requires of its tracker: the numbers 0 to 4.
+pub const CAPABILITIES: Capabilities = Capabilities::below(5);
 
 /// Largest encrypted frame, in bytes.
 const SEALED_MAX: usize = FRAME_MAX + TAG;
@@ -38,6 +27,9 @@ pub enum StreamError {
     /// The first byte is not [`VERSION`].
     #[error("{}", self.other_version().map_or("it does not answer like Decury".to_owned(), |version| format!("it {version}")))]
     Version(u8),
+    /// The tracker lacks one of the [`CAPABILITIES`].
+    #[error("it {}", OtherVersion::Older)]
+    Outdated,
     /// The length of a frame is 0 or exceeds the limit.
     #[error("invalid frame length {0}; expected 1 to {SEALED_MAX}")]
     Length(usize),
@@ -52,8 +44,11 @@ pub enum StreamError {
 impl StreamError {
     /// Returns the version that the other side seems to have, if that is the cause.
     pub fn other_version(self) -> Option<OtherVersion> {
-        let StreamError::Version(theirs) = self else { return None };
-        OtherVersion::of(theirs, VERSION)
+        match self {
+            StreamError::Version(theirs) => OtherVersion::of(theirs, VERSION),
+            StreamError::Outdated => Some(OtherVersion::Older),
+            StreamError::Length(_) | StreamError::Frame | StreamError::Seal => None,
+        }
     }
 }
 

@@ -34,7 +34,7 @@ use crate::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
 use crate::protocol::status::TrackerStatus;
-use crate::protocol::stream::{self, ACCESS, PROTOCOL_COUNTS, StreamError};
+use crate::protocol::stream::{self, StreamError};
 use crate::protocol::token::TrackerToken;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
 use decury::base::address::IpNetwork;
@@ -268,7 +268,7 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Report(report) => {
                 self.enter_group(now, stream, report.group, DirectoryChange::Report(report))
             }
-            TrackerRequest::Run(figures) => self.apply(now, stream, DirectoryChange::Run(figures)),
+            TrackerRequest::Reserved(never) => match never {},
             TrackerRequest::CountedRun(figures, counts) => {
                 self.apply(now, stream, DirectoryChange::Run(figures.with_counts(&counts)))
             }
@@ -401,13 +401,7 @@ impl<S: DirectoryStore> Server<S> {
             Ok(TrackerAnswer::Welcome(_)) => self.connections.get(&stream).and_then(|client| client.name),
             _ => None,
         };
-        let knows =
-            |capability| self.connections.get(&stream).is_some_and(|client| client.frames.shares(capability));
-        let result = match result {
-            Ok(answer) if knows(PROTOCOL_COUNTS) => Ok(answer.packed()),
-            Err(refusal) if !knows(ACCESS) => Err(refusal.without_access()),
-            unchanged => unchanged,
-        };
+        let result = result.map(TrackerAnswer::packed);
         self.send(stream, &TrackerFrame::Answer { request, result });
         if let Some(messages) = name.and_then(|name| self.directory.waiting_mail(name)) {
             let messages = u32::try_from(messages).unwrap_or(u32::MAX);

@@ -62,7 +62,6 @@ use std::net::SocketAddr;
 use decury::base::address::Addresses;
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint;
 use decury::group::HistoryBounds;
 use decury_model::groups::conversation::Conversation;
@@ -474,17 +473,6 @@ impl Session {
         self.core.endpoint.set_history_bounds(history);
         self.core.sort_times.recent_max = self.core.sort_times.recent_max.min(history.store);
         self.core.intake.private.set_limit(private_senders);
-    }
-
-    /// Announces only these capabilities to peers and trackers, as an earlier version would. Call this first.
-    pub fn limit_capabilities(&mut self, limit: Capabilities) {
-        self.core.endpoint.limit_capabilities(limit);
-        self.core.tracker.limit_capabilities(limit);
-    }
-
-    /// Returns the capabilities that this node shares with the tracker that it is connected to.
-    pub fn tracker_capabilities(&self) -> Option<Capabilities> {
-        self.core.tracker.shared_capabilities()
     }
 
     /// Returns the protocol's state, for the simulator's checks.

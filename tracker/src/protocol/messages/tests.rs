@@ -118,7 +118,6 @@ fn the_largest_frames_fit_and_survive() {
     for body in [
         TrackerRequest::Report(report),
         TrackerRequest::SignIn(Box::new(sign_in)),
-        TrackerRequest::Run(largest_figures()),
         TrackerRequest::CountedRun(largest_figures(), largest_counts()),
         TrackerRequest::Token(
             TrackerToken::from_bytes([255; 16]).prove(StreamEnds { client: None, tracker: None }),

@@ -1,7 +1,5 @@
 //! Tests of tokens and bans, with encrypted streams: a proof and the operator both need keys.
 
-use decury::base::version::Capabilities;
-
 use super::*;
 use crate::limits::ROSTER_PAGE_MAX;
 use crate::protocol::roster::RosterEntry;
@@ -15,8 +13,6 @@ const DONE: Outcome = Ok(TrackerAnswer::Done);
 struct SealedWorld {
     server: Server,
     clients: BTreeMap<StreamId, Client>,
-    /// The capabilities of new clients.
-    capabilities: Capabilities,
 }
 
 struct Client {
@@ -42,13 +38,12 @@ impl SealedWorld {
         let config = ServerConfig { token: token.map(|token| token.parse().unwrap()), ..config() };
         let (protection, entries) = (StreamProtection::sealed(tracker_keys(), [1; 32]), store.entries());
         let server = Server::with_store(config, protection, store, entries);
-        SealedWorld { server, clients: BTreeMap::new(), capabilities: stream::CAPABILITIES }
+        SealedWorld { server, clients: BTreeMap::new() }
     }
 
     fn connect(&mut self, keys: KeyPair) -> StreamId {
         let (stream, key) = (StreamId(self.clients.len() as u64), keys.public());
         let mut protection = StreamProtection::sealed(keys, [stream.0 as u8; 32]);
-        protection.limit_capabilities(self.capabilities);
         let mut frames = protection.call();
         self.server.handle_opened(Instant::ZERO, stream, SocketAddr::from(([127, 0, 0, 1], 1)));
         self.server.handle_bytes(Instant::ZERO, stream, &frames.take_answer());
@@ -190,17 +185,6 @@ fn only_the_operator_lists_and_bans() {
         for request in [ban("ann"), unban("ann"), roster, forget] {
             assert_eq!(world.ask(ann, request), Err(TrackerRefusal::NotOperator));
         }
-    }
-}
-
-#[test]
-fn a_client_of_the_first_release_gets_only_refusals_that_it_knows() {
-    let (mut open, mut closed) = (SealedWorld::new(None), SealedWorld::new(Some("sesame")));
-    open.sign_in("ann", 1, false).unwrap();
-    assert_eq!(open.operate(ban("ann")), DONE);
-    for world in [&mut open, &mut closed] {
-        world.capabilities = Capabilities::NONE;
-        assert_eq!(world.sign_in("ann", 1, false), Err(TrackerRefusal::NotOperator));
     }
 }
 

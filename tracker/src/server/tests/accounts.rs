@@ -133,7 +133,7 @@ fn on_a_full_disk_changes_are_refused_and_all_else_continues() {
 fn a_deleted_account_is_gone_and_its_node_signed_out() {
     let mut world = ServerWorld::new();
     world.sign_in_to_stay(1, "ann", 1).unwrap();
-    world.ask(1, TrackerRequest::Run(Figures::default())).unwrap();
+    world.ask(1, TrackerRequest::CountedRun(Figures::default(), Default::default())).unwrap();
     let answer = TrackerFrame::Answer { request: 7, result: Ok(TrackerAnswer::Done) };
     let closing = TrackerFrame::Closing(Closing::SignedOut);
     assert_eq!(world.bytes(1, &asked(7, TrackerRequest::DeleteAccount)), [answer, closing]);
@@ -181,7 +181,7 @@ fn a_deleted_account_leaves_nothing_in_the_store_after_its_reservation() {
 fn a_deletion_removes_the_reported_runs_although_the_connection_ends_first() {
     let mut world = ServerWorld::new();
     world.sign_in_to_stay(1, "ann", 1).unwrap();
-    world.ask(1, TrackerRequest::Run(Default::default())).unwrap();
+    world.ask(1, TrackerRequest::CountedRun(Figures::default(), Default::default())).unwrap();
     world.server.handle_bytes(world.now, StreamId(1), &asked(7, TrackerRequest::DeleteAccount));
     world.server.handle_closed(world.now, StreamId(1));
     world.open(3);

@@ -400,9 +400,15 @@ fn signed_in_nodes_report_runs_and_all_clients_can_read_them() {
     world.now += Duration::from_secs(2);
     let figures = Figures { datagrams: 9, ..Figures::default() };
     world.open(3);
-    assert_eq!(world.ask(3, TrackerRequest::Run(figures.clone())), Err(TrackerRefusal::NotSignedIn));
+    assert_eq!(
+        world.ask(3, TrackerRequest::CountedRun(figures.clone(), figures.counts())),
+        Err(TrackerRefusal::NotSignedIn)
+    );
     world.sign_in(1, "ann", 7).unwrap();
-    assert_eq!(world.ask(1, TrackerRequest::Run(figures.clone())), Ok(TrackerAnswer::Done));
+    assert_eq!(
+        world.ask(1, TrackerRequest::CountedRun(figures.clone(), figures.counts())),
+        Ok(TrackerAnswer::Done)
+    );
     let Ok(TrackerAnswer::Runs { runs, more: false }) = world.ask(3, TrackerRequest::Runs { after: None })
     else {
         panic!()

@@ -34,20 +34,17 @@ struct Asked {
     letters: MailRecall,
 }
 
-/// Returns the question for the first letters of a wish, and those letters, if the present tracker knows such a question.
-fn question(core: &Core, to: UserName, wish: &MailRecall) -> Option<(TrackerQuestion, MailRecall)> {
+/// Returns the question for the first letters of a wish, and those letters.
+fn question(to: UserName, wish: &MailRecall) -> (TrackerQuestion, MailRecall) {
     match wish {
-        MailRecall::All if core.tracker.can_recall() => {
-            Some((TrackerQuestion::Recall { to }, MailRecall::All))
-        }
-        MailRecall::From(senders) if core.tracker.can_recall_by_sender() => {
+        MailRecall::All => (TrackerQuestion::Recall { to }, MailRecall::All),
+        MailRecall::From(senders) => {
             let first = || senders.iter().copied().take(MAIL_PAGE_MAX);
-            Some((
+            (
                 TrackerQuestion::RecallFrom { to, senders: first().collect() },
                 MailRecall::From(first().collect()),
-            ))
+            )
         }
-        MailRecall::All | MailRecall::From(_) => None,
     }
 }
 
@@ -60,11 +57,10 @@ impl MailRecalls {
     pub(crate) fn add(&mut self, core: &mut Core, to: UserName, letters: Option<MailRecall>, lines: usize) {
         let Some(letters) = letters else { return report(core, to, lines, false) };
         let wish = self.wishes.remove(&to).into_iter().fold(letters, MailRecall::and);
-        let is_in_reach = question(core, to, &wish).is_some();
         self.set(core, to, Some(wish));
         // An earlier question may have passed the tracker before these letters did.
         self.asked.take_if(|asked| asked.to == to);
-        if is_in_reach {
+        if core.is_signed_in() {
             *self.unreported.entry(to).or_default() += lines;
             self.ask(core);
         } else {
@@ -77,8 +73,10 @@ impl MailRecalls {
         if self.asked.is_some() {
             return;
         }
-        let next = self.wishes.iter().find_map(|(&to, wish)| Some((to, question(core, to, wish)?)));
-        if let Some((to, (question, letters))) = next {
+        if core.is_signed_in()
+            && let Some((&to, wish)) = self.wishes.first_key_value()
+        {
+            let (question, letters) = question(to, wish);
             self.asked = Some(Asked { number: core.ask(Asker::MailRecalls, question), to, letters });
         } else {
             self.report_unreached(core);

@@ -86,11 +86,7 @@ fn letters(
         Recall::Retired => {
             key.is_some_and(|old| !core.people.has_statement(old) || core.people.key(user) == Some(old))
         }
-        // Trackers before release 0.7.0 can only remove all letters.
-        Recall::Blocked => {
-            !recalled.is_empty() && core.is_signed_in() && !core.tracker.can_recall_by_sender()
-        }
-        Recall::Replaced(..) | Recall::Erased(_) | Recall::Corrected => false,
+        Recall::Blocked | Recall::Replaced(..) | Recall::Erased(_) | Recall::Corrected => false,
     };
     // Otherwise another computer of the user is the one to do it, and this one could much later remove letters that are wanted.
     let has_the_mailbox =

@@ -24,7 +24,10 @@ fn it_lists_what_was_reported_in_as_many_parts_as_it_takes() {
     assert_eq!((empty.status.code(), &empty.stdout[..]), (Some(0), &b"no reports yet\n"[..]));
     for run in 1..=20 {
         let mut client = Client::signed_in(tracker.address, &format!("u{run}"), run);
-        assert_eq!(client.ask(TrackerRequest::Run(figures(run))), Ok(TrackerAnswer::Done));
+        assert_eq!(
+            client.ask(TrackerRequest::CountedRun(figures(run), figures(run).counts())),
+            Ok(TrackerAnswer::Done)
+        );
     }
     let listed = output(&["reports", "--json", "--tracker", &at]);
     let lines: Vec<serde_json::Value> = String::from_utf8(listed.stdout)
