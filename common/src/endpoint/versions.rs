@@ -41,6 +41,12 @@ impl Endpoint {
         self.channel.add_capability(crate::wire::PEOPLE);
     }
 
+    /// Whether both this node and another one admit namesakes. Returns `None` until a handshake has shown that.
+    #[doc(hidden)]
+    pub fn admits_namesakes(&self, node: Incarnation) -> Option<bool> {
+        Some(self.channel.shared_capabilities(node)?.has(crate::wire::PEOPLE))
+    }
+
     /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
     #[doc(hidden)]
     pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {

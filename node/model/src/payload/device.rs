@@ -6,6 +6,7 @@ use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, UserName};
 use decury::base::limits::{GROUPS_MAX, MEMBERS_MAX};
 use decury::base::list::List;
+use decury::base::version::Reserved;
 use decury::identity::UserKey;
 use decury::order::Order;
 use serde::{Deserialize, Serialize};
@@ -50,15 +51,15 @@ pub enum DeviceNote {
     Status(Status),
     /// What the user has decided.
     Choices(List<DatedChoice, CHOICES_MAX>),
-    /// What [`DeviceNote::DeliveredTo`] is for releases up to 0.6.0. It has no key, so it is not sent for one of two namesakes.
-    Delivered(GroupId, Login, MessageRange),
+    /// No node sends this.
+    Reserved(Reserved),
     /// All other users who want a group's messages in their mailboxes, with their login names.
     Subscribers(GroupId, List<(Login, Subscription), SUBSCRIPTIONS_MAX>),
-    /// The user's decision about a group. Release 0.3.0 gets it among the choices, which know a group by its name.
+    /// The user's decision about a group.
     Group(Box<GroupChoice>),
-    /// What the sender knows about people. Release 0.4.0 has only the choices.
+    /// What the sender knows about people.
     People(List<PersonFact, FACTS_MAX>),
-    /// The user has deleted the messages of this group, as release 0.6.0 says it.
+    /// The user has deleted the messages of this group up to these dates. Only release 0.6.0 has stored such deletions.
     ErasedGroup(Box<GroupIdentity>, ErasureDates),
     /// The same for the conversation with this person.
     ErasedPrivate(Login, UserKey, ErasureDates),

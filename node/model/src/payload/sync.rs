@@ -141,8 +141,6 @@ pub enum Query {
         wish: Wish,
     },
     /// The messages that the latest withdrawals of a span erase, each with its withdrawal's sort time. No floor limits that.
-    ///
-    /// This needs the capability `WITHDRAWN_LISTS`.
     Withdrawn {
         /// The span.
         span: Span,
@@ -199,7 +197,7 @@ pub enum Answer {
         /// Those that the source gives, with the others under their signatures.
         runs: List<Run, ASKED_MAX>,
     },
-    /// Whole private messages, for another computer of the user. This needs the capability `KEYED_SYNC`.
+    /// Whole private messages, for another computer of the user.
     KeyedMessages {
         /// The number of ids that are answered, counted from the first.
         done: u32,

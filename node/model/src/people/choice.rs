@@ -17,7 +17,7 @@ pub enum Choice {
     Keep(GroupName, bool),
     /// Whether the user with this login name and key is blocked.
     Block(Login, UserKey, bool),
-    /// This name stands for this key, because both users have compared a code.
+    /// Has no effect, since `PersonFact::Known` says who is verified. Stored choices may include it.
     Verified(Login, UserKey),
     /// The user's display name.
     Nick(Option<DisplayName>),

@@ -3,8 +3,7 @@
 //! A sender gives its parcels to each member in reach, and keeps its messages until their receipts come. So a carrier may
 //! lose a parcel, or deliver one twice.
 //!
-//! A parcel's id follows from its message's, so the sender can replace a withdrawn text. Parcels do not replace `keeper`, because
-//! releases 0.1.0 and 0.2.0 take part in its turns and expect its letters.
+//! A parcel's id follows from its message's, so the sender can replace a withdrawn text.
 
 mod announcing;
 mod bag;

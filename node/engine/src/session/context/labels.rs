@@ -1,6 +1,6 @@
 //! The labels of group messages: when each was written, under which name, and its sort time.
 //!
-//! A text must stay as release 0.1.0 reads it, so none of that is in the message. A member works them out from the sender's card
+//! A program of the library reads a text as it is, so none of that is in the message. A member works them out from the sender's card
 //! and the message's sending time, and history passes them on beside the message.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -5,9 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::endpoint::{Correspondent, Endpoint};
 use decury::identity::UserKey;
-use decury::wire::{
-    CARDS, ERASED_RUNS, IDENTITIES, KEYED_RECEIPTS, KEYED_SYNC, PEOPLE, SYNC, WITHDRAWN_LISTS,
-};
 use decury_model::Login;
 use decury_model::payload::device::{Status, is_key_request};
 
@@ -85,53 +82,19 @@ impl Core {
         self.update_people(|people| people.sight_all(&peers));
     }
 
-    /// Whether a node syncs. One of the library has the capability too, but no card; its program would get notes as messages.
+    /// Whether a node syncs. One of the library has no card, and its program would get notes as messages.
     pub(crate) fn is_capable(&self, node: Incarnation) -> bool {
-        self.config.syncs
-            && self.endpoint.card(node).is_some()
-            && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(SYNC))
-            && !self.is_retired_node(node)
+        self.config.syncs && self.endpoint.card(node).is_some() && !self.is_retired_node(node)
     }
 
-    /// Whether a node is a program of the library. It could show a card and has none, and it does not tell people apart.
-    ///
-    /// Nor did a messenger before release 0.5.0, whose card may still be on its way. So a node of that age counts only in a view.
+    /// Whether a node is a messenger, and so reads notes. Its handshake says that before its card comes.
+    pub(crate) fn is_messenger(&self, node: Incarnation) -> bool {
+        self.endpoint.admits_namesakes(node) == Some(true)
+    }
+
+    /// Whether the handshake has shown that a node is a program of the library.
     pub(crate) fn is_library_program(&self, node: Incarnation) -> bool {
-        let Some(shared) = self.endpoint.shared_capabilities(node) else { return false };
-        let is_member = || {
-            let views = self.groups.joined().filter_map(|group| self.endpoint.view(group));
-            views.flat_map(|view| view.members).any(|member| member.id.incarnation == node)
-        };
-        let lacks_card = shared.has(CARDS) && self.endpoint.card(node).is_none();
-        lacks_card && !shared.has(PEOPLE) && (shared.has(WITHDRAWN_LISTS) || is_member())
-    }
-
-    /// Whether a node reads notes about retired keys and about namesakes.
-    pub(crate) fn knows_identities(&self, node: Incarnation) -> bool {
-        self.endpoint.card(node).is_some()
-            && self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(IDENTITIES))
-    }
-
-    /// Whether a node tells people apart by their keys, and reads the notes about that.
-    pub(crate) fn knows_people(&self, node: Incarnation) -> bool {
-        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(PEOPLE))
-    }
-
-    /// Whether a node reads deletions and questions for its status. They have come with the same release as this capability.
-    pub(crate) fn reads_all_device_notes(&self, node: Incarnation) -> bool {
-        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(WITHDRAWN_LISTS))
-    }
-
-    pub(crate) fn reads_keyed_receipts(&self, node: Incarnation) -> bool {
-        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(KEYED_RECEIPTS))
-    }
-
-    pub(crate) fn reads_keyed_messages(&self, node: Incarnation) -> bool {
-        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(KEYED_SYNC))
-    }
-
-    pub(crate) fn reads_erased_runs(&self, node: Incarnation) -> bool {
-        self.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(ERASED_RUNS))
+        self.endpoint.admits_namesakes(node) == Some(false)
     }
 
     /// Whether nothing may be sent to a node, or taken from it.
@@ -154,10 +117,10 @@ impl Core {
     }
 
     /// Whether a program in reach may keep two users of one name apart. Without protection, all do.
-    pub(crate) fn has_older_peer(&self) -> bool {
+    pub(crate) fn has_library_peer(&self) -> bool {
         let mut nodes =
             self.endpoint.certificates().flat_map(|its| self.endpoint.nodes_of(its.user)).peekable();
-        nodes.peek().is_none() || nodes.any(|node| !self.knows_people(node.incarnation))
+        nodes.peek().is_none() || nodes.any(|node| !self.is_messenger(node.incarnation))
     }
 
     /// Whether another user in reach has the name of this node's user.

@@ -277,7 +277,7 @@ impl Core {
             }
         }
         let can_answer =
-            |key: &UserKey| self.endpoint.nodes_of(*key).iter().all(|it| self.knows_people(it.incarnation));
+            |key: &UserKey| self.endpoint.nodes_of(*key).iter().all(|it| self.is_messenger(it.incarnation));
         shunned.extend(self.rosters.departed(group).filter(can_answer));
         shunned.remove(&self.me);
         shunned

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::GroupName;
 use decury::identity::UserKey;
 use decury_model::people::choice::{Choice, DatedChoice};
 use decury_model::{DisplayName, JournalRecord, Person, Restored};
 
-use crate::session::context::{Core, People};
+use crate::session::context::Core;
 
 /// The decisions by subject.
 #[derive(Clone, Debug, Default)]
@@ -26,24 +26,12 @@ fn of_person(me: UserKey, person: &Person) -> Choice {
     }
 }
 
-/// Release 0.4.0 gives the name to the key, so it must not hear of one with a mark.
-fn of_verified(core: &Core, user: UserName) -> Option<Choice> {
-    if !People::owns_name(user) || !core.people.is_verified(user) {
-        return None;
-    }
-    Some(Choice::Verified(user.into(), core.people.key(user)?))
-}
-
 impl Choices {
     /// Dates what holds. If a crash has come between an effect and the record of its decision, the effect counts as later.
     pub(crate) fn new(core: &Core, restored: &Restored) -> Choices {
         let mut made: BTreeMap<String, DatedChoice> =
             restored.choices.iter().map(|dated| (dated.choice.subject(), dated.clone())).collect();
-        // A new key has ended what other computers have said about codes.
-        made.retain(|_, dated| match dated.choice {
-            Choice::Verified(name, key) => core.people.is_verified(core.people.name_of(name, key)),
-            _ => true,
-        });
+        made.retain(|_, dated| !matches!(dated.choice, Choice::Verified(..)));
         let mut holding = Vec::new();
         for dated in &restored.choices {
             // A group that `--join` names has no place, but the user has not left it.
@@ -56,7 +44,6 @@ impl Choices {
         }
         holding.extend(restored.groups.iter().map(|it| Choice::Group(it.group, Some((it.order, it.key)))));
         holding.extend(restored.people.iter().map(|person| of_person(restored.user.key(), person)));
-        holding.extend(core.people.iter().filter_map(|(user, _)| of_verified(core, user)));
         for choice in holding {
             let at = match made.get(&choice.subject()) {
                 Some(dated) if dated.choice != choice => dated.at.saturating_add(1),
@@ -128,14 +115,7 @@ impl Choices {
                 }
             }
             JournalRecord::Person(ref person) => self.choose(core, of_person(core.me, person)),
-            JournalRecord::UserKeyKnown(known) => self.note_verified(core, known.user),
             _ => {}
-        }
-    }
-
-    pub(super) fn note_verified(&mut self, core: &mut Core, user: UserName) {
-        if let Some(choice) = of_verified(core, user) {
-            self.choose(core, choice);
         }
     }
 

@@ -1,32 +1,19 @@
 //! The notes that tell another computer of a deleted conversation.
 
-use decury::base::id::Incarnation;
 use decury_model::Chat;
 use decury_model::messages::erasure::{Erasure, ErasureDates};
 use decury_model::payload::device::{DeviceNote, ERASED_MAX, SharedChat};
 
 use crate::session::context::Core;
 
-/// Returns the notes about a deletion that a node can read.
-pub(super) fn erasure_notes(
-    core: &Core,
-    node: Incarnation,
-    chat: Chat,
-    erasure: &Erasure,
-) -> Vec<DeviceNote> {
+/// Returns the notes about a deletion.
+pub(super) fn erasure_notes(core: &Core, chat: Chat, erasure: &Erasure) -> Vec<DeviceNote> {
     let Some(chat) = shared(core, chat) else { return Vec::new() };
-    if core.reads_erased_runs(node) {
-        // This one goes first. After the others, its dates would look like an echo.
-        let by_dates = erasure.by_dates.map(|dates| dated_note(chat.clone(), dates));
-        let runs = Vec::from_iter(erasure.runs());
-        let note =
-            |some: &[_]| DeviceNote::Erased(chat.clone(), erasure.dates, some.iter().copied().collect());
-        by_dates.into_iter().chain(runs.chunks(ERASED_MAX).map(note)).collect()
-    } else if core.reads_all_device_notes(node) {
-        vec![dated_note(chat, erasure.dates)]
-    } else {
-        Vec::new()
-    }
+    // This one goes first. After the others, its dates would look like an echo.
+    let by_dates = erasure.by_dates.map(|dates| dated_note(chat.clone(), dates));
+    let runs = Vec::from_iter(erasure.runs());
+    let note = |some: &[_]| DeviceNote::Erased(chat.clone(), erasure.dates, some.iter().copied().collect());
+    by_dates.into_iter().chain(runs.chunks(ERASED_MAX).map(note)).collect()
 }
 
 fn shared(core: &Core, chat: Chat) -> Option<SharedChat> {

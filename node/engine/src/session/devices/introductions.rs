@@ -34,7 +34,7 @@ struct Computers {
 }
 
 fn computers(core: &Core, user: UserKey) -> Vec<NodeContact> {
-    let nodes = core.endpoint.nodes_of(user).into_iter().filter(|node| core.knows_people(node.incarnation));
+    let nodes = core.endpoint.nodes_of(user).into_iter().filter(|node| core.is_messenger(node.incarnation));
     nodes
         .map(|node| NodeContact { incarnation: node.incarnation, addresses: node.addresses })
         .take(NODES_MAX + 1)

@@ -10,7 +10,6 @@ mod pairing;
 mod request;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::mem::discriminant;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, Incarnation, UserName};
@@ -66,46 +65,30 @@ struct Link {
 }
 
 impl Link {
-    fn new(core: &Core, node: Incarnation, choices: &Choices) -> Link {
-        let facts = if core.knows_people(node) { core.people.facts() } else { Vec::new() };
-        // Earlier releases drop a whole note for one unknown fact.
-        let kinds = facts.chunk_by(|one, next| discriminant(one) == discriminant(next));
-        let chunks = kinds.flat_map(|kind| kind.chunks(FACTS_MAX));
-        let people = chunks.map(|some| DeviceNote::People(some.iter().cloned().collect()));
-        let erasures =
-            core.intake.erasures.iter().flat_map(|(&chat, it)| erasure_notes(core, node, chat, it));
-        let question = core.reads_all_device_notes(node).then_some(DeviceNote::StatusWanted);
-        let unsent =
-            question.into_iter().chain(people).chain(notes(core, node, choices.all())).chain(erasures);
+    fn new(core: &Core, choices: &Choices) -> Link {
+        let facts = core.people.facts();
+        let people = facts.chunks(FACTS_MAX).map(|some| DeviceNote::People(some.iter().cloned().collect()));
+        let erasures = core.intake.erasures.iter().flat_map(|(&chat, it)| erasure_notes(core, chat, it));
+        let unsent = [DeviceNote::StatusWanted]
+            .into_iter()
+            .chain(people)
+            .chain(notes(core, choices.all()))
+            .chain(erasures);
         Link { told: None, unsent: unsent.collect() }
     }
 }
 
 /// Returns the note that tells the computer which has written messages that a member has them.
-fn receipt_note(
-    core: &Core,
-    node: Incarnation,
-    group: GroupName,
-    user: UserName,
-    range: MessageRange,
-) -> Option<DeviceNote> {
+fn receipt_note(core: &Core, group: GroupName, user: UserName, range: MessageRange) -> Option<DeviceNote> {
     let (id, name) = (core.groups.id(group)?, Login::from(user));
-    if !core.reads_keyed_receipts(node) {
-        let is_plain = core.people.only_person(name) == Some(user);
-        return is_plain.then_some(DeviceNote::Delivered(id, name, range));
-    }
     let mut members = core.rosters.entries(group);
     let listed = members.find(|(key, entry)| core.people.name_of(entry.name, *key) == user);
     let key = listed.map(|(key, _)| key).or(core.people.key(user))?;
     Some(DeviceNote::DeliveredTo(id, name, key, range))
 }
 
-/// Returns the notes that tell a node of decisions. One of release 0.3.0 knows a group only by its name.
-fn notes<'a>(
-    core: &Core,
-    node: Incarnation,
-    choices: impl Iterator<Item = &'a DatedChoice>,
-) -> Vec<DeviceNote> {
+/// Returns the notes that tell of decisions.
+fn notes<'a>(core: &Core, choices: impl Iterator<Item = &'a DatedChoice>) -> Vec<DeviceNote> {
     let (mut groups, mut others) = (Vec::new(), Vec::new());
     for dated in choices {
         let Choice::Group(handle, place) = dated.choice else {
@@ -113,13 +96,8 @@ fn notes<'a>(
             continue;
         };
         let Some(conversation) = core.conversation(handle) else { continue };
-        if core.knows_identities(node) {
-            let choice =
-                GroupChoice { at: dated.at, handle, conversation, order: place.map(|(order, _)| order) };
-            groups.push(DeviceNote::Group(Box::new(choice)));
-        } else if conversation.identity.name == handle {
-            others.push(dated);
-        }
+        let choice = GroupChoice { at: dated.at, handle, conversation, order: place.map(|(order, _)| order) };
+        groups.push(DeviceNote::Group(Box::new(choice)));
     }
     let note = |some: &[&DatedChoice]| DeviceNote::Choices(some.iter().copied().cloned().collect());
     // A join asks for mail unless the user has decided against it, so that must be known before.
@@ -159,9 +137,7 @@ impl Devices {
         let own = core.capable_nodes(core.me).into_iter().filter(|node| node.name == core.config.name);
         for node in own.take(NODES_MAX).collect::<Vec<_>>() {
             let status = former.remove(&node.incarnation).and_then(|known| known.status);
-            self.links
-                .entry(node.incarnation)
-                .or_insert_with(|| Link::new(core, node.incarnation, &self.choices));
+            self.links.entry(node.incarnation).or_insert_with(|| Link::new(core, &self.choices));
             core.devices.nodes.insert(node.incarnation, OwnNode { node, status });
         }
         self.links.retain(|node, _| core.devices.contains(*node));
@@ -236,8 +212,8 @@ impl Devices {
                 self.share(core, &DeviceNote::Choices([(**dated).clone()].into_iter().collect()));
             }
             JournalRecord::Erased(chat, ref erasure, _) => {
-                for (&node, link) in &mut self.links {
-                    link.unsent.extend(erasure_notes(core, node, chat, erasure));
+                for link in self.links.values_mut() {
+                    link.unsent.extend(erasure_notes(core, chat, erasure));
                 }
                 self.send(core);
             }
@@ -246,17 +222,12 @@ impl Devices {
                 if let Some(link) = self.links.get_mut(&author)
                     && link.unsent.len() < UNSENT_MAX
                 {
-                    link.unsent.extend(receipt_note(core, author, group, user, range));
+                    link.unsent.extend(receipt_note(core, group, user, range));
                     self.send(core);
                 }
             }
             _ => self.choices.handle_record(core, record),
         }
-    }
-
-    /// Tells the computers of release 0.4.0 that a name has another key.
-    pub(crate) fn handle_renamed(&mut self, core: &mut Core, user: UserName) {
-        self.choices.note_verified(core, user);
     }
 
     /// Tells the other computers who wants messages in a mailbox. Only members of a view learn that otherwise.
@@ -274,14 +245,13 @@ impl Devices {
     }
 
     fn share(&mut self, core: &mut Core, note: &DeviceNote) {
-        for (&node, link) in &mut self.links {
+        for link in self.links.values_mut() {
             match note {
-                DeviceNote::Choices(choices) => link.unsent.extend(notes(core, node, choices.iter())),
-                DeviceNote::People(_) if !core.knows_people(node) => {}
+                DeviceNote::Choices(choices) => link.unsent.extend(notes(core, choices.iter())),
                 note => link.unsent.push_back(note.clone()),
             }
             if link.unsent.len() > UNSENT_MAX {
-                *link = Link::new(core, node, &self.choices);
+                *link = Link::new(core, &self.choices);
             }
         }
         self.send(core);
@@ -290,11 +260,8 @@ impl Devices {
     /// Handles the status of a node that has the user's key.
     pub(crate) fn handle_status(&mut self, core: &mut Core, node: Incarnation, status: Status) {
         self.repeat_erasures(core, node, &status);
-        let is_first =
-            core.devices.nodes.get_mut(&node).is_some_and(|own| own.status.replace(status).is_none());
-        // A node of an older release does not ask, and may have been told before it knew this one.
-        if is_first && !core.reads_all_device_notes(node) {
-            self.repeat_status(core, node);
+        if let Some(own) = core.devices.nodes.get_mut(&node) {
+            own.status = Some(status);
         }
         core.timeline.note_change();
         core.push(Effect::ShareFacts);
@@ -319,7 +286,7 @@ impl Devices {
                 && let Some(chat) = core.groups.with_id(id).map(Chat::Group)
                 && let Some(erasure) = core.intake.erasures.get(&chat)
             {
-                link.unsent.extend(erasure_notes(core, node, chat, erasure));
+                link.unsent.extend(erasure_notes(core, chat, erasure));
             }
         }
     }

@@ -90,7 +90,7 @@ impl KnownGroup {
 
     /// Tells the founder of a continuation all that it may not know.
     fn hand_facts_over(&self, core: &mut Core, group: GroupName, by: UserKey) {
-        // Release 0.4.0 names no terms, and takes no handover.
+        // An offer from release 0.4.0 has no terms.
         if !self.stored.terms.contains_key(&by) {
             return;
         }

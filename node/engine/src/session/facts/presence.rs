@@ -147,10 +147,8 @@ impl Facts {
             readers.extend(known.left_behind(core, group));
             known.told_presences.retain(|told, _| readers.iter().any(|(node, _)| node.incarnation == *told));
             for (node, notes) in readers {
-                // Older releases cannot read a presence.
-                let understands = core.knows_people(node.incarnation);
                 let is_told = known.told_presences.contains_key(&node.incarnation);
-                if !understands || is_told {
+                if !core.is_messenger(node.incarnation) || is_told {
                     continue;
                 }
                 // If its queue is full, the node gets all of them again the next time.
@@ -165,8 +163,7 @@ impl Facts {
 
     /// Shows a user's departure to a computer of that user that tries to enter. It tries again if the datagram is lost.
     pub(crate) fn handle_turned_away(&self, core: &mut Core, group: GroupName, node: Incarnation) {
-        // Older releases cannot read a presence.
-        if !core.knows_people(node) {
+        if !core.is_messenger(node) {
             return;
         }
         let user = core.endpoint.certificate(node).map(|its| its.user);

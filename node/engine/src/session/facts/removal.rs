@@ -256,7 +256,7 @@ impl Facts {
         if !charter.merge(other) && !std::mem::replace(&mut known.has_overflowed, true) {
             core.report_change(None, PeopleNotice::CharterFull(group));
         }
-        // A member of release 0.2.0 knows no hosts, and offers the new key to the visitor of a removed one.
+        // A member who does not know the host may offer the new key to the visitor of a removed one.
         if core.config.host.is_some_and(|host| charter.gone().contains(&host)) && charter.key() != Some(key) {
             return;
         }

@@ -16,7 +16,7 @@ use crate::session::context::Core;
 /// How far a title's version may be ahead of this node's clock: a century. No member can then keep others from setting one.
 const AHEAD_MAX: u64 = 100 * 365 * 24 * 3_600 * 1_000_000;
 
-/// Whether a title may be a blocked user's. Members of release 0.2.0 pass it on without its author.
+/// Whether a title may be a blocked user's. A title from release 0.2.0 has no author.
 fn is_hidden(core: &Core, author: Option<UserKey>) -> bool {
     match author {
         Some(key) => core.people.get(key).is_some_and(|person| person.is_blocked),

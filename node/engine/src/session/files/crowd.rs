@@ -148,7 +148,6 @@ impl Crowd {
         self.takes = Duration::try_from_secs_f64(left as f64 / rate).unwrap_or(TAKES_MAX).min(TAKES_MAX);
         self.ends_at = now + self.takes;
         self.reports += 1;
-        // An older release does not say that it has the file.
         self.holders.insert(source);
         let (first, first_rate) = self.first.get_or_insert((source, rate));
         if *first == source {

@@ -61,18 +61,13 @@ fn recantation_for(core: &Core, reader: UserKey, recantation: &Recantation) -> O
     is_told.then_some(Note::Recanted(name, old, new))
 }
 
-/// Whether a node understands the notes. Today's say so before their cards come, and so hear of their retirement before any receipt.
-fn reads_news(core: &Core, node: Incarnation) -> bool {
-    core.knows_people(node) || core.knows_identities(node)
-}
-
 impl KeyNews {
     /// Sends the news to the known users in reach.
     pub(crate) fn share(&mut self, core: &mut Core) {
         if !core.people.has_key_news() {
             return;
         }
-        self.0.retain(|node, _| reads_news(core, *node));
+        self.0.retain(|node, _| core.is_messenger(*node));
         let others = core.users_in_reach().into_iter().filter_map(|user| core.endpoint.find(user));
         let nodes: Vec<Correspondent> = others.chain(core.endpoint.nodes_of(core.me)).collect();
         for node in nodes {
@@ -80,7 +75,7 @@ impl KeyNews {
             let is_known = core.people.key(node.name) == Some(key)
                 || core.rosters.lists(key)
                 || core.people.is_retired(key);
-            if !is_known || !reads_news(core, node.incarnation) {
+            if !is_known || !core.is_messenger(node.incarnation) {
                 continue;
             }
             let companions =

@@ -1,4 +1,4 @@
-//! Reports two users with the same name whom an older program keeps from sharing a group.
+//! Reports two users with the same name whom a program of the library keeps from sharing a group.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,7 +40,7 @@ fn is_cut_off(core: &Core, group: GroupName) -> bool {
 pub(crate) fn tell_members(core: &mut Core, id: GroupId) {
     let nodes = Vec::from_iter(core.users_in_reach().into_iter().filter_map(|user| core.endpoint.find(user)));
     for node in nodes {
-        if core.knows_people(node.incarnation) {
+        if core.is_messenger(node.incarnation) {
             _ = core.send_private(&node, Note::NameTaken(id).encode());
         }
     }
@@ -61,7 +61,7 @@ impl NameConflicts {
         let mut members = core.view(group).into_iter().flat_map(|view| view.members);
         let namesake = members.find(|member| Login::from(from).is_of(member.name) && member.key != Some(key));
         if let Some(user) = namesake.map(|member| member.name)
-            && core.has_older_peer()
+            && core.has_library_peer()
             && self.0.insert((group, user), None) != Some(None)
         {
             report(core, group, user);
@@ -76,7 +76,7 @@ impl NameConflicts {
             let groups = core.groups.joined().filter(|group| is_cut_off(core, *group));
             found.extend(groups.map(|group| (group, core.config.name)));
         }
-        found.retain(|_| core.has_older_peer());
+        found.retain(|_| core.has_library_peer());
         self.0.retain(|conflict, _| found.contains(conflict));
         let report_at = core.now + core.endpoint.suspect_after() + REPORT_AFTER;
         for conflict in found {

@@ -314,14 +314,4 @@ impl People {
         set(&mut known);
         self.learn(PersonFact::Known(known));
     }
-
-    /// Follows a computer of release 0.4.0, which cannot say whether a key is a new one of a known person.
-    pub(crate) fn adopt_verified(&mut self, name: Login, key: UserKey, latest: u64) {
-        self.know(name, key);
-        if self.known.get(&(name, key)).is_some_and(|known| !known.is_verified) {
-            self.accept_claim(name, key, latest);
-            let known = KnownUser::new(self.name_of(name, key), key);
-            self.adopt(PersonFact::Known(KnownUser { is_verified: true, ..known }));
-        }
-    }
 }

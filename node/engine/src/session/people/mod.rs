@@ -274,17 +274,12 @@ impl People {
         accepted.chain(self.keys.recantations().map(|recantation| recantation.name)).collect()
     }
 
-    /// Returns the person with a login name, unless that could mean several.
-    pub(crate) fn only_person(&self, name: Login) -> Option<UserName> {
-        (self.persons(name).len() + usize::from(name.is_of(self.name)) <= 1).then_some(name.first_handle())
-    }
-
     /// Whether another known key has this user's login name.
     fn is_ambiguous(&self, user: UserName) -> bool {
         user.is_marked() || self.bearers(user.into()).nth(1).is_some()
     }
 
-    /// Whether a user has had the login name first. Trackers and release 0.4.0 know only one user of each name.
+    /// Whether a user has had the login name first. Trackers know only one user of each name.
     pub(crate) fn owns_name(user: UserName) -> bool {
         !user.is_marked()
     }
@@ -388,7 +383,7 @@ impl People {
                     self.learn(PersonFact::Known(KnownUser { verified_under, ..known }));
                 }
             }
-            // That computer has not heard yet, or has release 0.6.0.
+            // That computer has not heard yet.
             PersonFact::Retired(retirement) if self.keys.is_void(&retirement) => {}
             PersonFact::Recanted(recantation) => self.adopt_recantation(recantation),
             PersonFact::Retired(retirement) if self.may_adopt(&retirement) => {

@@ -17,7 +17,7 @@ use super::People;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Replacement {
     By(UserKey),
-    /// The new key was no member yet, or the admin has release 0.5.0.
+    /// The new key was no member yet, or the removal is from release 0.5.0.
     ByUnknown,
     /// The user has compared codes with the old key since.
     Refuted,

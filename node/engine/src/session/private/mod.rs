@@ -35,7 +35,6 @@ use decury::base::limits::MESSAGE_MAX;
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError};
 use decury::machine::Wakeup;
-use decury::wire::CARDS;
 use decury_model::base::obstacle::AbsenceCause;
 use decury_model::groups::invitation_line;
 use decury_model::messages::rows::Receipt;
@@ -209,7 +208,7 @@ impl PrivateMessages {
         while let Some(message) = self.queues.next(to) {
             // A visitor gets a key only together with its host. This node may not have known it as one.
             let has_key = message.re.is_none() && invitation_line::is_follow_text(&message.text);
-            if has_key && may_show_card(core, node.incarnation) {
+            if has_key && core.endpoint.card(node.incarnation).is_none() {
                 let until = *self.cards_due.entry(node.incarnation).or_insert(core.now + CARD_WITHIN);
                 if core.now < until {
                     return self.queues.set_stage(to, QueueStage::Full { again: core.now + AGAIN_AFTER });
@@ -430,12 +429,6 @@ impl Part for PrivateMessages {
         let now = core.now;
         self.look_again(core, |_, again| again <= now);
     }
-}
-
-/// Whether a node's card is missing, although its program may send one.
-fn may_show_card(core: &Core, node: Incarnation) -> bool {
-    core.endpoint.card(node).is_none()
-        && core.endpoint.shared_capabilities(node).is_none_or(|shared| shared.has(CARDS))
 }
 
 /// Refuses a script's message, and asks about the key that is the reason.

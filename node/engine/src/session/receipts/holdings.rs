@@ -10,7 +10,6 @@ use decury::base::time::Instant;
 use decury::endpoint::{ReceivedDatagram, StoredMessage};
 use decury::identity::UserKey;
 use decury::machine::Wakeup;
-use decury::wire::RECEIPTS;
 use decury_model::messages::rows::{ByAuthor, MessageRange, Receipt};
 use decury_model::payload::holding::{Holding, RANGES_MAX};
 use decury_model::payload::note::Note;
@@ -194,10 +193,9 @@ impl Part for Holdings {
     }
 }
 
-/// A node of the library has the capability too, but no card. Its program would get the datagram.
+/// A node of the library has no card. Its program would get the datagram.
 fn send(core: &mut Core, node: Incarnation, holding: &Holding) {
-    let is_capable = core.endpoint.shared_capabilities(node).is_some_and(|shared| shared.has(RECEIPTS));
-    if is_capable && core.endpoint.card(node).is_some() {
+    if core.endpoint.card(node).is_some() {
         core.send_datagram(node, holding.encode());
     }
 }

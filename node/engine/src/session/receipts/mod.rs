@@ -3,8 +3,7 @@
 //! Within a view, the members' acknowledgements show it. For all other messages, the members report their [`holdings`].
 //!
 //! A row for each receipt would outgrow the messages, and one high-water mark would be wrong for a newcomer. A new view proves
-//! nothing, because a member that is still catching up may end before it delivers the old view's messages. Releases up to 0.2.0
-//! acknowledge such messages all the same, and those up to 0.4.0 the ones that arrive while they start.
+//! nothing, because a member that is still catching up may end before it delivers the old view's messages.
 
 pub(crate) mod holdings;
 

@@ -6,7 +6,7 @@ use decury::base::id::{GroupId, GroupName, Incarnation, UserName};
 use decury::identity::GroupKey;
 use decury::order::Order;
 use decury_model::Chat;
-use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::groups::conversation::Conversation;
 use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{MessageRange, Receipt};
 use decury_model::payload::device::{DeviceNote, GroupChoice, SharedChat};
@@ -34,29 +34,14 @@ impl Session {
             DeviceNote::StatusWanted => self.devices.repeat_status(core, node),
             DeviceNote::Choices(choices) => {
                 for dated in choices {
-                    if let Choice::Group(handle, Some((order, key))) = dated.choice {
-                        let conversation =
-                            Conversation { identity: GroupIdentity::new(handle, key), predecessor: None };
-                        self.merge_group(GroupChoice {
-                            at: dated.at,
-                            handle,
-                            conversation,
-                            order: Some(order),
-                        });
-                    } else {
-                        self.merge_choice(dated);
-                    }
+                    self.merge_choice(dated);
                 }
             }
             DeviceNote::Group(choice) => self.merge_group(*choice),
             DeviceNote::People(facts) => {
                 core.update_people(|people| facts.into_iter().for_each(|it| people.adopt(it)))
             }
-            DeviceNote::Delivered(id, name, range) => {
-                if let Some(user) = core.people.only_person(name) {
-                    self.take_receipt(id, user, range);
-                }
-            }
+            DeviceNote::Reserved(never) => match never {},
             DeviceNote::DeliveredTo(id, name, key, range) => {
                 // Two members of one name who have never been here would otherwise share a handle.
                 core.update_people(|people| people.know(name, key));
@@ -152,10 +137,7 @@ impl Session {
             Choice::Block(name, key, is_on) => {
                 self.set_blocked(None, self.core.people.name_of(name, key), key, is_on)
             }
-            Choice::Verified(name, key) => {
-                let latest = core.latest_time();
-                core.update_people(|people| people.adopt_verified(name, key, latest));
-            }
+            Choice::Verified(..) => {}
             Choice::Nick(name) => self.set_nick(None, name),
         }
     }

@@ -172,7 +172,6 @@ impl Session {
         self.groups.show_renamed(core, to.into());
         self.inbox.rewind(core);
         self.nearby.update(core);
-        self.devices.handle_renamed(core, to);
         core.push(Effect::ShareFacts);
     }
 

@@ -43,7 +43,7 @@ impl Session {
         if !self.facts.is_expelled(group) {
             self.facts.hand_over(core, group);
             self.departures.begin(core, group);
-            // Release 0.1.0 and the library would show the message.
+            // A program of the library would show the message.
             let has_card = |key| core.people.get(key).is_some_and(|person| person.has_card);
             let is_hidden = core.rosters.entries(group).all(|(key, entry)| !entry.has_left || has_card(key));
             if is_hidden && core.outside_view(group).next().is_some() {
@@ -140,7 +140,7 @@ impl Session {
         let members =
             core.view(group).into_iter().flat_map(|view| view.members).map(|member| member.id.incarnation);
         for node in node.map_or_else(|| Vec::from_iter(members), |node| vec![node]) {
-            if core.knows_people(node) {
+            if core.is_messenger(node) {
                 send_presence(core, node, id, back.clone());
             }
         }

@@ -20,7 +20,6 @@ use decury::base::id::MessageId;
 use decury::base::time::Instant;
 use decury::endpoint::{Correspondent, SendError};
 use decury::identity::UserKey;
-use decury::wire::WITHDRAWN_LISTS;
 use decury_model::payload::sync::{
     ANSWER_BYTES, ASKED_MAX, Answer, Exchange, News, PAGE_BYTES, PART_SIZE_MAX, PartDigest, Query, Run,
     Scope, Span, SyncNote, Wish,
@@ -133,8 +132,6 @@ pub(super) struct Pull {
     scope: Scope,
     source: Correspondent,
     key: UserKey,
-    /// Whether the source answers [`Query::Withdrawn`].
-    lists_withdrawn: bool,
     /// The floor that the user has at the source, once its roster has come.
     floor: u64,
     pub(super) news: News,
@@ -201,13 +198,11 @@ impl Pull {
             }
             _ => Vec::new(),
         };
-        let capabilities = core.endpoint.shared_capabilities(source.incarnation);
         Pull {
             chat,
             scope,
             source,
             key,
-            lists_withdrawn: capabilities.is_some_and(|shared| shared.has(WITHDRAWN_LISTS)),
             floor: 0,
             news,
             erased_to,
@@ -473,7 +468,7 @@ impl Pull {
         let wanted_rest =
             rest.map(|rest| Span { from: rest.from.max(horizon), ..rest }).filter(|rest| !rest.is_empty());
         match step {
-            Step::Withdrawals if self.wanted.len() > NAMED_MAX && self.lists_withdrawn => {
+            Step::Withdrawals if self.wanted.len() > NAMED_MAX => {
                 self.wanted.clear();
                 self.steps.push(Step::Withdrawn(Span { from: 0, to: self.floor.max(horizon) }));
             }

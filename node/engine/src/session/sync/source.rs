@@ -82,8 +82,7 @@ impl Asker {
             floor,
             keys: chat.user().map(|user| key_filter(core, user, self.scope)),
             is_own: self.scope.is_own(),
-            is_keyed: matches!(self.scope, Scope::OwnPrivate(..))
-                && core.reads_keyed_messages(self.node.incarnation),
+            is_keyed: matches!(self.scope, Scope::OwnPrivate(..)),
             query: bounded(self.query.clone()),
         })));
     }
