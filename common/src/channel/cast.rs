@@ -5,7 +5,7 @@
 
 use subtle::ConstantTimeEq as _;
 
-use super::cast_tag::{TagKey, TagKind, Tagged};
+use super::cast_tag::tag;
 use super::replay_window::ReplayWindow;
 use crate::base::limits::{CAST_TAG, CHANNEL_OVERHEAD};
 use crate::identity::SecretRng;
@@ -20,7 +20,7 @@ pub struct CastSealer {
     cipher: TrafficKey,
     counter: u64,
     /// Each receiver's keys, in the order of their tags. One that has not been sent its keys gets no tag.
-    receivers: Vec<(CastKey, Option<TagKey>)>,
+    receivers: Vec<(CastKey, Option<TrafficKey>)>,
     copy: Vec<u8>,
     id: u32,
 }
@@ -30,7 +30,7 @@ pub struct CastSealer {
 pub struct CastOpener {
     id: u32,
     cipher: TrafficKey,
-    own: TagKey,
+    own: TrafficKey,
     copy: Vec<u8>,
     window: ReplayWindow,
 }
@@ -49,10 +49,10 @@ impl CastSealer {
     }
 
     /// Returns the keys of the receiver whose tag has this place, and gives it tags from now on.
-    pub(crate) fn key(&mut self, place: usize, kind: TagKind) -> CastKey {
+    pub(crate) fn key(&mut self, place: usize) -> CastKey {
         let (key, tag_key) = &mut self.receivers[place];
         if tag_key.is_none() {
-            *tag_key = TagKey::new(kind, &key.own);
+            *tag_key = TrafficKey::new(&key.own);
         }
         key.clone()
     }
@@ -66,10 +66,9 @@ impl CastSealer {
             self.counter += 1;
             self.encrypt(counter, datagram)?;
             bytes.extend_from_slice(datagram);
-            let mut tagged = Tagged::new(datagram, counter, &mut self.copy)?;
             for (_, key) in &self.receivers {
                 let tag = match key {
-                    Some(key) => tagged.tag(key)?,
+                    Some(key) => tag(key, counter, datagram, &mut self.copy)?,
                     None => [0; CAST_TAG],
                 };
                 bytes.extend_from_slice(&tag);
@@ -110,11 +109,11 @@ impl CastSealer {
 
 impl CastOpener {
     /// Prepares the keys that a sender has passed.
-    pub(crate) fn new(key: &CastKey, kind: TagKind) -> Option<CastOpener> {
+    pub(crate) fn new(key: &CastKey) -> Option<CastOpener> {
         Some(CastOpener {
             id: key.id,
             cipher: TrafficKey::new(&key.shared)?,
-            own: TagKey::new(kind, &key.own)?,
+            own: TrafficKey::new(&key.own)?,
             copy: Vec::new(),
             window: ReplayWindow::new(),
         })
@@ -134,7 +133,7 @@ impl CastOpener {
         if !self.window.is_new(counter) {
             return None;
         }
-        let expected = Tagged::new(datagram, counter, &mut self.copy)?.tag(&self.own)?;
+        let expected = tag(&self.own, counter, datagram, &mut self.copy)?;
         if !bool::from(tags.chunks(CAST_TAG).nth(place)?.ct_eq(&expected)) {
             return None;
         }
@@ -160,16 +159,15 @@ mod tests {
     #[test]
     fn each_receiver_opens_a_cast_once_and_cannot_forge_one() {
         let mut sealer = CastSealer::new(7, 3, &mut SecretRng::from_seed([1; 32])).unwrap();
-        let kinds = [TagKind::Gmac, TagKind::Hmac, TagKind::Gmac];
-        let keys = [0, 1, 2].map(|place| sealer.key(place, kinds[place]));
+        let keys = [0, 1, 2].map(|place| sealer.key(place));
         let (genuine, other) = (cast(&mut sealer, &Frame::Buffer(1)), cast(&mut sealer, &Frame::Buffer(2)));
         let forged = sealer.forge(&genuine, sealer.reveal(&other).unwrap()).unwrap();
         assert_eq!(
             sealer.reveal(&forged).unwrap()[Header::LEN..],
             sealer.reveal(&other).unwrap()[Header::LEN..]
         );
-        for place in 0..3 {
-            let mut opener = CastOpener::new(&keys[place], kinds[place]).unwrap();
+        for (place, key) in keys.iter().enumerate() {
+            let mut opener = CastOpener::new(key).unwrap();
             assert_eq!(opener.open(&mut forged.clone(), place, 3), None);
             assert_eq!(opener.open(&mut genuine.clone(), (place + 1) % 3, 3), None);
             assert!(opener.open(&mut genuine.clone(), place, 3).is_some());
@@ -181,7 +179,7 @@ mod tests {
     fn no_changed_or_shortened_cast_opens() {
         let (mut rng, mut sealer) =
             (Rng::from_seed(1), CastSealer::new(7, 1, &mut SecretRng::from_seed([1; 32])).unwrap());
-        let mut opener = CastOpener::new(&sealer.key(0, TagKind::Gmac), TagKind::Gmac).unwrap();
+        let mut opener = CastOpener::new(&sealer.key(0)).unwrap();
         let genuine = cast(&mut sealer, &Frame::CastProbe);
         for at in 0..genuine.len() {
             let mut changed = genuine.clone();

@@ -29,7 +29,6 @@ use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng, UserKey};
 use crate::machine::Transmit;
 use crate::wire::{CAPABILITIES, DatagramKind, DecodeError, Header, Packer};
 pub use cast::{CastOpener, CastSealer};
-pub(crate) use cast_tag::TagKind;
 pub use sessions::OpenedSession;
 use sessions::Sessions;
 pub use shares::PeerNeed;

@@ -140,7 +140,7 @@ impl ActiveView {
         let Some(from) = self.rank(received.from) else { return };
         match &received.frame {
             Frame::RepairRequest(request) => self.multicast.handle_request(from, request),
-            Frame::CastKey(_) | Frame::GmacCastKey(_) | Frame::CastProbe | Frame::CastHeard(_) => {
+            Frame::CastKey(_) | Frame::CastProbe | Frame::CastHeard(_) => {
                 self.handle_cast_frame(now, from, received)
             }
             frame => {

@@ -2,7 +2,7 @@
 
 use crate::base::id::Rank;
 use crate::base::time::Instant;
-use crate::channel::{CastOpener, CastSealer, TagKind};
+use crate::channel::{CastOpener, CastSealer};
 use crate::identity::SecretRng;
 use crate::machine::Wakeup;
 use crate::wire::{Frame, Outgoing};
@@ -27,8 +27,7 @@ pub(super) struct Casting {
 pub(super) struct CastMember {
     /// The keys of its casts. Only a member that uses IP multicast sends them.
     pub(super) opener: Option<CastOpener>,
-    /// The kind of tag that it understands, while it has to be sent the keys.
-    pub(super) key_due: Option<TagKind>,
+    pub(super) is_key_due: bool,
     pub(super) is_answer_due: bool,
 }
 
@@ -74,22 +73,18 @@ impl Casting {
     /// Whether [`Casting::write`] may have something for this member.
     pub(super) fn is_due(&self, to: Rank) -> bool {
         let member = &self.members[to];
-        member.key_due.is_some() || (member.is_answer_due && member.opener.is_some())
+        member.is_key_due || (member.is_answer_due && member.opener.is_some())
     }
 
     /// Writes the keys and the answer that are due for a member. Returns true if they did not fit.
     pub(super) fn write(&mut self, out: &mut Outgoing<'_>) -> bool {
         let member = &mut self.members[out.to];
-        if let Some(kind) = member.key_due {
-            let key = Box::new(self.sealer.key(place(out.to, self.me), kind));
-            let frame = match kind {
-                TagKind::Gmac => Frame::GmacCastKey(key),
-                TagKind::Hmac => Frame::CastKey(key),
-            };
-            if !out.push(&frame) {
+        if member.is_key_due {
+            let key = Box::new(self.sealer.key(place(out.to, self.me)));
+            if !out.push(&Frame::CastKey(key)) {
                 return true;
             }
-            member.key_due = None;
+            member.is_key_due = false;
         }
         if let Some(opener) = member.opener.as_ref().filter(|_| member.is_answer_due) {
             member.is_answer_due = !out.push(&Frame::CastHeard(opener.id()));

@@ -12,11 +12,11 @@ use super::{ActiveView, Group, Received};
 use crate::base::address::multicast_address;
 use crate::base::id::{Incarnation, Rank, UserName};
 use crate::base::time::Instant;
-use crate::channel::{CastOpener, CastSealer, TagKind};
+use crate::channel::{CastOpener, CastSealer};
 use crate::identity::SecretRng;
 use crate::machine::Transmit;
 use crate::mesh::Mesh;
-use crate::wire::{CAST_GMAC, Frame, Header, IP_MULTICAST, Outgoing, Packer, Section};
+use crate::wire::{Frame, Header, Outgoing, Packer, Section};
 
 /// The age at which keys are replaced before their next use, as those of sessions are.
 const RENEW_AFTER: Duration = Duration::from_secs(120);
@@ -27,25 +27,15 @@ const WAIT: (Duration, Duration) = (Duration::from_millis(50), Duration::from_se
 /// Number of attempts that are made even if this member sends nothing.
 const FIRST_ATTEMPTS: u32 = 5;
 
-/// Returns the best kind of tag that a node understands, if it reads casts at all.
-fn tag_kind(mesh: &Mesh, node: Incarnation) -> Option<TagKind> {
-    if mesh.understands(node, CAST_GMAC)? {
-        Some(TagKind::Gmac)
-    } else {
-        mesh.understands(node, IP_MULTICAST)?.then_some(TagKind::Hmac)
-    }
-}
-
 impl ActiveView {
     pub(super) fn handle_cast_frame(&mut self, now: Instant, from: Rank, received: &Received<'_>) {
         let Some(casting) = self.casting.as_mut().filter(|casting| casting.me != from) else { return };
         let member = &mut casting.members[from];
         match &received.frame {
-            frame @ (Frame::CastKey(key) | Frame::GmacCastKey(key)) => {
-                let kind = if matches!(frame, Frame::CastKey(_)) { TagKind::Hmac } else { TagKind::Gmac };
+            Frame::CastKey(key) => {
                 let known = member.opener.as_ref().map(CastOpener::id);
                 if known.is_none_or(|known| key.id.wrapping_sub(known).cast_signed() > 0) {
-                    member.opener = CastOpener::new(key, kind);
+                    member.opener = CastOpener::new(key);
                 }
                 // The member may not have been in the view during the attempts so far.
                 if known.is_none() && !matches!(casting.step, Step::Probe(_)) {
@@ -90,7 +80,7 @@ impl ActiveView {
                 for rank in unreached {
                     let member = &mut casting.members[rank];
                     if is_first || member.opener.is_some() {
-                        member.key_due = tag_kind(mesh, self.members[rank].incarnation);
+                        member.is_key_due = true;
                     }
                 }
                 casting.step = Step::Probe(now + KEYS_AHEAD);

@@ -311,7 +311,7 @@ impl Group {
             | Frame::Decisions(_)
             | Frame::Decided(_)
             | Frame::CastKey(_)
-            | Frame::GmacCastKey(_)
+            | Frame::Reserved(_)
             | Frame::CastProbe
             | Frame::CastHeard(_) => {
                 if let Some(live) = self.live.as_mut().filter(|live| Some(live.view) == section.view) {

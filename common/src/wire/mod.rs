@@ -26,7 +26,7 @@ mod traffic_check;
 use serde::{Deserialize, Serialize, Serializer};
 use thiserror::Error;
 
-use crate::base::version::Capabilities;
+use crate::base::version::{Capabilities, Reserved};
 use crate::identity::KeyProof;
 pub use outgoing::Outgoing;
 pub use packer::Packer;
@@ -174,7 +174,7 @@ pub enum Frame<'a> {
     /// Application: a datagram that may be lost.
     #[serde(borrow)]
     App(application::AppDatagram<'a>),
-    /// Mesh: the bytes that the sender's socket holds for all its peers. It also shows that the sender reads batches.
+    /// Mesh: the bytes that the sender's socket holds for all its peers. It also allows batches to the sender.
     Buffer(u32),
     /// Multicast: the next frame begins a batch that has this many messages before its last one.
     ///
@@ -187,14 +187,14 @@ pub enum Frame<'a> {
     Brief(mesh::Brief),
     /// Mesh: the sender sends heartbeats only when it has a reason, or is asked.
     Rests,
-    /// IP multicast: the keys of the sender's casts in this section's view.
-    CastKey(Box<cast::CastKey>),
+    /// No node sends this.
+    Reserved(Reserved),
     /// IP multicast: a cast that asks for an answer.
     CastProbe,
     /// IP multicast: a probe with the keys of this number has arrived.
     CastHeard(u32),
-    /// IP multicast: like [`Frame::CastKey`], for a receiver whose tag is a GMAC.
-    GmacCastKey(Box<cast::CastKey>),
+    /// IP multicast: the keys of the sender's casts in this section's view.
+    CastKey(Box<cast::CastKey>),
     /// Mesh: the state of the direct link, with the heartbeat or ping after it.
     LinkReport(mesh::LinkReport),
 }

@@ -101,7 +101,7 @@ impl FrameKind {
             | Frame::KeyProof(_)
             | Frame::App(_)
             | Frame::CastKey(_)
-            | Frame::GmacCastKey(_)
+            | Frame::Reserved(_)
             | Frame::CastProbe
             | Frame::CastHeard(_) => FrameKind::Other,
         }
