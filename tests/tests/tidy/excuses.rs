@@ -2,20 +2,21 @@
 
 use crate::{tree, verdict};
 
-const PROMISES: &str = "docs/promises.md";
+/// The promises, and the page to which they leave what a user's computers exchange.
+const PROMISES: [&str; 2] = ["docs/promises.md", "docs/guide/computers.md"];
 
 #[test]
 fn each_excuse_of_a_check_quotes_the_promises() {
     let files = tree::text_files();
-    let promises = plain(&files.iter().find(|file| file.path == PROMISES).unwrap().text);
+    let promises = PROMISES.map(|path| plain(&files.iter().find(|file| file.path == path).unwrap().text));
     let mut quotes = Vec::new();
     for file in files.iter().filter(|file| file.path.starts_with("tests/src/")) {
         quotes.extend(quoted(&file.text).into_iter().map(|quote| (&file.path, quote)));
     }
     assert!(!quotes.is_empty());
-    quotes.retain(|(_, quote)| !promises.contains(quote));
+    quotes.retain(|(_, quote)| !promises.iter().any(|page| page.contains(quote)));
     verdict(
-        quotes.iter().map(|(path, quote)| format!("{path}: {PROMISES} does not say \"{quote}\"")).collect(),
+        quotes.iter().map(|(path, quote)| format!("{path}: none of {PROMISES:?} says \"{quote}\"")).collect(),
         "users rely on the promises, so a check may tolerate nothing else: fix the product, and remove the excuse.",
     );
 }

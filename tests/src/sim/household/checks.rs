@@ -289,6 +289,14 @@ fn same_private(
     (one, here): (&Store<'_>, Chat),
     (other, there): (&Store<'_>, Chat),
 ) -> Verdict {
+    // Promised: "Messages to someone whom neither has met follow after the first contact."
+    let has_met = |store: &Store<'_>| {
+        let known = store.restored.known_users.iter().map(|known| known.user);
+        known.chain([store.name]).any(|user| here == Chat::User(user))
+    };
+    if one.name == other.name && !has_met(one) && !has_met(other) {
+        return Ok(());
+    }
     let (own, theirs) = (times(one.disk, here), times(other.disk, there));
     // Promised: "A removal cancels the private edits and reactions that still wait for Eve. Your other computers then don't
     // show them."
