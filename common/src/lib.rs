@@ -76,10 +76,11 @@ pub mod details {
     pub use crate::base::list::List;
     pub use crate::base::member::NodeContact;
     pub use crate::base::order::BadOrder;
+    pub use crate::base::version::OtherVersion;
     pub use crate::endpoint::{
-        Correspondent, Former, FoundGroup, HeldMessage, JoinGroup, Known, KnownGroup, Latency, MemberStatus,
-        MissingNumber, OrderState, Priority, Protection, QueuedMessage, Reached, ReceivedDatagram, Spread,
-        StoredMessage, UnreadableDatagram, WaitsFor,
+        Correspondent, ForeignDatagram, Former, FoundGroup, HeldMessage, JoinGroup, Known, KnownGroup,
+        Latency, MemberStatus, MissingNumber, OrderState, Priority, Protection, QueuedMessage, Reached,
+        ReceivedDatagram, Spread, StoredMessage, WaitsFor,
     };
     pub use crate::group::BadClock;
     pub use crate::identity::{

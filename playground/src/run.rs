@@ -10,11 +10,10 @@ use std::time::Duration;
 
 use decury::base::id::{GroupName, Incarnation, UserName};
 use decury::base::time::Instant;
-use decury::base::version::Capabilities;
 use decury::endpoint::{Config, Endpoint, Event, Protection, VectorClock, ViewInfo};
 use decury::machine::Machine as _;
 use decury::order::Order;
-use decury::wire::{Header, QUIET};
+use decury::wire::Header;
 
 use super::action::{Action, MESSAGES_MAX, NAMES, PacketKind, PacketName, Refusal, TEXT_MAX};
 use super::packets::Numbering;
@@ -127,7 +126,7 @@ impl Run {
             config.suspect_after = SUSPECT_AFTER;
             let mut endpoint = Endpoint::new(config, run.now);
             // Without batches, each message is a packet, also if several have waited for a view change.
-            endpoint.limit_capabilities(Capabilities::NEGOTIATION.with(QUIET));
+            endpoint.refuse_batches();
             endpoint.propose_by_the_textbook();
             for peer in 0..index {
                 endpoint.add_peer(run.now, address(peer));

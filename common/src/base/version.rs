@@ -1,9 +1,8 @@
 //! How programs of different versions get along.
 //!
-//! A protocol's version number changes only if old and new programs cannot talk at all. Everything else is a capability.
-//!
-//! Both handshakes carry the capabilities behind their payload, where release 0.1.0 ignores all bytes. So they are
-//! authenticated, and known before the first frame. A connection without encryption has none.
+//! A protocol's version number changes only if two programs cannot even shake hands. Otherwise the handshake shows each
+//! side's capabilities, and a program that lacks a required one gets no session. They stand behind the payload, so they
+//! are authenticated, and known before the first frame.
 
 use std::fmt;
 
@@ -14,16 +13,13 @@ const LATER_VERSIONS: u8 = 16;
 
 /// The additions to a protocol that a program understands, one bit each.
 ///
-/// Both sides announce theirs in the handshake. A frame or request that needs a capability goes only to a peer that has
-/// announced it. Each protocol numbers its own, and never gives a number a second meaning.
+/// Each protocol numbers its own, and never gives a number a second meaning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Capabilities(u64);
 
 impl Capabilities {
-    /// Those of release 0.1.0, which announces nothing.
+    /// Those of a handshake that announces nothing.
     pub const NONE: Capabilities = Capabilities(0);
-    /// Number 0 in every protocol: the program reads capabilities, and ignores those that it does not know.
-    pub const NEGOTIATION: Capabilities = Capabilities::numbered(0);
 
     /// Returns the capability with this number, below 64.
     pub const fn numbered(number: u32) -> Capabilities {
@@ -41,10 +37,10 @@ impl Capabilities {
         Capabilities(self.0 | other.0)
     }
 
-    /// Returns those that both sets have.
+    /// Returns those that the other set lacks.
     #[must_use]
-    pub const fn shared_with(self, other: Capabilities) -> Capabilities {
-        Capabilities(self.0 & other.0)
+    pub const fn without(self, other: Capabilities) -> Capabilities {
+        Capabilities(self.0 & !other.0)
     }
 
     /// Whether this set has all of `wanted`.
@@ -102,10 +98,10 @@ mod tests {
     }
 
     #[test]
-    fn a_capability_counts_only_if_both_sides_have_it() {
-        let later = Capabilities::numbered(63);
-        let shared = Capabilities::NEGOTIATION.with(later).shared_with(Capabilities::NEGOTIATION);
-        assert!(shared.has(Capabilities::NEGOTIATION) && !shared.has(later));
-        assert!(!shared.has(Capabilities::NEGOTIATION.with(later)));
+    fn a_set_has_another_only_if_it_has_all_of_it() {
+        let (three, second) = (Capabilities::below(3), Capabilities::numbered(1));
+        assert_eq!([three, three.without(second)], [Capabilities(0b111), Capabilities(0b101)]);
+        assert!(three.with(Capabilities::numbered(63)).has(three));
+        assert!(!three.without(second).has(three));
     }
 }

@@ -27,10 +27,10 @@ use crate::base::time::Instant;
 use crate::base::version::Capabilities;
 use crate::identity::{Certificate, NodeKeys, NodeProof, SecretRng, UserKey};
 use crate::machine::Transmit;
-use crate::wire::{CAPABILITIES, DatagramKind, DecodeError, Header, Packer};
+use crate::wire::{DatagramKind, DecodeError, Header, PEOPLE, Packer, VERSION};
 pub use cast::{CastOpener, CastSealer};
-pub use sessions::OpenedSession;
 use sessions::Sessions;
+pub use sessions::{OpenedSession, OutdatedNode};
 pub use shares::PeerNeed;
 
 /// How a node's datagrams are protected.
@@ -107,8 +107,8 @@ pub struct Channel {
     me: Incarnation,
     /// `None` if nothing is protected.
     sessions: Option<Box<Sessions>>,
-    /// The capabilities that count for every peer if there are no handshakes.
-    assumed: Capabilities,
+    /// Whether this node admits two users of one name to a view.
+    admits_namesakes: bool,
 }
 
 impl Channel {
@@ -119,7 +119,7 @@ impl Channel {
             Protection::Sealed(keys) => Some(Box::new(Sessions::new(*keys, limits))),
             Protection::Plain(_) => None,
         };
-        Channel { me, sessions, assumed: CAPABILITIES }
+        Channel { me, sessions, admits_namesakes: false }
     }
 
     /// Opens a datagram that has arrived. It is decrypted in place.
@@ -131,7 +131,7 @@ impl Channel {
         datagram: &'a mut [u8],
     ) -> Result<Opened<'a>, OpenError> {
         if let Some(sessions) = self.sessions.as_mut().filter(|_| Header::is_older(datagram)) {
-            sessions.show_version(from);
+            sessions.show_version(from, VERSION);
         }
         let (kind, header) = Header::decode(datagram)?;
         if header.from == self.me {
@@ -231,45 +231,38 @@ impl Channel {
         self.sessions.as_mut()?.poll_opened()
     }
 
+    /// Returns the node that the last handshake has refused, once.
+    pub fn take_outdated(&mut self) -> Option<OutdatedNode> {
+        self.sessions.as_mut()?.outdated.take()
+    }
+
     /// Returns the certificate of the user behind a node, if the node has proven it.
     pub fn certificate(&self, node: Incarnation) -> Option<&Certificate> {
         self.sessions.as_ref()?.certificate(node)
     }
 
-    /// Announces only these of this version's capabilities. Call this before the first datagram.
+    /// Announces and requires other capabilities than this version's. Call this before the first datagram.
+    pub fn set_capabilities(&mut self, announced: Capabilities, required: Capabilities) {
+        if let Some(sessions) = &mut self.sessions {
+            sessions.announced = announced;
+            sessions.required = required;
+        }
+    }
+
+    /// Announces that this node admits two users of one name to a view. Call this before the first datagram.
+    pub fn admit_namesakes(&mut self) {
+        self.admits_namesakes = true;
+        if let Some(sessions) = &mut self.sessions {
+            sessions.announced = sessions.announced.with(PEOPLE);
+        }
+    }
+
+    /// Whether both this node and another one do. Returns `None` until a handshake has shown that.
     ///
-    /// A node without protection has no handshakes, and assumes that its peers have them too.
-    pub fn limit_capabilities(&mut self, limit: Capabilities) {
-        self.assumed = self.assumed.shared_with(limit);
-        if let Some(sessions) = &mut self.sessions {
-            sessions.capabilities = sessions.capabilities.shared_with(limit);
-        }
-    }
-
-    /// Announces a further capability in handshakes. Call this before the first datagram.
-    pub fn add_capability(&mut self, capability: Capabilities) {
-        self.assumed = self.assumed.with(capability);
-        if let Some(sessions) = &mut self.sessions {
-            sessions.capabilities = sessions.capabilities.with(capability);
-        }
-    }
-
-    /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
-    pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
-        match &self.sessions {
-            Some(sessions) => sessions.shared_capabilities(node),
-            None => Some(self.assumed),
-        }
-    }
-
-    /// Whether a node may get frames that need this capability.
-    pub fn understands(&self, node: Incarnation, capability: Capabilities) -> bool {
-        self.understood_by(node).has(capability)
-    }
-
-    /// Returns the capabilities that frames for this node may need.
-    pub fn understood_by(&self, node: Incarnation) -> Capabilities {
-        self.shared_capabilities(node).unwrap_or_default()
+    /// Without protection there are no handshakes, and each peer counts as a node like this one.
+    pub fn admits_namesakes(&self, node: Incarnation) -> Option<bool> {
+        let Some(sessions) = &self.sessions else { return Some(self.admits_namesakes) };
+        Some(sessions.capabilities(node)?.has(PEOPLE) && self.admits_namesakes)
     }
 
     /// Returns a datagram that this node has just sealed as it would be without protection.

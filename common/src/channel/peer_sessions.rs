@@ -9,7 +9,7 @@ use std::time::Duration;
 use arrayvec::ArrayVec;
 
 use super::OpenError;
-use super::handshake::Initiation;
+use super::handshake::{Answer, Initiation, SessionKeys};
 use super::origin::PeerOrigin;
 use super::session::PeerSession;
 use crate::base::limits::ADDRESSES_MAX;
@@ -200,12 +200,20 @@ impl PeerSessions {
         self.used_at = now;
     }
 
-    /// Handles the answer to the attempt with this number. Returns whether it opened the session.
-    pub(super) fn handle_answer(&mut self, now: Instant, session: u32, message: &[u8]) -> bool {
-        let attempt = self.attempt.as_mut().filter(|attempt| attempt.initiation.session() == session);
-        let Some((answer, keys)) = attempt.and_then(|attempt| attempt.initiation.finish(message)) else {
-            return false;
-        };
+    /// Reads the answer to the attempt with this number.
+    pub(super) fn read_answer(&mut self, session: u32, message: &[u8]) -> Option<(Answer, SessionKeys)> {
+        let attempt = self.attempt.as_mut().filter(|attempt| attempt.initiation.session() == session)?;
+        attempt.initiation.finish(message)
+    }
+
+    /// Handles that answer. Returns whether it opened the session.
+    pub(super) fn handle_answer(
+        &mut self,
+        now: Instant,
+        session: u32,
+        answer: Answer,
+        keys: SessionKeys,
+    ) -> bool {
         if *self.certificate.get_or_insert(answer.certificate) != answer.certificate {
             return false;
         }

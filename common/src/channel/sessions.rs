@@ -6,6 +6,9 @@
 //!
 //! Nothing here has a timer. Whenever this node has a datagram for a peer without a session, a question goes to the
 //! same address in its place. So the mesh decides when and where to try, as it does for everything else.
+//!
+//! A node that lacks a required capability gets no session, whichever side has begun. Attempts go on as with a node that
+//! does not answer, so at last every few seconds.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -25,7 +28,7 @@ use crate::base::time::Instant;
 use crate::base::version::Capabilities;
 use crate::identity::{Certificate, NodeKeys, PublicNodeKey, SecretRng, UserKey};
 use crate::machine::Transmit;
-use crate::wire::{CAPABILITIES, DatagramKind, Header};
+use crate::wire::{CAPABILITIES, DatagramKind, Header, VERSION};
 
 /// Length of the answer to a question. The question is as long, so that no forged one makes a node send more than it
 /// received.
@@ -46,13 +49,25 @@ pub struct OpenedSession {
     pub is_relayed: bool,
 }
 
+/// A node that has proven who it is, and gets no session because it is of an older release.
+#[derive(Clone, Copy, Debug)]
+pub struct OutdatedNode {
+    /// The node.
+    pub node: Incarnation,
+    /// Its user.
+    pub certificate: Certificate,
+}
+
 /// The sessions of one node.
 #[derive(Clone, Debug)]
 pub(super) struct Sessions {
     me: Incarnation,
     keys: NodeKeys,
-    /// The capabilities that this node announces.
-    pub(super) capabilities: Capabilities,
+    /// The capabilities that this node announces, and those that it requires of its peers.
+    pub(super) announced: Capabilities,
+    pub(super) required: Capabilities,
+    /// The node that the last handshake has refused.
+    pub(super) outdated: Option<OutdatedNode>,
     pub(super) rng: SecretRng,
     jar: CookieJar,
     peers: BTreeMap<Incarnation, PeerSessions>,
@@ -74,7 +89,9 @@ impl Sessions {
             me: keys.incarnation(),
             jar: CookieJar::new(&mut rng),
             keys,
-            capabilities: CAPABILITIES,
+            announced: CAPABILITIES,
+            required: CAPABILITIES,
+            outdated: None,
             rng,
             peers: BTreeMap::new(),
             limits,
@@ -153,11 +170,22 @@ impl Sessions {
         handled.is_some()
     }
 
-    /// Answers a node of an earlier version with a bare header, from which it learns that it is too old.
+    /// Answers a node of an earlier version with a bare header of this one, from which it learns that it is too old.
     ///
     /// Later versions get no answer, so two nodes never answer each other without end.
-    pub(super) fn show_version(&mut self, to: SocketAddr) {
-        self.answer(to, self.header(DatagramKind::CookieReply, None));
+    pub(super) fn show_version(&mut self, to: SocketAddr, version: u8) {
+        let mut header = self.header(DatagramKind::CookieReply, None);
+        header[0] = version;
+        self.answer(to, header);
+    }
+
+    /// Refuses a node whose handshake lacks a capability.
+    fn refuse(&mut self, header: &Header, from: SocketAddr, certificate: Certificate) {
+        self.outdated = Some(OutdatedNode { node: header.from, certificate });
+        // It has this node's version, so only a higher one tells it to update. A relay would take that for itself.
+        if header.hops == 0 {
+            self.show_version(from, VERSION + 1);
+        }
     }
 
     /// Forgets all peers that are neither known to the rest of this node nor in the middle of a handshake.
@@ -185,10 +213,10 @@ impl Sessions {
         self.peers.get(&node)?.certificate.as_ref()
     }
 
-    /// Returns the capabilities that this node shares with a peer, once a handshake has shown them.
-    pub(super) fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
+    /// Returns the capabilities of a peer, once a handshake has shown them.
+    pub(super) fn capabilities(&self, node: Incarnation) -> Option<Capabilities> {
         let peer = self.peers.get(&node).filter(|peer| peer.certificate.is_some())?;
-        Some(peer.capabilities.shared_with(self.capabilities))
+        Some(peer.capabilities)
     }
 
     /// Returns a datagram that was just sealed as it would be without protection.
@@ -315,7 +343,7 @@ impl Sessions {
         let number = now.as_micros();
         let session = u32::from_le_bytes(self.rng.bytes());
         let offer =
-            Offer { number, session, certificate: self.keys.certificate(), capabilities: self.capabilities };
+            Offer { number, session, certificate: self.keys.certificate(), capabilities: self.announced };
         let (initiation, message) = Initiation::new(&self.keys, key, self.rng.bytes(), offer)?;
         self.peer(now, header.from)?.begin(now, initiation, round_trip);
         let mut datagram = self.header(DatagramKind::Initiate, Some(header.from));
@@ -342,8 +370,12 @@ impl Sessions {
             return None;
         }
         let response = Response::new(&self.keys, header.from, self.rng.bytes(), message)?;
+        if !response.offer.capabilities.has(self.required) {
+            self.refuse(header, from, response.offer.certificate);
+            return Some(());
+        }
         let session = u32::from_le_bytes(self.rng.bytes());
-        let (me, certificate, capabilities) = (self.me, self.keys.certificate(), self.capabilities);
+        let (me, certificate, capabilities) = (self.me, self.keys.certificate(), self.announced);
         let peer = self.peer(now, header.from)?;
         // If both begin at once, the handshake of the smaller number counts.
         if peer.expects_answer(now) && me < header.from {
@@ -373,8 +405,13 @@ impl Sessions {
     fn handle_respond(&mut self, now: Instant, header: &Header, from: SocketAddr, body: &[u8]) -> Option<()> {
         let (session, message) = body.split_first_chunk()?;
         let peer = self.peers.get_mut(&header.from)?;
+        let (answer, keys) = peer.read_answer(u32::from_le_bytes(*session), message)?;
+        if !answer.capabilities.has(self.required) {
+            self.refuse(header, from, answer.certificate);
+            return Some(());
+        }
         let is_new = peer.certificate.is_none();
-        if !peer.handle_answer(now, u32::from_le_bytes(*session), message) {
+        if !peer.handle_answer(now, u32::from_le_bytes(*session), answer, keys) {
             return None;
         }
         if header.hops == 0 {

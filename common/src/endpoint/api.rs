@@ -1,7 +1,6 @@
 //! Input and output types of an [`Endpoint`](super::Endpoint).
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use thiserror::Error;
@@ -76,15 +75,6 @@ impl Config {
     pub(super) fn usable_suspect_after(&self) -> Duration {
         self.suspect_after.clamp(Duration::from_millis(10), Duration::from_secs(24 * 60 * 60))
     }
-}
-
-/// A datagram that this version cannot read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UnreadableDatagram {
-    /// The address it came from.
-    pub from: SocketAddr,
-    /// Whether it looks like one of a later version.
-    pub is_newer: bool,
 }
 
 /// A user's running node, as the partner of a private conversation.

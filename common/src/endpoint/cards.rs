@@ -10,7 +10,7 @@ use crate::base::limits::{LABEL_MAX, PEERS_MAX};
 use crate::base::time::Instant;
 use crate::identity::UserKey;
 use crate::wire::application::AppDatagram;
-use crate::wire::{CARDS, Frame, Packer};
+use crate::wire::{Frame, Packer};
 
 /// This node's card, and the changes that are not passed on yet. The mesh has the cards of the peers.
 #[derive(Clone, Debug, Default)]
@@ -95,7 +95,6 @@ impl Endpoint {
         let cards = &mut *self.cards;
         if let Some(payload) = &cards.own
             && (cards.due.remove(&node) || is_repeated)
-            && self.channel.understands(node, CARDS)
         {
             packer.push(&Frame::Card(AppDatagram { payload }));
         }

@@ -106,11 +106,11 @@ impl Endpoint {
 
     /// Handles an announcement from the local network. Its sender gets an answer.
     ///
-    /// [`Endpoint::take_unreadable`] reports garbage.
+    /// [`Endpoint::take_foreign`] reports garbage.
     pub fn handle_announcement(&mut self, now: Instant, from: SocketAddr, bytes: &[u8]) {
         self.now = now;
         if !self.gossip.handle_announcement(from, bytes) {
-            self.foreign = Some(ForeignDatagram { from, version: LanAnnouncement::other_version(bytes) });
+            self.foreign = Some(ForeignDatagram::unproven(from, LanAnnouncement::other_version(bytes)));
         }
     }
 

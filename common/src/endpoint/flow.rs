@@ -40,6 +40,12 @@ impl Endpoint {
         }
     }
 
+    /// Makes the peers send each message by itself. Call this before the first datagram.
+    #[doc(hidden)]
+    pub fn refuse_batches(&mut self) {
+        self.takes_batches = false;
+    }
+
     pub(super) fn handle_buffer(&mut self, node: Incarnation, bytes: u32) {
         if self.mesh.set_buffer(node, bytes) {
             self.groups.values_mut().for_each(|group| group.handle_buffer(node, bytes));

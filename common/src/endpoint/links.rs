@@ -23,7 +23,7 @@ pub struct PeerLink {
     pub round_trip: Option<Duration>,
     /// The share of the last 64 heartbeats that the direct link has lost in its worse direction, from 0 to 1.
     ///
-    /// It is unknown in the same cases, and for a peer of release 0.5.0 or earlier.
+    /// It is unknown in the same cases.
     pub loss: Option<f64>,
 }
 

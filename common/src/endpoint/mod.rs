@@ -44,9 +44,7 @@ pub use crate::group::{
     ViewMember, WaitsFor,
 };
 pub use crate::mesh::Latency;
-pub use api::{
-    Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, Traffic, UnreadableDatagram,
-};
+pub use api::{Config, Correspondent, FoundGroup, JoinError, JoinGroup, KnownGroup, Stats, Traffic};
 pub use app_datagrams::ReceivedDatagram;
 #[doc(hidden)]
 pub use handles::Handles;
@@ -150,6 +148,8 @@ pub struct Endpoint {
     cancelled: Vec<GroupName>,
     /// The size of the socket's receive buffer that the peers may use, in bytes.
     buffer: u32,
+    /// Whether the peers may send this node batches.
+    takes_batches: bool,
     /// Whether new groups use IP multicast.
     uses_casts: bool,
     /// How new groups propose priorities.
@@ -194,6 +194,7 @@ impl Endpoint {
             history: HistorySettings::new(config.history, config.store),
             cancelled: Vec::new(),
             buffer: RECEIVE_BUFFER as u32,
+            takes_batches: true,
             uses_casts: false,
             proposal_rule: ProposalRule::default(),
             rng,

@@ -34,6 +34,7 @@ impl Endpoint {
             Ok(Opened::Mine(header, frames)) => self.handle_frames(now, from, header, frames),
             Ok(Opened::Handshake) => {
                 self.schedule.handle_change();
+                self.note_outdated(now, from);
                 self.meet_opened(now, from);
             }
             Ok(Opened::ForOther { from: sender, to, hops }) => {
@@ -48,7 +49,7 @@ impl Endpoint {
                 self.stats.datagrams_refused += 1;
                 // Others are late, forged, or were sent by this node to a former one at its address.
                 if matches!(error, OpenError::Decode(_)) && outside_node(&from).is_none() {
-                    self.foreign = Some(ForeignDatagram { from, version: Header::other_version(bytes) });
+                    self.foreign = Some(ForeignDatagram::unproven(from, Header::other_version(bytes)));
                 }
             }
         }
@@ -111,7 +112,7 @@ impl Endpoint {
                 Ok(None) => break,
                 Err(_) => {
                     self.stats.datagrams_refused += 1;
-                    self.foreign = arrival.address().map(|from| ForeignDatagram { from, version: None });
+                    self.foreign = arrival.address().map(|from| ForeignDatagram::unproven(from, None));
                     break;
                 }
             };
@@ -124,7 +125,7 @@ impl Endpoint {
             match &frame {
                 Frame::LinkReport(it) => report = Some(*it),
                 Frame::Hello(hello) => {
-                    self.mesh.set_capabilities(from, self.channel.understood_by(from));
+                    self.mesh.set_admits_namesakes(from, self.channel.admits_namesakes(from) == Some(true));
                     self.mesh.handle_hello(now, from, arrival, hello, report);
                 }
                 // A probe tests one address. Its echo must not prove that of a relay.

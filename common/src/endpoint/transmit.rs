@@ -10,7 +10,7 @@ use crate::base::time::Instant;
 use crate::group::Group;
 use crate::machine::Transmit;
 use crate::mesh::Original;
-use crate::wire::{BATCHES, Frame, LINK_REPORTS, Packer, QUIET};
+use crate::wire::{Frame, Packer};
 
 /// The room that a heartbeat needs to ride on a datagram, with a card.
 const HEARTBEAT_ROOM: usize = 256;
@@ -62,19 +62,16 @@ impl Endpoint {
     /// Writes a heartbeat, and lets groups and conversations prepare their parts. Returns whether the card goes with it.
     fn write_heartbeat(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
         self.note_waits(now, node);
-        let reads_brief = self.channel.understands(node, QUIET);
-        let Some(heartbeat) = self.mesh.heartbeat(now, node, reads_brief) else { return false };
+        let Some(heartbeat) = self.mesh.heartbeat(now, node) else { return false };
         if let Some(report) = heartbeat.report {
             packer.push(&Frame::LinkReport(report));
         }
         packer.push(&Frame::Hello(heartbeat.hello));
-        if let Some(brief) = heartbeat.brief {
-            packer.push(&Frame::Brief(brief));
-            if self.mesh.rests() {
-                packer.push(&Frame::Rests);
-            }
+        packer.push(&Frame::Brief(heartbeat.brief));
+        if self.mesh.rests() {
+            packer.push(&Frame::Rests);
         }
-        if heartbeat.has_profile && self.channel.understands(node, BATCHES) {
+        if heartbeat.has_profile && self.takes_batches {
             packer.push(&Frame::Buffer(self.buffer));
         }
         let rtt = self.mesh.rtt(node);
@@ -115,7 +112,6 @@ impl Endpoint {
     fn write(&mut self, now: Instant, node: Incarnation, packer: &mut Packer) -> bool {
         self.check_conversations(node);
         let round_trip = self.mesh.repeat_after(Duration::ZERO);
-        let says_rests = self.mesh.rests() && self.channel.understands(node, QUIET);
         for group in self.groups.values_mut() {
             if self.rules.shuns(group.name(), &self.channel, node) {
                 group.discard(now, node, || self.channel.packer(node));
@@ -124,7 +120,7 @@ impl Endpoint {
             }
         }
         self.conversations.write(now, node, round_trip, packer)
-            || self.gossip.write(now, node, says_rests, round_trip, packer)
+            || self.gossip.write(now, node, self.mesh.rests(), round_trip, packer)
             || self.datagrams.write(node, packer)
     }
 
@@ -220,9 +216,7 @@ impl Endpoint {
             && let Some(probe) = self.mesh.poll_probe(now)
         {
             let mut packer = self.channel.packer(probe.node);
-            let reads_reports = self.channel.understands(probe.node, LINK_REPORTS);
-            for frame in probe.frames.iter().filter(|it| reads_reports || !matches!(it, Frame::LinkReport(_)))
-            {
+            for frame in &probe.frames {
                 packer.push(frame);
             }
             if let Some(transmit) = self.transmit(now, probe.node, probe.to, packer) {

@@ -1,60 +1,62 @@
-//! Nodes of other versions: the capabilities of those that this node talks to, and a report of those that it cannot.
+//! Nodes of other versions, and other programs: what this node announces, and a report of those that it cannot talk to.
 
 use std::net::SocketAddr;
 
-use super::{Endpoint, UnreadableDatagram};
+use super::Endpoint;
 use crate::base::id::Incarnation;
+use crate::base::time::Instant;
 use crate::base::version::{Capabilities, OtherVersion};
+use crate::channel::OutdatedNode;
+use crate::identity::Certificate;
 
-/// A dropped datagram that is not Decury's, or has another version.
+/// A dropped datagram that is not Decury's, or is from a version that this one cannot talk to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ForeignDatagram {
-    /// The address it came from.
+    /// The address it came from. If it has a certificate, that may be a relay's.
     pub from: SocketAddr,
     /// The version that it looks like, if any.
     pub version: Option<OtherVersion>,
+    /// The sender's user, if the datagram has proven that.
+    pub certificate: Option<Certificate>,
+}
+
+impl ForeignDatagram {
+    pub(super) fn unproven(from: SocketAddr, version: Option<OtherVersion>) -> ForeignDatagram {
+        ForeignDatagram { from, version, certificate: None }
+    }
 }
 
 impl Endpoint {
     /// Returns the newest dropped datagram that is not Decury's or has another version, once.
-    pub fn take_unreadable(&mut self) -> Option<UnreadableDatagram> {
-        let ForeignDatagram { from, version } = self.take_foreign()?;
-        Some(UnreadableDatagram { from, is_newer: version == Some(OtherVersion::Newer) })
-    }
-
-    /// Like [`Endpoint::take_unreadable`], and also tells an older version from another program.
-    #[doc(hidden)]
     pub fn take_foreign(&mut self) -> Option<ForeignDatagram> {
         self.foreign.take()
     }
 
-    /// Announces only these capabilities, as an earlier version would. Call this before the first datagram.
-    #[doc(hidden)]
-    pub fn limit_capabilities(&mut self, limit: Capabilities) {
-        self.channel.limit_capabilities(limit);
+    /// Reports the node that the last handshake has refused, and keeps it out of this node's views.
+    pub(super) fn note_outdated(&mut self, now: Instant, from: SocketAddr) {
+        if let Some(OutdatedNode { node, certificate }) = self.channel.take_outdated() {
+            self.mesh.note_outdated(now, node);
+            let version = Some(OtherVersion::Older);
+            self.foreign = Some(ForeignDatagram { from, version, certificate: Some(certificate) });
+        }
     }
 
-    /// Announces [`PEOPLE`](crate::wire::PEOPLE). Call this before the first datagram.
+    /// Announces and requires other capabilities, so that a test has nodes of several releases. Call this first.
+    #[doc(hidden)]
+    pub fn set_capabilities(&mut self, announced: Capabilities, required: Capabilities) {
+        self.channel.set_capabilities(announced, required);
+    }
+
+    /// Admits two users of one name to a view, if all its members do. Call this before the first datagram.
     #[doc(hidden)]
     pub fn admit_namesakes(&mut self) {
-        self.channel.add_capability(crate::wire::PEOPLE);
+        self.channel.admit_namesakes();
     }
 
     /// Whether both this node and another one admit namesakes. Returns `None` until a handshake has shown that.
     #[doc(hidden)]
     pub fn admits_namesakes(&self, node: Incarnation) -> Option<bool> {
-        Some(self.channel.shared_capabilities(node)?.has(crate::wire::PEOPLE))
-    }
-
-    /// Returns the capabilities that this node shares with another one, once a handshake has shown them.
-    #[doc(hidden)]
-    pub fn shared_capabilities(&self, node: Incarnation) -> Option<Capabilities> {
-        self.channel.shared_capabilities(node)
-    }
-
-    /// Whether a node may get what needs this capability.
-    pub(crate) fn understands(&self, node: Incarnation, capability: Capabilities) -> bool {
-        self.channel.understands(node, capability)
+        self.channel.admits_namesakes(node)
     }
 }

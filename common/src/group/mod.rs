@@ -311,7 +311,6 @@ impl Group {
             | Frame::Decisions(_)
             | Frame::Decided(_)
             | Frame::CastKey(_)
-            | Frame::Reserved(_)
             | Frame::CastProbe
             | Frame::CastHeard(_) => {
                 if let Some(live) = self.live.as_mut().filter(|live| Some(live.view) == section.view) {
@@ -613,7 +612,7 @@ impl Group {
                     self.deliveries.push_news(now, Event::MergeRefused { group: self.name })
                 }
                 MembershipOutcome::HistoryRequest(from, request, comparison) => {
-                    self.handle_history_request(now, mesh, from, &request, comparison.as_ref())
+                    self.handle_history_request(now, from, &request, comparison.as_ref())
                 }
                 MembershipOutcome::HistoryChunk(from, chunk) => self.handle_history_chunk(now, from, chunk),
                 MembershipOutcome::Alone(cut) => self.end_alone(now, &cut),

@@ -17,7 +17,6 @@ use crate::base::time::Instant;
 use crate::identity::Member;
 use crate::mesh::Health;
 use crate::wire::Frame;
-use crate::wire::PEOPLE;
 use crate::wire::membership::{
     BulkKind, BulkMessage, JoinRefused, JoinRequest, Nack, Prepare, Promise, Ready, Refusal,
 };
@@ -331,7 +330,7 @@ impl Membership {
     /// Whether a member can be in a view with two users of one name. No other one can unless this node can.
     pub(super) fn admits_namesakes(&self, cx: &Context<'_>, member: &Member) -> bool {
         let node = member.id.incarnation;
-        node == self.me.id.incarnation || cx.mesh.understands(node, PEOPLE) == Some(true)
+        node == self.me.id.incarnation || cx.mesh.admits_namesakes(node)
     }
 
     fn is_leaving(&self, member: MemberId) -> bool {

@@ -37,13 +37,18 @@ impl Membership {
         }
         if cx.now >= self.request_at {
             self.request_at = cx.now + cx.mesh.repeat_after(REQUEST_REPEAT);
-            let asked: Vec<Incarnation> = self.roster.contacts().map(|(node, _)| node).collect();
-            for node in asked.into_iter().filter(|&node| cx.mesh.reaches(cx.now, node)) {
+            let contacts = self.roster.contacts().map(|(node, _)| node);
+            for node in Vec::from_iter(contacts.filter(|&node| self.may_admit(cx, node))) {
                 self.post(node, Frame::Join(Box::new(JoinRequest { member: self.me.clone() })));
                 self.beacons.insert(node);
             }
         }
         self.check_by(self.request_at, "membership: repeat a request to join");
+    }
+
+    /// Whether this node is in reach, and not in a view that has no place for this one.
+    fn may_admit(&self, cx: &Context<'_>, node: Incarnation) -> bool {
+        cx.mesh.reaches(cx.now, node) && !self.is_beside_outdated(cx, node)
     }
 
     /// Handles that a node has come into reach.
@@ -74,7 +79,7 @@ impl Membership {
         }
         let waited = cx.now.since(self.joining_since);
         let (brief, long) = (Duration::from_secs(1), self.suspect_after * 2 + Duration::from_secs(2));
-        let in_reach = |node: Incarnation| cx.mesh.reaches(cx.now, node);
+        let in_reach = |node: Incarnation| self.may_admit(cx, node);
         let inhabited = |node: Incarnation| self.roster.node(node).is_some_and(|known| known.view.is_some());
         if self.roster.contacts().any(|(node, _)| in_reach(node) && inhabited(node)) {
             return false;

@@ -30,7 +30,8 @@ impl Membership {
     ///
     /// It is the first member of the view with the lowest id, among the views that would merge.
     pub(super) fn foreign_leader(&self, cx: &Context<'_>, view: &View) -> Option<Incarnation> {
-        let foreign = self.roster.foreign(cx.now, cx.mesh, view);
+        let mut foreign = self.roster.foreign(cx.now, cx.mesh, view);
+        foreign.retain(|_, other| !other.nodes.values().any(|&node| self.is_beside_outdated(cx, node)));
         let size = usize::from(self.beacon().members);
         let merging = self.roster.merging(view.id, size, &foreign);
         let first = merging.into_iter().min().filter(|&first| first < view.id)?;

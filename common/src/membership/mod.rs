@@ -15,7 +15,8 @@
 //! roles of a node, as methods of [`Membership`]); `leader` (selects the coordinator); `roster` (the known nodes);
 //! `blockers` (the members that a change waits for); `key_holders` (the nodes that take part in a secret group);
 //! `full_view` (the members that are left out if there are too many); `attempt_numbers` (the ones that are believed);
-//! `probation` (members with bad links); `merge_plan`, `cut` and `known_messages` (computations); `bulk_transfer` (transport of large messages).
+//! `probation` (members with bad links); `outdated` (nodes of older releases);
+//! `merge_plan`, `cut` and `known_messages` (computations); `bulk_transfer` (transport of large messages).
 //!
 //! A hostile member can delay view changes, force others out of a view, and disrupt the messages sent meanwhile. When it
 //! stops, however, the group recovers:
@@ -40,6 +41,7 @@ mod key_holders;
 mod known_messages;
 mod leader;
 mod merge_plan;
+mod outdated;
 mod participant;
 mod probation;
 mod roster;

@@ -12,7 +12,6 @@ use crate::base::member::NamedNode;
 use crate::base::time::Instant;
 use crate::identity::Member;
 use crate::wire::Frame;
-use crate::wire::PEOPLE;
 use crate::wire::membership::{
     BulkAck, BulkFragment, BulkKind, BulkMessage, Cut, Digest, Install, Nack, Prepare, PriorState, Promise,
     Ready,
@@ -47,8 +46,7 @@ impl Membership {
         let attempt = prepare.attempt;
         let mine = participant(&prepare, self.me.id.incarnation)
             .is_some_and(|m| (m.id, m.name) == (self.me.id, self.me.name));
-        let admits_namesakes =
-            from == self.me.id.incarnation || cx.mesh.understands(from, PEOPLE) == Some(true);
+        let admits_namesakes = from == self.me.id.incarnation || cx.mesh.admits_namesakes(from);
         if attempt.coordinator.incarnation != from
             || !mine
             || !is_sane(&prepare, admits_namesakes)
@@ -66,6 +64,9 @@ impl Membership {
             return;
         }
         self.learn(attempt);
+        if self.gives_way(cx, &prepare) {
+            return;
+        }
         match self.bound(cx.now) {
             Some(promised) if attempt < promised => {
                 self.post(from, Frame::Nack(Nack { attempt, promised }));

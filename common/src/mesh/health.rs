@@ -187,8 +187,6 @@ impl Mesh {
     }
 
     /// Returns the percentage of recent heartbeats that the direct link to a peer has lost, in its worse direction.
-    ///
-    /// Older releases don't tell which heartbeats they have sent there.
     pub fn loss(&self, now: Instant, node: Incarnation) -> Option<u8> {
         let peer = self.peers.get(&node)?;
         Some(peer.inward_loss(now)?.max(peer.reports.theirs.loss.min(100)))

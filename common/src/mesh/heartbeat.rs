@@ -1,6 +1,6 @@
 //! When a heartbeat leaves, and what travels with it.
 //!
-//! Older releases get everything with each heartbeat. A peer that reads [`Brief`] ones gets news until it has echoed a
+//! A new peer gets everything with each heartbeat. Once it has sent a [`Brief`], it gets news until it has echoed a
 //! heartbeat that carried them, and all else only if it asks, or now and then.
 
 use std::net::SocketAddr;
@@ -12,7 +12,6 @@ use super::thresholds::{ANSWERS_MAX, ECHO_WITHIN, REFRESH_EVERY, RESTING_DELAY, 
 use super::{Carriers, Mesh, Peer, Sent};
 use crate::base::id::Incarnation;
 use crate::base::time::Instant;
-use crate::wire::QUIET;
 use crate::wire::mesh::{Brief, Echo, Hello, LinkReport};
 
 /// A heartbeat that is about to leave.
@@ -22,8 +21,8 @@ pub struct Heartbeat {
     pub hello: Hello,
     /// The report that goes before it, if there is anything to report.
     pub report: Option<LinkReport>,
-    /// What it asks for, if the peer can read that.
-    pub brief: Option<Brief>,
+    /// What it asks for.
+    pub brief: Brief,
     /// Whether this node's buffer and card go with it.
     pub has_profile: bool,
     /// Whether this node's state in the groups goes with it.
@@ -188,7 +187,7 @@ impl Mesh {
     }
 
     /// Returns the next heartbeat for this peer.
-    pub fn heartbeat(&mut self, now: Instant, node: Incarnation, reads_brief: bool) -> Option<Heartbeat> {
+    pub fn heartbeat(&mut self, now: Instant, node: Incarnation) -> Option<Heartbeat> {
         self.check_relay(now, node);
         let peer = self.peers.get_mut(&node)?;
         let probe = peer.needs_answer(now);
@@ -214,7 +213,7 @@ impl Mesh {
         Some(Heartbeat {
             hello,
             report: peer.report_with_heartbeat(now),
-            brief: reads_brief.then_some(Brief { groups, profile: peer.profile.buffer.is_none() }),
+            brief: Brief { groups, profile: peer.profile.buffer.is_none() },
             has_profile: is_whole || asked.profile || peer.heartbeats.profile.is_some(),
             has_groups: is_whole || asked.groups || groups,
         })
@@ -223,9 +222,6 @@ impl Mesh {
     /// Handles what the last heartbeat of a peer asks for. Returns whether it is the first one that is brief.
     pub fn handle_brief(&mut self, node: Incarnation, brief: Brief) -> bool {
         let Some(peer) = self.peers.get_mut(&node) else { return false };
-        if !peer.profile.capabilities.is_some_and(|shared| shared.has(QUIET)) {
-            return false;
-        }
         let is_first = !peer.heartbeats.are_brief();
         peer.heartbeats.asked = brief;
         peer.heartbeats.beats = if self.timing.rests { Beats::OnDemand } else { Beats::Brief };

@@ -62,7 +62,7 @@ pub(super) struct Link {
     since: Instant,
     /// Position, in the peer's list, of the address of this node that works.
     way: u8,
-    /// `None` if the peer is of an older release. Its pings would not show when a poor link has recovered.
+    /// `None` until the first heartbeat has come by any route. Before that, silence is no loss.
     pub(super) record: Option<Record>,
 }
 

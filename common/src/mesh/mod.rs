@@ -36,6 +36,7 @@ mod link;
 mod link_state;
 mod narrow_path;
 
+mod outdated;
 mod peer;
 mod probe;
 mod profile;
@@ -80,6 +81,7 @@ use heartbeat::{Beats, Heartbeats};
 use link::{Link, Quality};
 use link_state::{LinkFlood, LinkState};
 use narrow_path::PathSize;
+pub use outdated::REFUSAL_KEPT;
 use probe::Probing;
 use profile::Profile;
 use record::{Record, Reports};
@@ -197,6 +199,8 @@ pub struct Mesh {
     events: Vec<MeshEvent>,
     /// The peers whose paths have failed a trial, until the application asks. It need not, so further ones are left out.
     narrow_paths: ArrayVec<Incarnation, MEMBERS_MAX>,
+    /// When each node of an older release was last refused.
+    outdated: BTreeMap<Incarnation, Instant>,
     /// The highest number of a heartbeat to a forgotten peer.
     forgotten: u64,
     rng: Rng,
@@ -219,6 +223,7 @@ impl Mesh {
             probes: VecDeque::new(),
             events: Vec::new(),
             narrow_paths: ArrayVec::new(),
+            outdated: BTreeMap::new(),
             forgotten: 0,
             rng: Rng::from_seed(seed),
         }
@@ -339,6 +344,7 @@ impl Mesh {
         // If a relay has brought later ones, this is only the backlog of a slow link, and must not bring that link up.
         let is_backlog =
             !peer.link.is_up() && peer.contact.is_connected() && !peer.is_newest(now, hello.number);
+        peer.link.record.get_or_insert_default();
         peer.handle_report(now, hello.number, report);
         self.may_need_copies |= peer.may_need_copies();
 

@@ -25,7 +25,7 @@ pub struct Probe {
     pub node: Incarnation,
     /// The address.
     pub to: SocketAddr,
-    /// The content. A report must be left out if the receiver cannot read it.
+    /// The content.
     pub frames: Vec<Frame<'static>>,
 }
 

@@ -7,13 +7,11 @@ use super::{Mesh, Peer};
 use crate::base::id::Incarnation;
 use crate::base::limits::PEERS_MAX;
 use crate::base::time::Instant;
-use crate::base::version::Capabilities;
-use crate::wire::LINK_REPORTS;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Profile {
-    /// The capabilities that it shares with this node, once a heartbeat has come.
-    pub(super) capabilities: Option<Capabilities>,
+    /// Whether both it and this node admit two users of one name to a view.
+    admits_namesakes: bool,
     /// The size of its receive buffer, if it reports that.
     pub(super) buffer: Option<u32>,
     /// What its application tells all peers.
@@ -37,18 +35,15 @@ impl Mesh {
         former != Some(bytes)
     }
 
-    /// Whether this peer shares a capability. `None` before its first heartbeat.
-    pub fn understands(&self, node: Incarnation, capability: Capabilities) -> Option<bool> {
-        Some(self.peers.get(&node)?.profile.capabilities?.has(capability))
+    /// Whether both this peer and this node admit two users of one name to a view. It is false before the first heartbeat.
+    pub fn admits_namesakes(&self, node: Incarnation) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.profile.admits_namesakes)
     }
 
-    /// Notes the capabilities that this peer shares.
-    pub fn set_capabilities(&mut self, node: Incarnation, capabilities: Capabilities) {
+    /// Notes whether they do.
+    pub fn set_admits_namesakes(&mut self, node: Incarnation, is_admitting: bool) {
         if let Some(peer) = self.peers.get_mut(&node) {
-            peer.profile.capabilities = Some(capabilities);
-            if capabilities.has(LINK_REPORTS) {
-                peer.link.record.get_or_insert_default();
-            }
+            peer.profile.admits_namesakes = is_admitting;
         }
     }
 

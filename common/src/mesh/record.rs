@@ -35,8 +35,7 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn is_poor(&self) -> bool {
-        // Without a handshake, an older peer is not known as one. It numbers no rounds, so its probation would never end.
-        self.probation > 0 && self.newest.is_some()
+        self.probation > 0
     }
 
     /// Whether the link loses much at present, and has not only done so earlier.

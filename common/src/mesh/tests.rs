@@ -3,8 +3,8 @@ use std::collections::BTreeSet;
 use super::*;
 use crate::base::address::outside_address;
 use crate::base::limits::HOPS_MAX;
+use crate::wire::Frame;
 use crate::wire::mesh::{Echo, Links};
-use crate::wire::{Frame, LINK_REPORTS};
 
 const A: Incarnation = Incarnation(1);
 const B: Incarnation = Incarnation(2);
@@ -155,11 +155,11 @@ impl MeshNet {
                 peer = Some(to);
                 continue;
             };
-            let beat = mesh.is_heartbeat_due(now, to, false).then(|| mesh.heartbeat(now, to, false).unwrap());
+            let beat = mesh.is_heartbeat_due(now, to, false).then(|| mesh.heartbeat(now, to).unwrap());
             let mut frames = Vec::new();
             if let Some(beat) = beat {
                 frames.extend(beat.report.map(Frame::LinkReport));
-                frames.push(Frame::Hello(beat.hello));
+                frames.extend([Frame::Hello(beat.hello), Frame::Brief(beat.brief)]);
             }
             frames.extend(mesh.poll_links(now, to, beat.is_some(), 1_000).into_iter().map(Frame::Links));
             match frames.is_empty() {
@@ -205,12 +205,12 @@ impl MeshNet {
         let arrival = if is_direct { Arrival::Direct(came_from) } else { Arrival::Relayed(came_from) };
         if at == to {
             mesh.handle_heard(self.now, from, arrival);
-            mesh.set_capabilities(from, LINK_REPORTS);
             let mut report = None;
             for frame in datagram.frames {
                 match frame {
                     Frame::LinkReport(it) => report = Some(it),
                     Frame::Hello(hello) => mesh.handle_hello(self.now, from, arrival, &hello, report),
+                    Frame::Brief(brief) => _ = mesh.handle_brief(from, brief),
                     Frame::Ping(_) if !is_direct => break,
                     Frame::Ping(ping) => mesh.handle_ping(self.now, from, ping, report),
                     Frame::Links(links) => mesh.handle_links(self.now, from, &links),
@@ -617,7 +617,7 @@ fn absurd_claims_about_a_link_stretch_no_timer_beyond_the_limit() {
     let arrival = Arrival::Direct(address(B));
     for round in 1..=10 {
         let now = net.now + ms(125 * round);
-        net.a().heartbeat(now, B, false);
+        net.a().heartbeat(now, B);
     }
     for round in 1..=10 {
         let now = net.now + ms(3_600_000 + 125 * round);
@@ -676,7 +676,7 @@ fn new_peers_share_a_long_round_trip_until_they_answer_quickly() {
         let (mut now, mesh) = (net.now + ms(1), net.a());
         mesh.rest_when_idle();
         for (node, trip, limit) in [(B, 500, shared), (other, 1, 2_000)] {
-            let Hello { number, echo, .. } = mesh.heartbeat(now, node, false).unwrap().hello;
+            let Hello { number, echo, .. } = mesh.heartbeat(now, node).unwrap().hello;
             now += ms(trip);
             let answer = Hello {
                 number: echo.unwrap().number + 1,

@@ -4,8 +4,8 @@
 //! they only learn from it which fragments are stable and who could repair. It is added to any datagram that leaves
 //! earlier.
 //!
-//! Unless the group is busy, such news get no datagram of their own. The exception is a member of an early release,
-//! which lacks the capability `QUIET`.
+//! Unless the group is busy, such news get no datagram of their own. The exception is a member whose first
+//! heartbeat has not come yet.
 
 use std::time::Duration;
 

@@ -126,11 +126,15 @@ impl Background {
             peers.warn_of_strangers(now, &node.endpoint);
             node.tidy();
         }
-        if let Some(ForeignDatagram { from, version: Some(version) }) = node.endpoint.take_foreign()
+        if let Some(ForeignDatagram { from, version: Some(version), certificate }) =
+            node.endpoint.take_foreign()
             && self.warn_at <= now
         {
             self.warn_at = now + WARN_EVERY;
-            logging::warn!("{from} {version}");
+            match certificate {
+                Some(certificate) => logging::warn!("{} {version}", certificate.name),
+                None => logging::warn!("{from} {version}"),
+            }
         }
         peers.advance(now, &mut node.endpoint);
         while let Some(local) = &mut self.local

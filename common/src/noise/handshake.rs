@@ -80,7 +80,7 @@ impl Handshake {
         self.write_announcing(payload, Capabilities::NONE)
     }
 
-    /// Returns the next message, with capabilities behind the payload. Release 0.1.0 ignores all bytes there.
+    /// Returns the next message, with capabilities behind the payload.
     pub fn write_announcing(&mut self, payload: &impl Serialize, ours: Capabilities) -> Option<Vec<u8>> {
         let mut payload = postcard::to_stdvec(payload).ok()?;
         if ours != Capabilities::NONE {
@@ -181,7 +181,7 @@ mod tests {
         assert_eq!(passed(|side| side.write(&7_u8)), Some((7, Capabilities::NONE)));
         let mut rng = Rng::from_seed(1);
         for _ in 0..50 {
-            let ours = Capabilities::numbered(rng.below(64) as u32).with(Capabilities::NEGOTIATION);
+            let ours = Capabilities::numbered(rng.below(64) as u32);
             let more = rng.bits().to_le_bytes();
             assert_eq!(passed(|side| side.write_announcing(&7_u8, ours)), Some((7, ours)));
             assert_eq!(passed(|side| side.write(&(7_u8, ours, more))), Some((7, ours)));

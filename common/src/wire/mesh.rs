@@ -109,8 +109,7 @@ pub struct Neighbour {
 impl Neighbour {
     /// Added to `way` if the peer sends rarely. Then the link may be dead by now.
     pub const SLOW: u8 = 0x40;
-    /// Added to `way` if the link is too slow or loses too much. Older releases read it as [`Neighbour::SLOW`], and so avoid
-    /// the link as well.
+    /// Added to `way` if the link is too slow or loses too much.
     pub const POOR: u8 = 0x80;
     /// Replaces `way` if the node does not receive from the peer directly.
     pub const UNHEARD: u8 = u8::MAX;

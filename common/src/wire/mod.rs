@@ -41,70 +41,14 @@ pub use traffic_check::check_by_hand;
 const PADDING: u8 = u8::MAX;
 /// The version of this wire format. Datagrams of other versions are refused.
 pub const VERSION: u8 = 3;
-/// The additions to this format that a node understands.
+/// The capabilities that every node announces, and requires of its peers: the numbers 0 to 18, except [`PEOPLE`].
 ///
-/// A frame that its receiver does not know drops the rest of its datagram, so each new one needs a capability.
-pub const CAPABILITIES: Capabilities = Capabilities::NEGOTIATION
-    .with(BATCHES)
-    .with(CARDS)
-    .with(LONG_HISTORY)
-    .with(RECEIPTS)
-    .with(SYNC)
-    .with(QUIET)
-    .with(IP_MULTICAST)
-    .with(REPLICA_LEADER)
-    .with(IDENTITIES)
-    .with(REPLICA_CHECKS)
-    .with(REPLICA_REST)
-    .with(CAST_GMAC)
-    .with(WITHDRAWN_LISTS)
-    .with(LINK_REPORTS)
-    .with(KEYED_RECEIPTS)
-    .with(ERASED_RUNS)
-    .with(KEYED_SYNC);
-
-/// The capability to read [`Frame::Buffer`] and [`Frame::Batch`].
-pub const BATCHES: Capabilities = Capabilities::numbered(1);
-/// The capability to read [`Frame::Card`].
-pub const CARDS: Capabilities = Capabilities::numbered(2);
-/// The capability to read a [`membership::Comparison`], and to take more than a hundred messages as a newcomer.
-pub const LONG_HISTORY: Capabilities = Capabilities::numbered(3);
-/// The capability of a program to read which of its user's messages another member has stored.
-pub const RECEIPTS: Capabilities = Capabilities::numbered(4);
-/// The capability of a program to compare its stored messages with those of another one.
-pub const SYNC: Capabilities = Capabilities::numbered(5);
-/// The capability to read [`Frame::Brief`] and [`Frame::Rests`], and to wait for late confirmations.
-pub const QUIET: Capabilities = Capabilities::numbered(6);
-/// The capability to read [`Frame::CastKey`]. The other frames of IP multicast go only to a node that has sent one.
-pub const IP_MULTICAST: Capabilities = Capabilities::numbered(7);
-/// The capability of a node's replicas to elect a leader, and to talk in private conversations.
-pub const REPLICA_LEADER: Capabilities = Capabilities::numbered(8);
-/// The capability of the programs to read notes about retired keys, and about groups that share a name.
-pub const IDENTITIES: Capabilities = Capabilities::numbered(9);
-/// The capability of a node's replicas to compare their logs, clocks and states.
-pub const REPLICA_CHECKS: Capabilities = Capabilities::numbered(10);
-/// The capability of the programs to tell people apart by their keys, so that a view can have two users of one name.
+/// A frame that its receiver does not know drops the rest of its datagram, so a new one needs a new number here.
+pub const CAPABILITIES: Capabilities = Capabilities::below(19).without(PEOPLE);
+/// The capability of a messenger to tell people apart by their keys, so that a view can have two users of one name.
 ///
-/// It is not among the [`CAPABILITIES`]: the library promises that the members of a view have different names.
-#[doc(hidden)]
-pub const PEOPLE: Capabilities = Capabilities::numbered(11);
-/// The capability of a node's replicas to send statuses only to members that ask for them.
-pub(crate) const REPLICA_REST: Capabilities = Capabilities::numbered(12);
-/// The capability to read [`Frame::GmacCastKey`].
-pub(crate) const CAST_GMAC: Capabilities = Capabilities::numbered(13);
-/// The capability of a program to list which of its stored messages are withdrawn.
-pub const WITHDRAWN_LISTS: Capabilities = Capabilities::numbered(14);
-/// The capability to read [`Frame::LinkReport`], and to send it.
-pub(crate) const LINK_REPORTS: Capabilities = Capabilities::numbered(15);
-/// The capability of a program to read a receipt that names its user by a key, from another computer of its own user.
-#[doc(hidden)]
-pub const KEYED_RECEIPTS: Capabilities = Capabilities::numbered(16);
-/// The capability of a program to read a deletion that names messages, from another computer of its own user.
-#[doc(hidden)]
-pub const ERASED_RUNS: Capabilities = Capabilities::numbered(17);
-/// The capability of a program to read with which key each private message was exchanged, from another computer of its own user.
-#[doc(hidden)]
-pub const KEYED_SYNC: Capabilities = Capabilities::numbered(18);
+/// No one requires it: the library promises that the members of a view have different names.
+pub(crate) const PEOPLE: Capabilities = Capabilities::numbered(11);
 
 /// The reason why bytes were refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

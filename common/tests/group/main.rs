@@ -21,3 +21,4 @@ mod sealed;
 mod secret;
 mod stale_peers;
 mod stalled;
+mod versions;

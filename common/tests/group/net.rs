@@ -9,10 +9,12 @@ use decury::base::address::Addresses;
 use decury::base::id::{GroupId, Incarnation};
 use decury::base::member::NodeContact;
 use decury::base::time::Instant;
+use decury::base::version::Capabilities;
 use decury::endpoint::{Config, Endpoint, Event, JoinGroup, Message, Protection};
 use decury::identity::{NodeKeys, UserSecret};
 use decury::machine::Machine;
 use decury::order::Order;
+use decury::wire::CAPABILITIES;
 
 const LATENCY: Duration = Duration::from_micros(200);
 
@@ -37,6 +39,8 @@ pub(crate) struct EndpointNet {
     pub(crate) is_sealed: bool,
     /// The card of the nodes that start from now on.
     pub(crate) card: Option<Bytes>,
+    /// What the nodes that start from now on announce, and what they require.
+    pub(crate) capabilities: (Capabilities, Capabilities),
     pub(crate) steps: u64,
     /// The order of the group.
     pub(crate) order: Order,
@@ -66,6 +70,7 @@ impl EndpointNet {
             accepts_private: true,
             is_sealed: false,
             card: None,
+            capabilities: (CAPABILITIES, CAPABILITIES),
             steps: 0,
             order: Order::Causal,
             lost: None,
@@ -109,6 +114,7 @@ impl EndpointNet {
             seed: n,
         };
         let mut endpoint = Endpoint::new(config, self.now);
+        endpoint.set_capabilities(self.capabilities.0, self.capabilities.1);
         if let Some(card) = self.card.clone() {
             endpoint.set_card(self.now, card);
         }

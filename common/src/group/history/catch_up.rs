@@ -29,7 +29,6 @@ use crate::base::time::Instant;
 use crate::group::Group;
 use crate::membership::{Installed, Known, KnownSenders, View, latest};
 use crate::mesh::Mesh;
-use crate::wire::LONG_HISTORY;
 use crate::wire::membership::{
     BulkMessage, Comparison, HistoryChunk, HistoryMessage, HistoryRequest, HistoryScope,
 };
@@ -308,19 +307,12 @@ impl CatchUp {
                 self.give_up_source(now);
                 continue;
             }
-            let compares = mesh.understands(source, LONG_HISTORY);
-            // An earlier release would send much of its store again, so it is asked only for a reason.
-            if compares == Some(false) && self.is_old() && !self.is_asked && self.is_precaution(side) {
-                self.give_up_source(now);
-                continue;
-            }
             if self.ask_at > now {
                 return None;
             }
             self.ask_at = now + ASK_REPEAT;
             self.is_repeated = std::mem::replace(&mut self.is_asked, true);
-            // The form of the request must wait until the source's capabilities are known.
-            if self.is_old() && self.comparing.is_none() && compares? {
+            if self.is_old() && self.comparing.is_none() {
                 self.comparing = Some(Comparing::new(&self.digest, self.settings.bounds.senders));
             }
             return Some(DueRequest { to: source, request: self.request(), is_repeated: self.is_repeated });
@@ -331,11 +323,6 @@ impl CatchUp {
     /// Whether the group may have had more senders than a digest holds.
     fn is_old(&self) -> bool {
         self.has_seen_full_digest || self.known.len() + self.wanted.len() >= self.settings.bounds.digest
-    }
-
-    /// Whether this side is asked although no message is known to be missing.
-    fn is_precaution(&mut self, side: usize) -> bool {
-        !self.silent.contains(&side) && self.answers.current().is_empty() && !self.has_holes()
     }
 
     fn request(&self) -> BulkMessage {
@@ -477,7 +464,6 @@ impl Group {
     pub(in crate::group) fn handle_history_request(
         &mut self,
         now: Instant,
-        mesh: &Mesh,
         from: Incarnation,
         request: &HistoryRequest,
         comparison: Option<&Comparison>,
@@ -491,8 +477,7 @@ impl Group {
         let is_unread = self.deliveries.has_event() && !self.deliveries.history.is_empty();
         if may_answer && !(is_unread && self.deliveries.history.labels.are_awaited(now, request.view)) {
             let history = &mut self.deliveries.history;
-            let takes_more = mesh.understands(from, LONG_HISTORY) == Some(true);
-            self.membership.send_history(from, || history.answer(now, request, comparison, takes_more));
+            self.membership.send_history(from, || history.answer(now, request, comparison));
         }
     }
 

@@ -196,6 +196,7 @@ impl Session {
         reachability,
         address_book,
         name_conflicts,
+        foreign_traffic,
         lookups,
         sleep,
         progress,

@@ -192,6 +192,14 @@ pub enum Notice {
         /// The version of Decury that the data looks like, if any.
         version: Option<OtherVersion>,
     },
+    /// The node has refused a user's node, because that is of a release that it does not talk to.
+    #[strum(serialize = "stranger")]
+    Outdated {
+        /// The user who must update.
+        user: UserName,
+        /// Whether it is another computer of this node's user.
+        is_own: bool,
+    },
     /// Large datagrams to a user were late or lost, so this node no longer sends that way.
     NarrowPath {
         /// The user.
@@ -460,6 +468,7 @@ impl Notice {
             | Notice::PeerMet { user, .. }
             | Notice::NameConflict { user, .. }
             | Notice::NarrowPath { user }
+            | Notice::Outdated { user, .. }
             | Notice::NameTaken { user }
             | Notice::KeyChanged { user, .. }
             | Notice::KeySighted { user, .. }

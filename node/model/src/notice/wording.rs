@@ -114,7 +114,7 @@ impl Notice {
             .lasts(Standing),
             Notice::NameConflict { group, user } => plain(sentence!(
                 "two users in {group} are called {user}, and cannot be in it at the same time while a \
-                 member has an older version of Decury or uses the library"
+                 member is a program that uses the library"
             ))
             .lasts(Standing),
             Notice::MergeRefused { group } => plain(sentence!(
@@ -141,6 +141,14 @@ impl Notice {
             Notice::Stranger { address, version: None } => {
                 plain(sentence!("ignoring data from {address}: it does not look like Decury's"))
             }
+            Notice::Outdated { is_own: true, .. } => warning(sentence!(
+                "another computer of yours has an older version of Decury; update it, so that the two can talk"
+            ))
+            .lasts(Standing),
+            Notice::Outdated { user, .. } => warning(sentence!(
+                "{user} has an older version of Decury, and must update it to talk to you"
+            ))
+            .lasts(Standing),
             Notice::NarrowPath { user } => plain(sentence!(
                 "large packets to {user} were not confirmed in time, although small ones were, so you are \
                  connected only if someone else can relay. The link may be slow. Or a VPN or tunnel drops large \

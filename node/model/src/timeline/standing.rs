@@ -134,6 +134,7 @@ impl StandingNotice {
                 let has_grown = !matches!(event, SessionEvent::View { joined, .. } if joined.is_empty());
                 match self.notice {
                     Notice::PeerSilent { .. } | Notice::NoLocalPeers { .. } => has_others && has_grown,
+                    Notice::Outdated { user, is_own: false } => has(user) && has_grown,
                     _ if self.notice.group() != Some(*group) => false,
                     Notice::PeerSuspected { user, .. } => !has(user),
                     Notice::Unreachable { user, .. } | Notice::KeptOut { user, .. } => has(user),

@@ -1,7 +1,6 @@
 //! A few bytes that the application keeps beside a message, such as the time of writing. History passes them on.
 //!
-//! A label travels as a second message with the same id, right behind the first. Release 0.1.0 drops that as a
-//! duplicate, so it needs no capability. The author's signature does not cover a label.
+//! A label travels as a second message with the same id, right behind the first. The author's signature does not cover a label.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};

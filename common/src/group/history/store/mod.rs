@@ -437,8 +437,7 @@ mod tests {
 
     fn ask(history: &mut History, scope: HistoryScope, known: u64) -> (Vec<u64>, bool) {
         let known = [(member(), known)].into_iter().collect();
-        let chunk =
-            history.answer(NOW, &HistoryRequest { view: view().id, part: 1, scope, known }, None, true);
+        let chunk = history.answer(NOW, &HistoryRequest { view: view().id, part: 1, scope, known }, None);
         (chunk.said.iter().map(|said| said.id.count).collect(), chunk.more)
     }
 
@@ -495,7 +494,7 @@ mod tests {
         history.mark_before(NOW, &view());
         let request =
             HistoryRequest { view: view().id, part: 1, scope: HistoryScope::Side, known: List::new() };
-        let said = history.answer(NOW, &request, None, true).said.into_iter().map(StoredMessage::from_wire);
+        let said = history.answer(NOW, &request, None).said.into_iter().map(StoredMessage::from_wire);
         let said: Vec<_> = said.map(|said| (said.id.count, said.is_label(), said.payload.len())).collect();
         assert_eq!(said, [(1, false, 10_000), (2, false, 4), (2, true, 7), (3, false, 10_000)]);
         assert_eq!((history.messages, history.bytes), (3, 20_004));
@@ -523,11 +522,7 @@ mod tests {
             history.mark_before(second(n), &numbered(n));
             let request =
                 HistoryRequest { view: numbered(0).id, part: 1, scope: HistoryScope::Side, known: known() };
-            assert_eq!(
-                history.answer(second(n), &request, None, true).said.len(),
-                2,
-                "after {n} further changes"
-            );
+            assert_eq!(history.answer(second(n), &request, None).said.len(), 2, "after {n} further changes");
         }
     }
 

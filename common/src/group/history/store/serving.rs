@@ -14,13 +14,12 @@ use crate::wire::membership::{Comparison, HistoryChunk, HistoryRequest, HistoryS
 const CHECKED_RUN_MAX: u16 = 2_048;
 
 impl History {
-    /// Returns the answer to a request. `takes_more` says whether a newcomer can take over a hundred messages.
+    /// Returns the answer to a request.
     pub(in crate::group) fn answer(
         &mut self,
         now: Instant,
         request: &HistoryRequest,
         comparison: Option<&Comparison>,
-        takes_more: bool,
     ) -> HistoryChunk {
         let &HistoryRequest { view, part, scope, known: ref digest } = request;
         let mut chunk = HistoryChunk { view, part, known: None, said: List::new(), more: false };
@@ -39,7 +38,7 @@ impl History {
                 let mut news = place.known.to_vec();
                 news.retain(|&(sender, count)| is_news(sender, count));
                 chunk.known = Some(latest(&news, digest_max).iter().copied().collect());
-                entries = self.in_scope(&place, scope, takes_more);
+                entries = self.in_scope(&place, scope);
             }
             Some(comparison @ Comparison { page: Page::Senders { skip }, .. }) => {
                 let mut rest = listing(&place.known, comparison).into_iter().skip(*skip as usize);
@@ -49,7 +48,7 @@ impl History {
             }
             Some(comparison @ Comparison { page: Page::Messages { lacking, after }, .. }) => {
                 chunk.known = Some(List::new());
-                entries = self.in_scope(&place, scope, takes_more);
+                entries = self.in_scope(&place, scope);
                 // If the store has dropped that message since, all that are left follow it.
                 if let Some(last) = entries.iter().position(|entry| Some(entry.id) == *after) {
                     entries.drain(..=last);
@@ -72,7 +71,7 @@ impl History {
     }
 
     /// Returns the stored messages before `place` that a request of this scope covers.
-    fn in_scope(&self, place: &HistoryPosition, scope: HistoryScope, takes_more: bool) -> Vec<StoredMessage> {
+    fn in_scope(&self, place: &HistoryPosition, scope: HistoryScope) -> Vec<StoredMessage> {
         let end = usize::try_from(place.end.saturating_sub(self.gone)).unwrap_or(usize::MAX);
         let mut entries: Vec<StoredMessage> = self.entries.iter().cloned().flatten().take(end).collect();
         // A mailbox can fill a hole later. The asker would miss that, as each request names the highest numbers that it has.
@@ -84,9 +83,6 @@ impl History {
             return entries;
         }
         let limit = self.settings.latest;
-        if !takes_more {
-            return latest(&entries, limit).to_vec();
-        }
         let start = self.settings.start_of_last(limit, entries.iter().map(|entry| &entry.payload));
         let last = entries.split_off(start);
         if limit < HISTORY_MAX {

@@ -353,7 +353,7 @@ impl Groups {
                 let mut text = sentence!("{group} already has a member called {user}; group not joined");
                 if core.has_namesake_in_reach() {
                     text = sentence!(
-                        "{group} already has a member called {user}; group not joined. Two of one name can share a group only if no member has an older version of Decury"
+                        "{group} already has a member called {user}; group not joined. Two of one name can share a group only if no member is a program that uses the library"
                     );
                     core.push(Effect::NameTaken(id));
                 }

@@ -1,8 +1,11 @@
 //! Tests data that is not from Decury, or from another version of it.
 
+use decury::base::version::Capabilities;
 use decury::machine::Machine as _;
+use decury::wire::CAPABILITIES;
 
-use super::world::SessionWorld;
+use super::people::{ANN, BOB, camp, come_back, stop};
+use super::world::{SessionWorld, address};
 use super::*;
 
 #[test]
@@ -22,6 +25,57 @@ fn another_version_is_named_with_the_side_that_must_update() {
             assert!(notice.to_string().contains(advice), "{notice}");
         }
     }
+}
+
+/// Starts a user's program again, as one of the release before the oldest that nodes talk to.
+fn downgrade(world: &mut SessionWorld, former: usize) -> usize {
+    world.peers = vec![address(ANN)];
+    let node = world.restart(former);
+    let older = CAPABILITIES.without(Capabilities::numbered(18));
+    world.nodes[node].session.core.endpoint.set_capabilities(older, Capabilities::NONE);
+    node
+}
+
+fn strangers(world: &SessionWorld, node: usize) -> Vec<String> {
+    let words = |event: &SessionEvent| match event {
+        SessionEvent::Notice { notice, .. } if notice.kind() == "stranger" => Some(notice.to_string()),
+        _ => None,
+    };
+    world.nodes[node].events.iter().filter_map(words).collect()
+}
+
+#[test]
+fn an_outdated_member_is_named_once_and_the_notice_stands_until_he_has_updated_or_gone() {
+    let stands = |world: &SessionWorld| {
+        world.nodes[ANN].session.core.timeline.standing().any(|notice| notice.kind() == "stranger")
+    };
+    for updates in [true, false] {
+        let mut world = camp();
+        stop(&mut world, BOB);
+        let bob = downgrade(&mut world, BOB);
+        world.pass(100 * SECOND);
+        assert_eq!(
+            strangers(&world, ANN),
+            ["bob has an older version of Decury, and must update it to talk to you"]
+        );
+        assert!(strangers(&world, bob)[0].contains("update this program"));
+        assert!(stands(&world));
+        world.kill(bob);
+        if updates {
+            come_back(&mut world, bob, None);
+        } else {
+            world.pass(40 * SECOND);
+        }
+        assert!(!stands(&world), "{updates}");
+    }
+}
+
+#[test]
+fn an_outdated_computer_of_the_user_is_called_that() {
+    let mut world = camp();
+    downgrade(&mut world, ANN);
+    world.pass(5 * SECOND);
+    assert!(strangers(&world, ANN)[0].starts_with("another computer of yours has an older version"));
 }
 
 #[test]

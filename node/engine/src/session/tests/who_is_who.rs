@@ -236,7 +236,7 @@ fn where_a_library_program_keeps_namesakes_apart_all_who_can_act_are_told() {
     else {
         panic!()
     };
-    assert!(text.to_string().contains("older version"), "{text}");
+    assert!(text.to_string().contains("uses the library"), "{text}");
     world.pass(SECOND);
     assert_eq!(noticed(&world, ANN, "merge_refused"), ["bob"]);
 
