@@ -6,11 +6,9 @@ mod checks;
 mod conductor;
 mod count;
 mod durable;
-mod etcd_start;
 mod event;
 mod figures;
 mod file_transfer;
-mod flood;
 mod hosts;
 mod library;
 mod listener;
@@ -19,12 +17,9 @@ mod membership;
 mod options;
 mod process;
 mod programs;
-mod resting;
-mod state_transfer;
 mod sync;
 mod talk;
 mod tracker_load;
-mod waiting_letters;
 mod wire;
 mod witness;
 mod workload;
@@ -50,9 +45,6 @@ fn main() -> ExitCode {
         Some(Measure::Tracker(options)) => {
             Programs::find().and_then(|programs| tracker_load::measure(&programs, options)).map(|()| 0)
         }
-        Some(Measure::Start(options)) => {
-            Programs::find().and_then(|programs| etcd_start::measure(&programs, options)).map(|()| 0)
-        }
         Some(Measure::File(options)) => {
             Programs::find().and_then(|programs| file_transfer::measure(&programs, options)).map(|()| 0)
         }
@@ -64,15 +56,9 @@ fn main() -> ExitCode {
         }
         Some(Measure::Count { check }) => count::measure(check.as_deref()).map_err(|it| it.to_string()),
         &Some(Measure::Counted { load }) => count::run_load(load).map(|()| 0).map_err(|it| it.to_string()),
-        Some(Measure::Rest) => resting::measure().map(|()| 0).map_err(|it| it.to_string()),
-        Some(Measure::Flood) => Programs::find().and_then(|programs| flood::measure(&programs)).map(|()| 0),
-        &Some(Measure::Transfer { bytes }) => state_transfer::measure(bytes).map(|()| 0),
         &Some(Measure::Durable(what)) => durable::measure(what).map(|()| 0),
         Some(Measure::Voter { me, directory }) => {
             durable::voter::run(*me, directory).map(|()| 0).map_err(|it| it.to_string())
-        }
-        &Some(Measure::Holder { me, bytes }) => {
-            state_transfer::hold(me, bytes).map(|()| 0).map_err(|it| it.to_string())
         }
         Some(Measure::Member { me, run }) => serde_json::from_str(run)
             .map(|run| member::live(*me, &run))

@@ -75,8 +75,6 @@ pub(crate) enum Measure {
     Membership(ViewChangeBench),
     /// The cost of one tracker with many nodes, and the speed of its answers and changes
     Tracker(TrackerBench),
-    /// How long a tracker takes to start on etcd, by the number of waiting letters
-    Start(StartBench),
     /// The speed of a file between two nodes, and the latency of messages meanwhile
     File(FileBench),
     /// What `decury` sends in silence, and how its lines arrive on thin links
@@ -90,22 +88,12 @@ pub(crate) enum Measure {
     /// One load of those
     #[command(hide = true)]
     Counted { load: usize },
-    /// The cost of a million hostile datagrams for a node, and the latency of messages meanwhile
-    Flood,
     /// The bytes with which two stores compare themselves, and the speed of sync beside that of live delivery
     Sync {
         /// Number of stored messages; each run of their author has written twenty
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1_000..))]
         messages: u64,
     },
-    /// How a member gets a large state from replicas that go on writing
-    Transfer {
-        /// Size of the state
-        #[arg(long, default_value_t = 100_000_000, value_parser = clap::value_parser!(u64).range(1..))]
-        bytes: u64,
-    },
-    /// The traffic of ten library nodes that rest, each with a replica
-    Rest,
     /// Three replicas with directories
     #[command(subcommand)]
     Durable(DurableMeasure),
@@ -115,9 +103,6 @@ pub(crate) enum Measure {
     /// One member of a run, which is given as JSON
     #[command(hide = true)]
     Member { me: usize, run: String },
-    /// One member of a transfer
-    #[command(hide = true)]
-    Holder { me: usize, bytes: u64 },
 }
 
 #[derive(Clone, Copy, Debug, Subcommand)]
@@ -183,18 +168,6 @@ pub(crate) struct TrackerBench {
     /// Also write the figures to this file, as a JSON object
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
-}
-
-/// The options for measuring a tracker's start.
-#[derive(Clone, Debug, Args)]
-pub(crate) struct StartBench {
-    /// Numbers of waiting letters. Each gets a new cluster of one member
-    #[arg(long, value_delimiter = ',', default_value = "50000,200000",
-        value_parser = clap::value_parser!(u64).range(1..=2_000_000))]
-    pub(crate) letters: Vec<u64>,
-    /// Number of starts, of which the median counts
-    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=100))]
-    pub(crate) rounds: u64,
 }
 
 /// The options for measuring view changes.

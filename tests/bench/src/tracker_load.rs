@@ -28,8 +28,9 @@ use socket2::{Domain, Socket, Type};
 use super::figures::BenchLatency;
 use super::options::TrackerBench;
 use super::process::{BenchDir, BenchTracker, Programs, stolen};
-use super::waiting_letters::LETTER;
 
+/// Bytes in each letter, about as many as a typed message has when it is sealed.
+const LETTER: usize = 150;
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(20);
 /// Members of each group.

@@ -18,7 +18,7 @@ const PACE: Duration = Duration::from_millis(10);
 static HANGS: AtomicBool = AtomicBool::new(false);
 
 #[derive(Default)]
-pub(crate) struct Map(BTreeMap<String, String>);
+struct Map(BTreeMap<String, String>);
 
 impl StateMachine for Map {
     type Command = (String, String);

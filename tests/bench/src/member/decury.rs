@@ -13,7 +13,7 @@ use crate::witness::Bye;
 const CALL_BYTES: usize = 32 * 1024;
 
 /// Starts a member's node, which finds the others through the first one.
-pub(crate) fn start_node(me: usize, multicast: bool) -> Result<Node, decury::Error> {
+pub(super) fn start_node(me: usize, multicast: bool) -> Result<Node, decury::Error> {
     let node = Node::builder(&format!("m{me}")).bind("0.0.0.0:7401");
     let node = if multicast { node.multicast() } else { node };
     if me == 0 { node } else { node.peer(&format!("{}:7401", address(0))) }.start()

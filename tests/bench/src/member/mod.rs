@@ -10,7 +10,6 @@ use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 use std::{io, thread};
 
-pub(crate) use self::decury::start_node;
 pub(crate) use self::tls::make_certificate;
 use super::checks::{DeliveredMessage, DeliveryLog};
 use super::event::Counts;

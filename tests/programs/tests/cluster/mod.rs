@@ -1,14 +1,12 @@
 //! Tests of several trackers on one etcd cluster: five machines with a member and a tracker each, all on loopback.
 
-#[path = "../../../bench/src/waiting_letters.rs"]
-mod waiting_letters;
-
 mod access;
 mod machines;
 mod manual;
 mod one_member;
 mod reading;
 mod single_machine;
+mod waiting_letters;
 
 use std::collections::BTreeSet;
 use std::thread;

@@ -17,7 +17,7 @@ use decury_tracker::store::{
 };
 
 /// Bytes in each letter, about as many as a typed message has when it is sealed.
-pub(crate) const LETTER: usize = 150;
+const LETTER: usize = 150;
 /// The time of the first letter, in microseconds since 1970. One follows each second.
 const FIRST_US: u64 = 1_700_000_000_000_000;
 /// Keys in one transaction, within etcd's limit.
