@@ -3,15 +3,13 @@
 //! [`protocol`] is what nodes and the tracker send each other. [`directory`] is the tracker's knowledge, as a
 //! deterministic state machine. [`server`] handles its clients without any I/O. [`query`] sends it a single request.
 //! `host` (feature `io`) runs a server over real sockets, on a thread of any program, and `data` keeps its key.
-//! [`store`] keeps the accounts. `ask` sends the requests of the subcommands, such as `reports`, `blocking_client`
-//! those of tests, and `cli` is the command line of the `program`.
+//! [`store`] keeps the accounts. `ask` sends the requests of the subcommands, such as `reports`, and `cli` is the
+//! command line of the `program`.
 //!
 //! [`client`] is a node's side of the protocol, without I/O. `meeting` runs it for a node of the library.
 
 #[cfg(feature = "io")]
 pub mod ask;
-#[cfg(feature = "io")]
-pub mod blocking_client;
 #[cfg(feature = "io")]
 pub mod cli;
 pub mod client;

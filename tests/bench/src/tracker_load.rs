@@ -16,7 +16,7 @@ use decury::base::list::List;
 use decury::base::member::NamedNode;
 use decury::identity::{NodeKeys, UserSecret};
 use decury::order::Order;
-use decury_tracker::blocking_client::BlockingClient;
+use decury_test_support::BlockingClient;
 use decury_tracker::limits::{CONNECTIONS, HEARTBEAT};
 use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::{GroupReport, SignIn, TrackerAnswer, TrackerRequest};

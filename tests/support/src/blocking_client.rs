@@ -1,15 +1,14 @@
-//! A connection to a tracker for programs that may wait, such as tests and benchmarks.
+//! A connection to a tracker that waits for each answer.
 
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
 
 use decury::identity::KeyPair;
-
-use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
-use crate::protocol::messages::{
+use decury_tracker::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
+use decury_tracker::protocol::messages::{
     TrackerAnswer, TrackerFrame, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
-use crate::protocol::stream;
+use decury_tracker::protocol::stream;
 
 /// A client. Dropping it closes the connection.
 #[derive(Debug)]
