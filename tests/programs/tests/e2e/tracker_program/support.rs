@@ -9,7 +9,7 @@ use std::time::Duration;
 use decury::base::id::Incarnation;
 use decury::base::list::List;
 use decury::identity::{NodeKeys, UserSecret};
-use decury_tracker::blocking_client::BlockingClient;
+use decury_test_support::BlockingClient;
 use decury_tracker::protocol::messages::{
     Joined, SignIn, TrackerAnswer, TrackerFrame, TrackerRefusal, TrackerRequest,
 };
