@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
+use ureq::http::Uri;
 
 use crate::ask::{AskError, status};
 use crate::protocol::status::TrackerStatus;
@@ -80,7 +81,7 @@ fn respond(bytes: &[u8], status: impl FnOnce() -> Result<TrackerStatus, AskError
             ("431 Request Header Fields Too Large", "the request is too long\n".to_owned())
         }
         Err(error) => ("400 Bad Request", format!("{error}\n")),
-        Ok(_) if request.path.map(path) != Some("/metrics") => {
+        Ok(_) if !request.path.is_some_and(is_page) => {
             ("404 Not Found", "the metrics are at /metrics\n".to_owned())
         }
         Ok(_) if !matches!(request.method, Some("GET" | "HEAD")) => {
@@ -101,13 +102,9 @@ fn respond(bytes: &[u8], status: impl FnOnce() -> Result<TrackerStatus, AskError
     ))
 }
 
-/// Returns the path of a request's target, which may have a query, and may be a whole URL.
-fn path(target: &str) -> &str {
-    let target = target.split_once('?').map_or(target, |(before, _)| before);
-    match target.split_once("://") {
-        Some((_, rest)) if !target.starts_with('/') => rest.find('/').map_or("/", |at| &rest[at..]),
-        _ => target,
-    }
+/// Whether a request's target names the page. It may have a query, and may be a whole URL.
+fn is_page(target: &str) -> bool {
+    target.parse::<Uri>().is_ok_and(|target| target.path() == "/metrics")
 }
 
 fn page(status: &TrackerStatus) -> String {
