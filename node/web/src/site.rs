@@ -89,13 +89,13 @@ impl Site {
 
     fn edition(&self, language: Language) -> Edition {
         let version = self.version(language);
-        let loader = texts::in_script(&shrunk("loader.js", LOADER), language);
+        let loader = texts::in_script(&shrunk(LOADER), language);
         let mut files = Vec::new();
         for &(name, source) in self.sources {
             let text = || String::from_utf8_lossy(source);
             let content = match name {
                 INDEX => index(texts::in_page(&text(), language), self.sources, &version, &loader),
-                _ if is_code(name) => texts::in_script(&shrunk(name, &text()), language).into_bytes(),
+                _ if is_code(name) => texts::in_script(&shrunk(&text()), language).into_bytes(),
                 _ => source.to_vec(),
             };
             files.push(SiteFile { name, content, compressed: OnceLock::new() });
