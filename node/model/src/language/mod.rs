@@ -50,10 +50,9 @@ impl Translation {
     }
 
     fn catalogue(&self) -> &Catalogue {
-        self.catalogue.get_or_init(|| match self.tag {
-            Language::PSEUDO => Catalogue::pseudo(self.source),
-            _ => Catalogue::parse(self.source),
-        })
+        let parse = if self.tag == Language::PSEUDO { Catalogue::pseudo } else { Catalogue::parse };
+        // The files are part of the program, and a test parses each of them.
+        self.catalogue.get_or_init(|| parse(self.source).unwrap_or_default())
     }
 }
 
@@ -83,6 +82,8 @@ impl Language {
     }
 
     /// Returns the best one for the elements of a header `Accept-Language`, such as `de-AT;q=0.8`.
+    ///
+    /// The crate `accept-language` would panic at some headers with `q=NaN`.
     pub fn preferred<'a>(elements: impl Iterator<Item = &'a str>) -> Language {
         let mut best = (0.0, Language::ENGLISH);
         for element in elements {
