@@ -6,7 +6,7 @@
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
-//! Two pages have no session, and share `small_server`: `welcome` serves the first start, and `lesson` `decury lesson`.
+//! Two pages have no session, and are services of the same server: `welcome` serves the first start, and `lesson` `decury lesson`.
 //!
 //! `docs/decisions/0022-the-page-speaks-json-mode.md` says why there is no framework, and
 //! `page/outbox.js` and `page/transfer.js` how lines and files survive a lost connection.
@@ -32,7 +32,6 @@ mod self_signed;
 mod server;
 mod shrinking;
 mod site;
-mod small_server;
 mod snapshot;
 pub mod texts;
 mod thread;
@@ -153,7 +152,7 @@ impl Pages {
         let waker = LoopWaker::new(move || of_poll.wake());
         let (connector, host) = connector::pair(self.waker.clone(), waker.clone());
         connector.tell(News::Start(snapshot));
-        let server = PageServer::new(access, Reception::new(guests.register().clone(), seed));
+        let server = PageServer::for_sessions(access, Reception::new(guests.register().clone(), seed));
         let server = Secured::new(server, certificate.as_ref().map(Certificate::config));
         let thread = PageThread {
             look_at: driver.now(),

@@ -4,7 +4,8 @@
 //! page's secret. From then on the page gets the lines of `--ui json`, several in one message if they come quickly,
 //! and sends lines (`page_lines`). Binary messages carry files (`page_files`).
 //!
-//! Another secret leads to a visitor's session, or to the door at which a visitor knocks (`door`).
+//! Another secret leads to a visitor's session, or to the door at which a visitor knocks (`door`). A server without
+//! sessions passes the messages and files of its pages to a `service`.
 
 mod door;
 mod http;
@@ -12,8 +13,10 @@ mod ledger;
 mod notifying;
 mod quota;
 mod seat;
+mod service;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -31,19 +34,21 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::access::Access;
+use super::files::SITE;
 use super::page_files::{self, FilePart, PageFileTask, PageUploads};
 use super::page_json;
 use super::page_lines::{Envelope, LineId};
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
 use super::routing::{self, PageEvent};
-use super::site::gzip;
+use super::site::{Site, gzip};
 use super::snapshot::Snapshot;
 use http::Browser;
 pub use quota::VISITOR_FILES;
 use seat::Seat;
 pub use seat::VISITOR_HISTORY;
 pub(crate) use seat::{HOST, PageDirectories, SeatId};
+pub(crate) use service::Service;
 
 /// The largest number of connections. A browser opens up to six for files, and one for the socket.
 const CONNECTIONS_MAX: usize = 192;
@@ -70,8 +75,11 @@ const COMPRESS_FROM: usize = 1_024;
 
 /// The server of the page.
 #[derive(Debug)]
-pub(super) struct PageServer {
+pub struct PageServer<S = Infallible> {
     pub(super) access: Access,
+    site: &'static Site,
+    /// A server that has one has no seats.
+    pub(super) service: Option<S>,
     reception: Reception,
     connections: BTreeMap<StreamId, Connection>,
     seats: BTreeMap<SeatId, Seat>,
@@ -103,6 +111,8 @@ enum Connection {
         name: Option<UserName>,
     },
     Page(Page),
+    /// A page of the service.
+    Client(PageSocket),
 }
 
 /// A connected page.
@@ -155,9 +165,17 @@ impl Page {
 
 impl PageServer {
     /// Creates a server without users.
-    pub(super) fn new(access: Access, reception: Reception) -> PageServer {
+    pub(super) fn for_sessions(access: Access, reception: Reception) -> PageServer {
+        PageServer::with(access, reception, &SITE, None)
+    }
+}
+
+impl<S: Service> PageServer<S> {
+    fn with(access: Access, reception: Reception, site: &'static Site, service: Option<S>) -> PageServer<S> {
         PageServer {
             access,
+            site,
+            service,
             reception,
             connections: BTreeMap::new(),
             seats: BTreeMap::new(),
@@ -291,7 +309,7 @@ impl PageServer {
     }
 
     /// Sets the time that answers carry, in microseconds since 1970.
-    pub(super) fn set_time(&mut self, unix_us: u64) {
+    pub fn set_time(&mut self, unix_us: u64) {
         self.unix_us = unix_us;
         self.reception.expire_untold(unix_us);
     }
@@ -446,6 +464,9 @@ impl PageServer {
         while let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
             match socket.poll() {
                 Heard::Text(text) => self.handle_text(now, stream, &text),
+                Heard::Bytes(_) if self.service.is_some() => {
+                    self.close(stream, CloseCode::Unsupported, "expected text")
+                }
                 Heard::Bytes(message) => self.handle_file_request(stream, &message),
                 Heard::Nothing => return self.actions.extend(write(stream, socket.take_bytes())),
                 Heard::End => self.forget(stream),
@@ -456,6 +477,7 @@ impl PageServer {
     fn handle_text(&mut self, now: Instant, stream: StreamId, text: &str) {
         let page = match self.connections.get_mut(&stream) {
             Some(Connection::Page(page)) => page,
+            Some(Connection::Client(_)) => return self.reply(stream, |service| service.answer(stream, text)),
             Some(Connection::Caller { .. }) if text == PING => {
                 return self.say(stream, &serde_json::json!({ "event": "pong" }));
             }
@@ -465,6 +487,7 @@ impl PageServer {
             Some(Connection::Caller { .. }) => {
                 return self.close(stream, CloseCode::Policy, "wait for the answer");
             }
+            _ if self.service.is_some() && self.access.opens(text) => return self.admit_client(stream),
             _ if self.access.opens(text) => return self.admit(now, stream, HOST, false),
             _ => return self.handle_secret(now, stream, text),
         };
@@ -555,7 +578,7 @@ impl PageServer {
     }
 }
 
-impl StreamMachine for PageServer {
+impl<S: Service> StreamMachine for PageServer<S> {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
         if self.connections.len() >= CONNECTIONS_MAX {
             // A connection that is kept alive makes room, or else the one that has waited longest for its request or the secret.
@@ -623,7 +646,7 @@ impl Connection {
         match self {
             Connection::Page(page) => Some(page.seat),
             Connection::Caller { name, .. } => name.map(Some),
-            Connection::Browser(_) | Connection::Stranger { .. } => None,
+            Connection::Browser(_) | Connection::Stranger { .. } | Connection::Client(_) => None,
         }
     }
 
@@ -636,6 +659,7 @@ impl Connection {
             Connection::Browser(_) => None,
             Connection::Stranger { socket, .. }
             | Connection::Caller { socket, .. }
+            | Connection::Client(socket)
             | Connection::Page(Page { socket, .. }) => Some(socket),
         }
     }
@@ -646,7 +670,7 @@ impl Connection {
             Connection::Browser(Browser { until, .. })
             | Connection::Stranger { until, .. }
             | Connection::Caller { until, .. } => Some(*until),
-            Connection::Page(_) => None,
+            Connection::Page(_) | Connection::Client(_) => None,
         }
     }
 }

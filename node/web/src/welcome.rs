@@ -17,7 +17,7 @@ use super::files::SITE;
 use super::page_files::{ABSENT, PageFileTask, PageUploads};
 use super::page_lines::{Envelope, LineId};
 use super::response::HttpResponse;
-use super::small_server::{Service, SmallServer};
+use super::server::{PageServer, Service};
 use super::transfer::{Action, Resource, Transfer};
 
 /// The number of lines that may wait. A page waits for each answer.
@@ -58,14 +58,14 @@ pub struct Welcome {
 }
 
 /// The server.
-pub type WelcomeServer = SmallServer<Welcome>;
+pub type WelcomeServer = PageServer<Welcome>;
 
 impl WelcomeServer {
     /// Creates the server. Uploads go into `directory`.
     pub fn new(bound: SocketAddr, secret: &[u8; 32], directory: &Path) -> WelcomeServer {
         let uploads = PageUploads::new(directory.to_owned());
         let welcome = Welcome { lines: BTreeMap::new(), uploads, wishes: VecDeque::new() };
-        SmallServer::with(welcome, Access::new(bound, None, secret, false), &SITE)
+        PageServer::for_service(welcome, Access::new(bound, None, secret, false), &SITE)
     }
 
     /// Returns the page's address with its secret.
@@ -75,7 +75,7 @@ impl WelcomeServer {
 
     /// Returns the next wish of a page. [`WelcomeServer::conclude`] answers it.
     pub fn poll_wish(&mut self) -> Option<(Asker, Beginning)> {
-        self.service.wishes.pop_front()
+        self.service.as_mut()?.wishes.pop_front()
     }
 
     /// Shows the digits that the user must type on the other computer.
@@ -113,8 +113,6 @@ impl Welcome {
 }
 
 impl Service for Welcome {
-    const HAS_SECRET: bool = true;
-
     fn greet(&mut self, stream: StreamId, language: Language) -> Option<String> {
         self.lines.insert(stream, Asker { stream, line: 0, language });
         Some(json!({ "event": "welcome", "mark": 0 }).to_string())

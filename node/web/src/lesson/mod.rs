@@ -11,11 +11,11 @@ use decury_playground::Playground;
 use decury_tracker::stream_machine::StreamId;
 
 use super::access::Access;
-use super::small_server::{Service, SmallServer};
+use super::server::{PageServer, Service};
 
 /// Returns the server of the lesson's page.
-pub fn server(bound: SocketAddr) -> SmallServer<Playground> {
-    SmallServer::with(Playground::default(), Access::new(bound, None, &[0; 32], false), &files::SITE)
+pub fn server(bound: SocketAddr) -> PageServer<Playground> {
+    PageServer::for_service(Playground::default(), Access::new(bound, None, &[0; 32], false), &files::SITE)
 }
 
 impl Service for Playground {

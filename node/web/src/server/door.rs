@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tungstenite::protocol::frame::coding::CloseCode;
 
-use super::{Connection, HOST, PageServer, SeatId, write};
+use super::{Connection, HOST, PageServer, SeatId, Service, write};
 use crate::page_json;
 use crate::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
 
@@ -22,7 +22,7 @@ struct Knock {
     knock: String,
 }
 
-impl PageServer {
+impl<S: Service> PageServer<S> {
     /// Executes a command of the host. For an address, the server must listen in the network already.
     pub(crate) fn handle_request(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
         let done = match request {

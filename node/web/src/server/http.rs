@@ -5,8 +5,7 @@ use std::time::Duration;
 use decury::base::time::Instant;
 use decury_tracker::stream_machine::StreamId;
 
-use super::{ADMIT_WITHIN, Connection, HOST, PageServer, SeatId, write};
-use crate::files::SITE;
+use super::{ADMIT_WITHIN, Connection, HOST, PageServer, SeatId, Service, write};
 use crate::page_socket::PageSocket;
 use crate::reception::Entry;
 use crate::request::{self, HttpAnswer};
@@ -49,7 +48,7 @@ impl Browser {
     }
 }
 
-impl PageServer {
+impl<S: Service> PageServer<S> {
     /// Takes further bytes of a request.
     pub(super) fn handle_http(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
         let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
@@ -59,7 +58,7 @@ impl PageServer {
             return;
         }
         browser.request.extend(bytes);
-        match request::answer(&self.access, &SITE, &browser.request) {
+        match request::answer(&self.access, self.site, &browser.request) {
             HttpAnswer::Later => {}
             HttpAnswer::Whole(response) => {
                 browser.until = now + KEEP_ALIVE;
@@ -72,22 +71,26 @@ impl PageServer {
                 socket.handle_bytes(&browser.request[request_len..]);
                 self.actions.extend(write(stream, response));
                 self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
+                if !S::HAS_SECRET {
+                    self.admit_client(stream);
+                }
             }
         }
     }
 
-    /// Checks the secret before the content has arrived, and then passes the request to the disk.
+    /// Checks the secret before the content has arrived, and then passes the request to the disk or the service.
     fn handle_transfer(&mut self, now: Instant, stream: StreamId, mut transfer: Transfer) {
         let Some(seat) = self.seat_of(&transfer.secret) else {
             return self.respond(stream, transfer.refusal("403 Forbidden", "wrong secret"));
         };
-        let Some(seat) = self.seats.get_mut(&seat) else {
+        let seat = self.seats.get_mut(&seat);
+        if seat.is_none() && self.service.is_none() {
             return self.respond(stream, transfer.refusal("503 Service Unavailable", "the host is starting"));
-        };
+        }
         let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
         browser.until = now + KEEP_ALIVE;
         let content = browser.request.get(transfer.content.clone());
-        let is_offered = matches!(&transfer.resource, Resource::Upload(id, _) if seat.ledger.knows(id));
+        let is_offered = matches!((&transfer.resource, &seat), (Resource::Upload(id, _), Some(seat)) if seat.ledger.knows(id));
         // A browser that is still sending would miss the answer.
         if is_offered && (content.is_some() || transfer.awaits_continue) {
             return self.respond(stream, transfer.refusal("410 Gone", "this file has been offered"));
@@ -100,8 +103,13 @@ impl PageServer {
             return;
         };
         transfer.keeps_alive &= browser.request.len() == transfer.content.end;
-        self.file_tasks.push_back((stream, seat.task_for(&transfer, content)));
-        browser.transfer = Some(transfer);
+        if let Some(seat) = seat {
+            self.file_tasks.push_back((stream, seat.task_for(&transfer, content)));
+            browser.transfer = Some(transfer);
+        } else if let Some(service) = &mut self.service {
+            let response = service.transfer(&transfer, content);
+            self.respond(stream, response);
+        }
     }
 
     pub(super) fn seat_of(&self, secret: &str) -> Option<SeatId> {

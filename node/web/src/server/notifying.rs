@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use decury_model::Notification;
 use serde_json::json;
 
-use super::{Connection, PageServer, SeatId};
+use super::{Connection, PageServer, SeatId, Service};
 use crate::page_json;
 
-impl PageServer {
+impl<S: Service> PageServer<S> {
     /// Whether a page of this user shows notifications, perhaps `only_here` on this computer.
     pub(crate) fn notifies(&self, seat: SeatId, only_here: bool) -> bool {
         self.connections.values().any(|connection| match connection {

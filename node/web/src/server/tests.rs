@@ -2,6 +2,7 @@
 
 mod http;
 mod resuming;
+mod services;
 mod state;
 mod typed;
 mod visitors;
@@ -18,7 +19,6 @@ use serde_json::Value;
 use tungstenite::protocol::Role;
 
 use super::*;
-use crate::files::SITE;
 use crate::page_socket::PAGE_MESSAGE_MAX;
 use crate::request::REQUEST_MAX;
 
@@ -26,8 +26,8 @@ const HOST: &str = "127.0.0.1:8000";
 const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 
 /// A server, and the browsers that are connected to it.
-struct TestServer {
-    server: PageServer,
+struct TestServer<S = Infallible> {
+    server: PageServer<S>,
     secret: String,
     now: Instant,
     connections: u64,
@@ -48,20 +48,18 @@ impl TestServer {
 
     fn at(public: Option<&str>) -> TestServer {
         let access = Access::new(HOST.parse().unwrap(), public.map(name), &[7; 32], false);
-        let secret = access.url().split_once('#').unwrap().1.to_owned();
         let directories =
             PageDirectories { uploads: "uploads/".into(), downloads: || Ok("Downloads".into()) };
-        TestServer {
-            server: {
-                let mut server = PageServer::new(access, Reception::new(Register::default(), [1; 32]));
-                server.seat(Instant::ZERO, seat::HOST, Snapshot::default(), directories);
-                server
-            },
-            secret,
-            now: Instant::ZERO,
-            connections: 0,
-            written: BTreeMap::new(),
-        }
+        let mut server = PageServer::for_sessions(access, Reception::new(Register::default(), [1; 32]));
+        server.seat(Instant::ZERO, seat::HOST, Snapshot::default(), directories);
+        TestServer::of(server)
+    }
+}
+
+impl<S: Service> TestServer<S> {
+    fn of(server: PageServer<S>) -> TestServer<S> {
+        let secret = server.access.url().split_once('#').unwrap().1.to_owned();
+        TestServer { server, secret, now: Instant::ZERO, connections: 0, written: BTreeMap::new() }
     }
 
     fn connect(&mut self) -> StreamId {
