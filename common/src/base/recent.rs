@@ -1,4 +1,6 @@
 //! A map of bounded size that forgets by age.
+//!
+//! Peers choose many of the keys. `hashlink::LruCache` would need a secret for its hasher, and a state machine draws none itself.
 
 use std::collections::BTreeMap;
 

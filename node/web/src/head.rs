@@ -1,4 +1,6 @@
 //! The headers of a browser's request.
+//!
+//! The crate `headers` lacks `Accept-Encoding`, and refuses valid forms of `Range` and `Expect`.
 
 use decury_model::Language;
 

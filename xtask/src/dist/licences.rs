@@ -1,4 +1,6 @@
 //! The licences of the libraries in the program, which ask to be passed on with it.
+//!
+//! `pip install` runs this on a user's computer, which has Cargo, but no `cargo-about`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
