@@ -2,6 +2,7 @@
 //!
 //! `docs/performance.md` explains the figures.
 
+mod blocking_client;
 mod checks;
 mod conductor;
 mod count;

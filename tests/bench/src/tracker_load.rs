@@ -16,7 +16,6 @@ use decury::base::list::List;
 use decury::base::member::NamedNode;
 use decury::identity::{NodeKeys, UserSecret};
 use decury::order::Order;
-use decury_test_support::BlockingClient;
 use decury_tracker::limits::{CONNECTIONS, HEARTBEAT};
 use decury_tracker::protocol::mail::LetterPart;
 use decury_tracker::protocol::messages::{GroupReport, SignIn, TrackerAnswer, TrackerRequest};
@@ -25,6 +24,7 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 use socket2::{Domain, Socket, Type};
 
+use super::blocking_client::BlockingClient;
 use super::figures::BenchLatency;
 use super::options::TrackerBench;
 use super::process::{BenchDir, BenchTracker, Programs, stolen};

@@ -1,14 +1,12 @@
-//! What the tests of several crates share.
+//! What the unit tests of several crates share.
 
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
-mod blocking_client;
 mod bottleneck;
 mod scratch_dir;
 
 use proptest::test_runner::{Config, RngSeed};
 
-pub use blocking_client::BlockingClient;
 pub use bottleneck::Bottleneck;
 pub use scratch_dir::{ScratchDir, has_content, is_same};
 

@@ -3,6 +3,8 @@
 mod accounts;
 #[path = "../../../../../tracker/tests/tcp/alone.rs"]
 mod alone;
+#[path = "../../../../bench/src/blocking_client.rs"]
+mod blocking_client;
 mod clients;
 mod closed;
 mod hosted;

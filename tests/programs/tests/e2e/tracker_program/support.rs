@@ -9,10 +9,11 @@ use std::time::Duration;
 use decury::base::id::Incarnation;
 use decury::base::list::List;
 use decury::identity::{NodeKeys, UserSecret};
-use decury_test_support::BlockingClient;
 use decury_tracker::protocol::messages::{
     Joined, SignIn, TrackerAnswer, TrackerFrame, TrackerRefusal, TrackerRequest,
 };
+
+use super::blocking_client::BlockingClient;
 
 /// Longest wait for an expected event.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);

@@ -12,7 +12,7 @@ use decury_tracker::protocol::stream;
 
 /// A client. Dropping it closes the connection.
 #[derive(Debug)]
-pub struct BlockingClient {
+pub(crate) struct BlockingClient {
     socket: TcpStream,
     frames: FrameStream,
     unread: Vec<u8>,
@@ -20,7 +20,7 @@ pub struct BlockingClient {
 
 impl BlockingClient {
     /// Agrees on keys with the tracker at the other end of this socket. The random bytes must never be used again.
-    pub fn open(socket: TcpStream, keys: KeyPair, random: [u8; 32]) -> io::Result<BlockingClient> {
+    pub(crate) fn open(socket: TcpStream, keys: KeyPair, random: [u8; 32]) -> io::Result<BlockingClient> {
         let frames = StreamProtection::sealed(keys, random).call();
         let mut client = BlockingClient { socket, frames, unread: Vec::new() };
         match client.next_item()? {
@@ -30,23 +30,23 @@ impl BlockingClient {
     }
 
     /// Returns the socket.
-    pub fn socket(&self) -> &TcpStream {
+    pub(crate) fn socket(&self) -> &TcpStream {
         &self.socket
     }
 
     /// Returns the bytes of the next request, which the caller must send.
-    pub fn seal(&mut self, body: TrackerRequest) -> Vec<u8> {
+    pub(crate) fn seal(&mut self, body: TrackerRequest) -> Vec<u8> {
         self.frames.encode(&TrackerRequestFrame { request: 1, body })
     }
 
     /// Sends a request without waiting for its answer.
-    pub fn send(&mut self, body: TrackerRequest) -> io::Result<()> {
+    pub(crate) fn send(&mut self, body: TrackerRequest) -> io::Result<()> {
         let bytes = self.seal(body);
         self.socket.write_all(&bytes)
     }
 
     /// Waits for the next frame. Returns `None` once the connection has ended.
-    pub fn next_frame(&mut self) -> io::Result<Option<TrackerFrame>> {
+    pub(crate) fn next_frame(&mut self) -> io::Result<Option<TrackerFrame>> {
         match self.next_item()? {
             None => Ok(None),
             Some(StreamItem::Frame(frame)) => stream::decode(&frame).map(Some).map_err(io::Error::other),
@@ -55,13 +55,13 @@ impl BlockingClient {
     }
 
     /// Sends a request, and waits for the answer.
-    pub fn ask(&mut self, body: TrackerRequest) -> io::Result<Result<TrackerAnswer, TrackerRefusal>> {
+    pub(crate) fn ask(&mut self, body: TrackerRequest) -> io::Result<Result<TrackerAnswer, TrackerRefusal>> {
         self.send(body)?;
         self.answer()
     }
 
     /// Waits for the answer to a request that was sent. Notices before it are dropped.
-    pub fn answer(&mut self) -> io::Result<Result<TrackerAnswer, TrackerRefusal>> {
+    pub(crate) fn answer(&mut self) -> io::Result<Result<TrackerAnswer, TrackerRefusal>> {
         loop {
             match self.next_frame()? {
                 Some(TrackerFrame::Answer { result, .. }) => return Ok(result),
