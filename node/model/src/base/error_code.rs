@@ -8,8 +8,6 @@ use serde::Serialize;
 pub enum ErrorCode {
     /// Unknown command, or a wrong argument.
     BadCommand,
-    /// The command belongs to a later version.
-    NotInThisVersion,
     /// The name is not valid.
     BadName,
     /// The text is not valid UTF-8.

@@ -11,7 +11,7 @@ use super::titles;
 use super::words::{CommandError, shortened, user_name};
 use crate::{
     Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, Pattern, PeopleCommand, Sentence,
-    english, sentence,
+    sentence,
 };
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
@@ -37,8 +37,8 @@ pub(super) struct CommandSpec {
     is_for_visitors: bool,
     /// Whether it is about a path on this computer, which a page cannot name.
     takes_path: bool,
-    /// The parser of the command's arguments. `None` marks a command of a later version.
-    parse: Option<Parser>,
+    /// The parser of the command's arguments.
+    parse: Parser,
 }
 
 /// The lines whose readers a command chooses. If it is mistyped, those must not go to the current group.
@@ -49,21 +49,23 @@ enum Readers {
     NextLines,
 }
 
-/// What holds for a command unless its row says otherwise.
-const PLAIN: CommandSpec = CommandSpec {
-    names: &[],
-    aliases: &[],
-    usage: "",
-    brief: "",
-    about: "",
-    example: "",
-    everyday: None,
-    user: None,
-    readers: Readers::None,
-    is_for_visitors: false,
-    takes_path: false,
-    parse: None,
-};
+/// Returns what holds for a command with this parser, unless its row says otherwise.
+const fn parsed_by(parse: Parser) -> CommandSpec {
+    CommandSpec {
+        names: &[],
+        aliases: &[],
+        usage: "",
+        brief: "",
+        about: "",
+        example: "",
+        everyday: None,
+        user: None,
+        readers: Readers::None,
+        is_for_visitors: false,
+        takes_path: false,
+        parse,
+    }
+}
 
 /// A command as help lists it.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -97,8 +99,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!j lobby",
         everyday: Some(1),
         readers: Readers::NextLines,
-        parse: Some(|arguments| arguments.join()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.join())
     },
     CommandSpec {
         names: &["w", "switch"],
@@ -111,8 +112,7 @@ static COMMANDS: &[CommandSpec] = &[
         user: Some(UserPlace::WholeUnlessGroup),
         readers: Readers::NextLines,
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.switch()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.switch())
     },
     CommandSpec {
         names: &["invite"],
@@ -123,8 +123,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!invite lobby",
         everyday: Some(3),
         user: Some(UserPlace::BesideGroup),
-        parse: Some(|arguments| arguments.invite()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.invite())
     },
     CommandSpec {
         names: &["p", "msg"],
@@ -138,8 +137,7 @@ static COMMANDS: &[CommandSpec] = &[
         user: Some(UserPlace::Addressee),
         readers: Readers::ThisLine,
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.private()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.private())
     },
     CommandSpec {
         names: &["g", "groups"],
@@ -149,8 +147,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "list all groups, with their order and number of members",
         example: "!g",
         everyday: Some(8),
-        parse: Some(|_| Ok(Command::Groups)),
-        ..PLAIN
+        ..parsed_by(|_| Ok(Command::Groups))
     },
     CommandSpec {
         names: &["lm", "members"],
@@ -161,8 +158,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!lm lobby",
         everyday: Some(9),
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::Members { group: arguments.quoted_group_or_none()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Members { group: arguments.quoted_group_or_none()? }))
     },
     CommandSpec {
         names: &["u", "list"],
@@ -174,8 +170,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!u a*",
         everyday: Some(10),
         user: Some(UserPlace::WholeWithSpaces),
-        parse: Some(|arguments| arguments.users()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.users())
     },
     CommandSpec {
         names: &["why"],
@@ -184,8 +179,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show which messages of a group (default: the current one) have arrived but must wait, and for what",
         example: "!why",
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::Why { group: arguments.group_or_none()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Why { group: arguments.group_or_none()? }))
     },
     CommandSpec {
         names: &["info"],
@@ -196,8 +190,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!info bob",
         user: Some(UserPlace::WholeAuthor),
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::Info { message: arguments.message()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Info { message: arguments.message()? }))
     },
     CommandSpec {
         names: &["progress"],
@@ -206,8 +199,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "report, in json mode and on the page, how far each new message comes at each member",
         example: "!progress on",
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::Progress { is_on: arguments.on_or_off()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Progress { is_on: arguments.on_or_off()? }))
     },
     CommandSpec {
         names: &["notify"],
@@ -218,8 +210,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!notify off",
         user: Some(UserPlace::AfterAlerts),
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.notify()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.notify())
     },
     CommandSpec {
         names: &["re", "reply"],
@@ -232,8 +223,7 @@ static COMMANDS: &[CommandSpec] = &[
         everyday: Some(7),
         user: Some(UserPlace::AuthorAfterGroup),
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.reply()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.reply())
     },
     CommandSpec {
         names: &["text"],
@@ -244,8 +234,7 @@ static COMMANDS: &[CommandSpec] = &[
         user: Some(UserPlace::FirstUnlessQuoted),
         readers: Readers::ThisLine,
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.quoted()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.quoted())
     },
     CommandSpec {
         names: &["send", "file"],
@@ -259,8 +248,7 @@ static COMMANDS: &[CommandSpec] = &[
         user: Some(UserPlace::First),
         is_for_visitors: true,
         takes_path: true,
-        parse: Some(|arguments| arguments.send_file()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.send_file())
     },
     CommandSpec {
         names: &["files"],
@@ -269,8 +257,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "list the latest 1,000 files that you and others have offered, with their numbers",
         example: "!files",
         is_for_visitors: true,
-        parse: Some(|_| Ok(Command::Files)),
-        ..PLAIN
+        ..parsed_by(|_| Ok(Command::Files))
     },
     CommandSpec {
         names: &["accept"],
@@ -282,8 +269,7 @@ static COMMANDS: &[CommandSpec] = &[
         everyday: Some(12),
         is_for_visitors: true,
         takes_path: true,
-        parse: Some(|arguments| arguments.accept_file()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.accept_file())
     },
     CommandSpec {
         names: &["cancel"],
@@ -292,8 +278,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "stop getting or offering the file with this number, and drop its copy in the cache",
         example: "!cancel 3",
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::CancelFile { number: arguments.file_number()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::CancelFile { number: arguments.file_number()? }))
     },
     CommandSpec {
         names: &["export"],
@@ -303,8 +288,7 @@ static COMMANDS: &[CommandSpec] = &[
                 which draws who knew what when",
         example: "!export text lobby.txt",
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.export()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.export())
     },
     CommandSpec {
         names: &["find", "search"],
@@ -316,8 +300,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!find train friday",
         everyday: Some(14),
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.find()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.find())
     },
     CommandSpec {
         names: &["h", "history"],
@@ -330,8 +313,7 @@ static COMMANDS: &[CommandSpec] = &[
         everyday: Some(13),
         user: Some(UserPlace::FirstUnlessRange),
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.history()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.history())
     },
     CommandSpec {
         names: &["keep"],
@@ -340,8 +322,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "let the others store what is said in a group while you are away, sealed at the tracker; you get it at the \
                 next start, even if all of them are gone by then",
         example: "!keep lobby on",
-        parse: Some(|arguments| arguments.keep()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.keep())
     },
     CommandSpec {
         names: &["e", "leave"],
@@ -353,8 +334,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!e lobby",
         everyday: Some(15),
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::Leave { group: arguments.group_or_none()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Leave { group: arguments.group_or_none()? }))
     },
     CommandSpec {
         names: &["peer"],
@@ -362,8 +342,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!peer ADDR",
         about: "connect to a peer at ADDR, a host with a port; it introduces the other peers that it knows",
         example: "!peer 192.0.2.7:40715",
-        parse: Some(|arguments| Ok(Command::Peer { host: arguments.host()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Peer { host: arguments.host()? }))
     },
     CommandSpec {
         names: &["verify"],
@@ -374,8 +353,7 @@ static COMMANDS: &[CommandSpec] = &[
                 --as says which bob it is, and --other that it is someone else, which also takes back an earlier yes",
         example: "!verify bob",
         user: Some(UserPlace::FirstAndAs),
-        parse: Some(|arguments| arguments.verify()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.verify())
     },
     CommandSpec {
         names: &["trust"],
@@ -385,11 +363,10 @@ static COMMANDS: &[CommandSpec] = &[
                 and the new one gets your conversation and the secret groups that you manage. For any other USER, this is the same as !verify",
         example: "!trust bob",
         user: Some(UserPlace::FirstAndAs),
-        parse: Some(|arguments| match arguments.verify()? {
+        ..parsed_by(|arguments| match arguments.verify()? {
             Command::Verify { user, code, person } => Ok(Command::Trust { user, code, person }),
             other => Ok(other),
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["newkey"],
@@ -398,8 +375,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "replace your key after a computer was lost or stolen; you keep your name, groups and messages. Your other \
                 computers get nothing more until you add them again, and your friends must accept the key with !trust",
         example: "!newkey",
-        parse: Some(|_| Ok(Command::NewKey)),
-        ..PLAIN
+        ..parsed_by(|_| Ok(Command::NewKey))
     },
     CommandSpec {
         names: &["s", "stats"],
@@ -407,8 +383,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!s",
         about: "show statistics: messages, throughput and latency, in total and for each group, and the bytes sent and received",
         example: "!s",
-        parse: Some(|_| Ok(Command::Figures)),
-        ..PLAIN
+        ..parsed_by(|_| Ok(Command::Figures))
     },
     CommandSpec {
         names: &["fault"],
@@ -416,8 +391,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!fault [SPEC|clear]",
         about: "simulate a bad network: delay, lose, duplicate or cut incoming data; alone, list the active faults",
         example: "!fault from=ann,delay=500ms,jitter=100ms,loss=0.1",
-        parse: Some(|arguments| Ok(Command::Fault { change: arguments.fault_change()? })),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Fault { change: arguments.fault_change()? }))
     },
     CommandSpec {
         names: &["delete"],
@@ -426,15 +400,14 @@ static COMMANDS: &[CommandSpec] = &[
         about: "delete your own account at the tracker, with all that belongs to it, and quit; to confirm, type your name \
                 twice",
         example: "!delete ann",
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             let name = arguments.user()?;
             let is_confirmed = !arguments.peek().is_empty();
             if is_confirmed && arguments.user()? != name {
                 return Err(arguments.wrong("the two names differ"));
             }
             Ok(Command::DeleteAccount { name, is_confirmed })
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["help"],
@@ -444,8 +417,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "list all commands, or explain one with an example",
         example: "!help j",
         is_for_visitors: true,
-        parse: Some(|arguments| help(arguments.word())),
-        ..PLAIN
+        ..parsed_by(|arguments| help(arguments.word()))
     },
     CommandSpec {
         names: &["q", "quit", "logout"],
@@ -456,14 +428,12 @@ static COMMANDS: &[CommandSpec] = &[
                 background only closes this terminal, and decury stop ends it",
         example: "!q",
         everyday: Some(16),
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             // Other programs take a group or a farewell here.
             arguments.take_rest();
             Ok(Command::Quit)
-        }),
-        ..PLAIN
+        })
     },
-    later(&["lab"], "!lab", "simulate a network"),
     CommandSpec {
         names: &["nick"],
         brief: "choose the name that others see",
@@ -472,10 +442,9 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!nick José",
         everyday: Some(5),
         is_for_visitors: true,
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             Ok(Command::People(PeopleCommand::Nick(arguments.short_text(ErrorCode::BadName)?)))
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["topic"],
@@ -484,10 +453,9 @@ static COMMANDS: &[CommandSpec] = &[
         about: "give the current group a title of up to 100 characters; !topic - removes it",
         example: "!topic Summer camp",
         is_for_visitors: true,
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             Ok(manage(None, Management::Title(arguments.short_text(ErrorCode::BadText)?)))
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["react"],
@@ -498,8 +466,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!react bob +1",
         user: Some(UserPlace::Author),
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.react()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.react())
     },
     CommandSpec {
         names: &["edit"],
@@ -508,8 +475,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "change the text of your last message, or of the one with this ID",
         example: "!edit last at eight, not seven",
         is_for_visitors: true,
-        parse: Some(|arguments| arguments.edit()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.edit())
     },
     CommandSpec {
         names: &["unsend"],
@@ -518,8 +484,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "delete your last message, or the one with this ID, for everyone",
         example: "!unsend last",
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(amend(arguments.own_message()?, Change::Unsend))),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(amend(arguments.own_message()?, Change::Unsend)))
     },
     CommandSpec {
         names: &["erase"],
@@ -530,8 +495,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!erase @eve",
         user: Some(UserPlace::WholeUnlessGroup),
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::Erase(arguments.spoken_chat()?))),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::Erase(arguments.spoken_chat()?)))
     },
     CommandSpec {
         names: &["block"],
@@ -541,8 +505,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!block eve",
         user: Some(UserPlace::Whole),
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, true)))),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, true))))
     },
     CommandSpec {
         names: &["unblock"],
@@ -552,8 +515,7 @@ static COMMANDS: &[CommandSpec] = &[
         example: "!unblock eve",
         user: Some(UserPlace::Whole),
         is_for_visitors: true,
-        parse: Some(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, false)))),
-        ..PLAIN
+        ..parsed_by(|arguments| Ok(Command::People(PeopleCommand::Block(arguments.user()?, false))))
     },
     CommandSpec {
         names: &["remove"],
@@ -563,8 +525,7 @@ static COMMANDS: &[CommandSpec] = &[
                 a new invitation lets USER back in",
         example: "!remove eve",
         user: Some(UserPlace::First),
-        parse: Some(|arguments| arguments.about_member(Management::Remove)),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.about_member(Management::Remove))
     },
     CommandSpec {
         names: &["admin"],
@@ -574,8 +535,7 @@ static COMMANDS: &[CommandSpec] = &[
                 admin; only removing USER takes that back",
         example: "!admin bob",
         user: Some(UserPlace::First),
-        parse: Some(|arguments| arguments.about_member(Management::Admin)),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.about_member(Management::Admin))
     },
     CommandSpec {
         names: &["secret"],
@@ -585,11 +545,10 @@ static COMMANDS: &[CommandSpec] = &[
                 online; the members are asked to follow, except the users that you name or have blocked",
         example: "!secret eve",
         user: Some(UserPlace::List),
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             let users = arguments.take_rest().split_whitespace().map(user_name);
             Ok(manage(None, Management::Secure(users.collect::<Result<_, _>>()?)))
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["follow"],
@@ -599,12 +558,11 @@ static COMMANDS: &[CommandSpec] = &[
                 have done that",
         example: "!follow camp",
         user: Some(UserPlace::WholeAfterGroup),
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             let group = arguments.group_or_none()?;
             let user = if arguments.peek().is_empty() { None } else { Some(arguments.user()?) };
             Ok(manage(group, Management::Follow(user)))
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["visitors"],
@@ -614,14 +572,13 @@ static COMMANDS: &[CommandSpec] = &[
                 off ends the code, and admitted visitors stay. With --https, the connection is encrypted, and browsers warn about it",
         example: "!visitors on",
         everyday: Some(4),
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             let is_on = arguments.on_or_off()?;
             let mut is_https = arguments.https();
             let group = arguments.group_or_none()?;
             is_https |= arguments.https();
             Ok(manage(group, Management::Visitors(way_in(is_on, is_https))))
-        }),
-        ..PLAIN
+        })
     },
     CommandSpec {
         names: &["admit"],
@@ -629,8 +586,7 @@ static COMMANDS: &[CommandSpec] = &[
         usage: "!admit NAME",
         about: "admit a person who wants to join from a browser, or a member who has not got the group's new key",
         example: "!admit pia",
-        parse: Some(|arguments| arguments.door(DoorRequest::Admit)),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.door(DoorRequest::Admit))
     },
     CommandSpec {
         names: &["deny"],
@@ -639,8 +595,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "refuse a person who wants to join from a browser or has not got the group's new key, or remove a visitor \
                 and delete that visitor's data",
         example: "!deny pia",
-        parse: Some(|arguments| arguments.door(DoorRequest::Deny)),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.door(DoorRequest::Deny))
     },
     CommandSpec {
         names: &["device"],
@@ -650,8 +605,7 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show a code with which your other computer starts, and then confirm with the six digits that it shows. It \
                 gets your key, groups and messages",
         example: "!device",
-        parse: Some(|arguments| arguments.device()),
-        ..PLAIN
+        ..parsed_by(|arguments| arguments.device())
     },
     CommandSpec {
         names: &["link"],
@@ -660,13 +614,12 @@ static COMMANDS: &[CommandSpec] = &[
         about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off. \
                 With --https, the connection is encrypted, and browsers warn about it",
         example: "!link",
-        parse: Some(|arguments| {
+        ..parsed_by(|arguments| {
             let mut is_https = arguments.https();
             let is_on = arguments.peek().is_empty() || arguments.on_or_off()?;
             is_https |= arguments.https();
             Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(way_in(is_on, is_https)))))
-        }),
-        ..PLAIN
+        })
     },
 ];
 
@@ -674,18 +627,14 @@ fn way_in(is_on: bool, is_https: bool) -> Option<Encryption> {
     is_on.then_some(if is_https { Encryption::Required } else { Encryption::Optional })
 }
 
-const fn later(names: &'static [&'static str], usage: &'static str, about: &'static str) -> CommandSpec {
-    CommandSpec { names, usage, brief: about, about, example: usage, ..PLAIN }
-}
-
-/// Returns the names of the commands in this version.
+/// Returns the names of the commands.
 pub fn names() -> impl Iterator<Item = &'static str> + Clone {
-    COMMANDS.iter().filter(|spec| spec.parse.is_some()).flat_map(|spec| spec.names).copied()
+    COMMANDS.iter().flat_map(|spec| spec.names).copied()
 }
 
-/// Returns the commands in this version, the everyday ones first.
+/// Returns the commands, the everyday ones first.
 pub fn listed() -> Vec<ListedCommand> {
-    let mut specs: Vec<_> = COMMANDS.iter().filter(|spec| spec.parse.is_some()).collect();
+    let mut specs: Vec<_> = COMMANDS.iter().collect();
     specs.sort_by_key(|spec| spec.everyday.unwrap_or(u8::MAX));
     let listed = |spec: &CommandSpec| ListedCommand {
         name: spec.names[0],
@@ -704,8 +653,7 @@ pub fn listed() -> Vec<ListedCommand> {
 ///
 /// `place` is the argument's position, starting at 0.
 pub fn choices(name: &str, place: usize) -> impl Iterator<Item = &'static str> {
-    let spec = find(name).filter(|spec| spec.parse.is_some());
-    let word = spec.and_then(|spec| spec.usage.split_whitespace().nth(place + 1)).unwrap_or_default();
+    let word = find(name).and_then(|spec| spec.usage.split_whitespace().nth(place + 1)).unwrap_or_default();
     word.trim_matches(['[', ']']).split('|')
 }
 
@@ -713,7 +661,6 @@ pub fn choices(name: &str, place: usize) -> impl Iterator<Item = &'static str> {
 pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
     let name = line.split(char::is_whitespace).next().unwrap_or_default();
     let spec = find(name).ok_or_else(|| unknown(sign, name))?;
-    let parse = spec.parse.ok_or_else(|| not_yet(spec.usage, spec.about))?;
     let text = &line[name.len()..];
     // As in other chat programs, `/query USER` without a text opens the conversation.
     if name.eq_ignore_ascii_case("query")
@@ -721,7 +668,7 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
     {
         return Ok(Command::TalkTo { user });
     }
-    let mut command = titles::parse(text, naming, |text| parse_arguments(spec, parse, text, naming))?;
+    let mut command = titles::parse(text, naming, |text| parse_arguments(spec, text, naming))?;
     if let Command::Users { pattern, .. } = &mut command
         && sign == '/'
         && name.eq_ignore_ascii_case("list")
@@ -732,19 +679,14 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
 }
 
 /// Parses a command's arguments, in which groups go by their handles.
-fn parse_arguments(
-    spec: &CommandSpec,
-    parse: Parser,
-    text: &str,
-    naming: Naming<'_>,
-) -> Result<Command, CommandError> {
+fn parse_arguments(spec: &CommandSpec, text: &str, naming: Naming<'_>) -> Result<Command, CommandError> {
     let resolved = match spec.user {
         Some(place) => naming.resolve(place, text)?,
         None => None,
     };
     let text = resolved.as_ref().map_or(text, |resolved| &resolved.arguments);
     let mut arguments = Arguments { usage: spec.usage, rest: text, is_script: naming.is_script };
-    let mut command = parse(&mut arguments)?;
+    let mut command = (spec.parse)(&mut arguments)?;
     arguments.end()?;
     if let Command::SendFile { chats, .. } | Command::History { chats, .. } = &mut command
         && let Some(group) = resolved.and_then(|resolved| resolved.group)
@@ -801,11 +743,6 @@ fn group_changes() -> impl Iterator<Item = &'static str> {
     specs.flat_map(|spec| spec.names.iter().chain(spec.aliases)).copied()
 }
 
-/// Creates the error for a command of a later version.
-fn not_yet(usage: &str, about: &str) -> CommandError {
-    (ErrorCode::NotInThisVersion, english!("{usage} ({about}) is not available in this version"))
-}
-
 /// Returns the help for one command, or the list of all commands.
 fn help(topic: Option<&str>) -> Result<Command, CommandError> {
     let Some(topic) = topic else {
@@ -813,17 +750,11 @@ fn help(topic: Option<&str>) -> Result<Command, CommandError> {
     };
     let topic = topic.trim_start_matches(['!', '/']);
     let spec = find(topic).ok_or_else(|| unknown('!', topic))?;
-    let mut text = format!("{}: {}", spec.usage, spec.about);
-    match spec.parse {
-        Some(_) => {
-            _ = write!(text, "\nexample: {}", spec.example);
-            let others = spec.names[1..].iter().chain(spec.aliases).map(|name| format!("!{name}"));
-            let others = others.collect::<Vec<_>>().join(", ");
-            if !others.is_empty() {
-                _ = write!(text, "\nalso: {others}");
-            }
-        }
-        None => text.push_str("\n(not available in this version)"),
+    let mut text = format!("{}: {}\nexample: {}", spec.usage, spec.about, spec.example);
+    let others = spec.names[1..].iter().chain(spec.aliases).map(|name| format!("!{name}"));
+    let others = others.collect::<Vec<_>>().join(", ");
+    if !others.is_empty() {
+        _ = write!(text, "\nalso: {others}");
     }
     Ok(Command::Help { topic: Some(spec.names[0]), text })
 }
@@ -878,15 +809,15 @@ mod tests {
     fn the_list_of_commands_fits_a_terminal() {
         let text = overview();
         assert!(text.lines().count() <= 22 && text.lines().all(|line| line.len() <= 80), "{text}");
-        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
+        for spec in COMMANDS {
             assert!(text.split_whitespace().any(|word| word.strip_prefix('!') == Some(spec.names[0])));
         }
     }
 
     #[test]
-    fn every_example_of_this_version_parses() {
+    fn every_example_parses() {
         let naming = Naming { names: &Default::default(), is_script: false };
-        for spec in COMMANDS.iter().filter(|spec| spec.parse.is_some()) {
+        for spec in COMMANDS {
             assert!(parse('!', &spec.example[1..], naming).is_ok(), "{}", spec.example);
         }
     }

@@ -403,15 +403,6 @@ fn replies_and_texts_with_line_breaks_name_their_receiver() {
 }
 
 #[test]
-fn unknown_commands_are_refused_by_name() {
-    for line in ["/lab x", "!lab"] {
-        let (code, text) = refused(line.as_bytes());
-        assert_eq!(code, ErrorCode::NotInThisVersion, "{line}");
-        assert!(text.ends_with("is not available in this version"), "{line}: {text}");
-    }
-}
-
-#[test]
 fn help_lists_the_commands_or_shows_one_with_an_example() {
     let Command::Help { topic: None, text } = parsed("!help") else { panic!() };
     for usage in ["!j GROUP", "!w GROUP", "!p USER text", "!g ", "!lm ", "!e ", "!q ", "!!x"] {
@@ -423,8 +414,6 @@ fn help_lists_the_commands_or_shows_one_with_an_example() {
     }
     let Command::Help { text, .. } = parsed("!help why") else { panic!() };
     assert!(text.ends_with("example: !why"), "{text}");
-    let Command::Help { topic: Some("lab"), text } = parsed("!help lab") else { panic!() };
-    assert!(text.contains("not available in this version"));
 }
 
 #[test]
