@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::UTF_8;
 use thiserror::Error;
 
 /// The reason why a file gives no text. The message follows the file's name and a colon.
@@ -18,14 +18,11 @@ pub enum TextError {
     /// The line with this number is in an old encoding such as Latin-1, which cannot be told from others.
     #[error("line {0} is not valid UTF-8; save the file as UTF-8")]
     Encoding(usize),
-    /// The file is UTF-8 but for a zero byte in the line with this number.
+    /// The line with this number has a zero byte.
     #[error(
-        "it is not text, because line {0} has a zero byte; remove that, or save it as plain text in UTF-8"
+        "it is not text, because line {0} has a zero byte, as in UTF-16 without a byte order mark; save it as UTF-8"
     )]
     ZeroByte(usize),
-    /// The file is binary, UTF-32, or damaged UTF-16.
-    #[error("it is not text in UTF-8 or UTF-16; save it as plain text in UTF-8")]
-    NoText,
 }
 
 /// Reads the text of a file with at most `limit` bytes, in the form that [`decode`] gives it. The file may be a pipe.
@@ -39,9 +36,15 @@ pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, TextError> {
     if bytes.len() as u64 > limit { Err(TextError::TooLarge(limit)) } else { Ok(bytes) }
 }
 
-/// Decodes UTF-8 or UTF-16. The text has no byte order mark, and its lines end in `\n`, with no blanks before that.
+/// Decodes UTF-8, or UTF-16 with its byte order mark. The text has no mark, and its lines end in `\n`, with no blanks
+/// before that.
 pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
-    let text = characters(bytes)?.replace("\r\n", "\n");
+    let (text, _, is_malformed) = UTF_8.decode(bytes);
+    refuse_zeros(&text)?;
+    if is_malformed && let Some(line) = line_with(char::REPLACEMENT_CHARACTER, &text) {
+        return Err(TextError::Encoding(line));
+    }
+    let text = text.replace("\r\n", "\n");
     // A mark is also found within a file that was put together from several.
     let lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches(BOM).trim_end_matches(is_blank));
     Ok(lines.collect::<Vec<_>>().join("\n"))
@@ -68,44 +71,20 @@ fn is_blank(c: char) -> bool {
     c.is_whitespace() || matches!(c, BOM | '\u{200b}' | '\u{1a}')
 }
 
-/// Decodes UTF-8 or UTF-16, and changes nothing else.
-fn characters(bytes: &[u8]) -> Result<String, TextError> {
-    let encoding = encoding_of(bytes);
-    match encoding.decode_without_bom_handling_and_without_replacement(bytes) {
-        Some(text) if !text.contains('\0') => Ok(text.into_owned()),
-        None if encoding == UTF_8 && !bytes.contains(&0) => {
-            let before = &bytes[..Encoding::utf8_valid_up_to(bytes)];
-            Err(TextError::Encoding(before.split(|&byte| byte == b'\n').count()))
-        }
-        _ => Err(why_no_text(bytes)),
-    }
-}
-
-/// Tells a stray zero in a text from binary data, and from other encodings.
-fn why_no_text(bytes: &[u8]) -> TextError {
-    match std::str::from_utf8(bytes).ok().and_then(|text| text.split_once('\0')) {
-        Some((before, _)) => TextError::ZeroByte(before.split('\n').count()),
-        None => TextError::NoText,
-    }
-}
-
-/// Decodes UTF-8 or UTF-16, with U+FFFD for each byte that does not fit. Only binary data is refused.
+/// Decodes UTF-8, or UTF-16 with its byte order mark, with U+FFFD for each byte that does not fit.
 pub fn characters_lossy(bytes: &[u8]) -> Result<String, TextError> {
-    let (text, _) = encoding_of(bytes).decode_without_bom_handling(bytes);
-    if text.contains('\0') { Err(why_no_text(bytes)) } else { Ok(text.into_owned()) }
+    let (text, _, _) = UTF_8.decode(bytes);
+    refuse_zeros(&text)?;
+    Ok(text.into_owned())
 }
 
-fn encoding_of(bytes: &[u8]) -> &'static Encoding {
-    // Read as UTF-16, a text with a stray zero near its start would turn into Chinese.
-    let has_stray_zero =
-        bytes.len() > 2 && std::str::from_utf8(bytes).is_ok_and(|text| text.matches('\0').count() == 1);
-    Encoding::for_bom(bytes).map(|(encoding, _)| encoding).unwrap_or(match bytes {
-        _ if has_stray_zero => UTF_8,
-        // UTF-16 without a mark, if it begins with an ASCII character.
-        [1..=127, 0, ..] => UTF_16LE,
-        [0, 1..=127, ..] => UTF_16BE,
-        _ => UTF_8,
-    })
+fn refuse_zeros(text: &str) -> Result<(), TextError> {
+    line_with('\0', text).map_or(Ok(()), |line| Err(TextError::ZeroByte(line)))
+}
+
+/// Returns the number of the first line that has this character.
+fn line_with(character: char, text: &str) -> Option<usize> {
+    text.lines().position(|line| line.contains(character)).map(|index| index + 1)
 }
 
 #[cfg(test)]
@@ -123,12 +102,11 @@ mod tests {
         let clean = "a = 'é'\n  b\n";
         for text in [clean, "a = 'é'\r\n  b\r\n", "a = 'é'\r  b\r", "a = 'é' \t\n\u{feff}  b\u{a0}\n\u{1a}"]
         {
-            for text in [text.to_owned(), format!("{BOM}{text}")] {
-                let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-                let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-                for bytes in [text.into_bytes(), little, big] {
-                    assert_eq!(text_of(&bytes).as_deref(), Ok(clean), "{bytes:?}");
-                }
+            let marked = format!("{BOM}{text}");
+            let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big: Vec<u8> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [text.into(), marked.into_bytes(), little, big] {
+                assert_eq!(text_of(&bytes).as_deref(), Ok(clean), "{bytes:?}");
             }
         }
     }
@@ -137,12 +115,12 @@ mod tests {
     fn anything_else_is_refused_with_its_cause() {
         for (bytes, cause) in [
             (&b"a\nJos\xe9\n"[..], "line 2 is not valid UTF-8"),
-            (b"\xff\xfe\0\0a\0\0\0", "not text in UTF-8 or UTF-16"),
-            (b"\xff\xfea\0b", "not text in UTF-8 or UTF-16"),
-            (b"PK\x03\x04\0\xff", "not text in UTF-8 or UTF-16"),
+            (b"a\0\n\0", "UTF-16 without a byte order mark"),
+            (b"\0a\0\xe9", "UTF-16 without a byte order mark"),
+            (b"\xff\xfe\0\0a\0\0\0", "line 1 has a zero byte"),
+            (b"\xff\xfea\0b", "save the file as UTF-8"),
+            (b"PK\x03\x04\0\xff", "not text"),
             (b"a = 1\nb = 2\0\n", "line 2 has a zero byte"),
-            (b"a\0hello world\n", "line 1 has a zero byte"),
-            (b"\0abc", "line 1 has a zero byte"),
             (&[b'a'; 101], "limit: 100 bytes"),
         ] {
             let error = text_of(bytes).unwrap_err();

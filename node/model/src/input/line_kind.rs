@@ -115,15 +115,9 @@ fn unquoted(line: &str) -> &str {
     }
 }
 
-/// Whether a line has zeros where UTF-16 has them: around a single Latin letter, or after the carriage return at its end.
-pub(super) fn looks_like_utf16(line: &str) -> bool {
-    line.ends_with("\r\0") || line.as_bytes().windows(3).any(|bytes| matches!(bytes, [0, 1..=127, 0]))
-}
-
 /// Describes what keeps a line from being a command.
 fn stray(line: &str) -> &'static str {
     match line.chars().next() {
-        _ if looks_like_utf16(line) => "zero bytes, as UTF-16 has them",
         _ if line.contains('\0') => "a zero byte",
         Some(c) if c.is_whitespace() => "white space at its start",
         Some(c) if is_quote(c) => "quotation marks",

@@ -5,7 +5,6 @@
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
 use decury::base::limits::MESSAGE_MAX;
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use crate::Invitation;
@@ -18,6 +17,8 @@ const BUFFER: usize = 64 * 1024;
 const WRAPPED_MAX: usize = 512;
 /// The length from which a last word may be the first piece of an invitation.
 const PIECE_MIN: usize = 16;
+/// The reason why no line of an input is read.
+const ZERO_BYTES: &str = "it has zero bytes, as in UTF-16 without a byte order mark; save it as UTF-8";
 
 /// An input line, without its line feed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,8 +27,6 @@ pub enum InputText<'a> {
     Whole(&'a [u8]),
     /// The beginning of a line that was too long.
     TooLong(&'a [u8]),
-    /// The whole input is in an encoding that this reader does not know. No line follows.
-    Utf32,
 }
 
 /// Reads lines.
@@ -38,25 +37,26 @@ pub struct LineReader {
     end: u8,
     /// The number of lines that have been read.
     count: u64,
-    is_utf32: bool,
 }
 
 impl LineReader {
-    /// Creates a reader of UTF-8 or UTF-16. Waits for the first bytes, which show the encoding.
+    /// Creates a reader of UTF-8, or of UTF-16 with its byte order mark. Waits for the first byte.
     pub fn new(mut input: impl Read + 'static) -> io::Result<LineReader> {
-        let start = first_bytes(&mut input)?;
-        let is_utf32 = matches!(start[..], [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..]);
-        let encoding = utf16(&start);
-        let has_ended = start.is_empty();
-        let all =
-            Cursor::new(start.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&start).to_vec()).chain(input);
-        let input: Box<dyn Read> = match encoding {
-            _ if is_utf32 || has_ended => Box::new(io::empty()),
-            Some(_) => Box::new(DecodeReaderBytesBuilder::new().encoding(encoding).build(all)),
-            None => Box::new(all),
+        let mut start = Vec::new();
+        input.by_ref().take(1).read_to_end(&mut start)?;
+        let first = start.first().copied();
+        let all = Cursor::new(start).chain(input);
+        let input: Box<dyn Read> = match first {
+            // A terminal reports its end only once.
+            None => Box::new(io::empty()),
+            // The decoder waits for three bytes, which a short line lacks. So it gets only what may begin with a mark.
+            Some(0xef | 0xfe | 0xff) => {
+                Box::new(DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(all))
+            }
+            Some(_) => Box::new(all),
         };
         let input = BufReader::with_capacity(BUFFER, input);
-        Ok(LineReader { input, line: Vec::new(), end: b'\n', count: 0, is_utf32 })
+        Ok(LineReader { input, line: Vec::new(), end: b'\n', count: 0 })
     }
 
     /// Returns the next line with its number, or `None` at the end of the input. The last line needs no line feed.
@@ -65,10 +65,11 @@ impl LineReader {
     pub fn next_line(&mut self) -> io::Result<Option<(u64, InputText<'_>)>> {
         self.line.clear();
         let number = self.count + 1;
-        if std::mem::take(&mut self.is_utf32) {
-            return Ok(Some((number, InputText::Utf32)));
-        }
         let Some((is_cut, is_ended)) = self.read_line()? else { return Ok(None) };
+        // UTF-16 without its mark has a zero before its first letter, or after each line feed.
+        if number == 1 && (self.line.starts_with(&[0]) || self.input.buffer().starts_with(&[0])) {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, ZERO_BYTES));
+        }
         if is_cut {
             return Ok(Some((number, InputText::TooLong(&self.line))));
         }
@@ -119,41 +120,6 @@ impl LineReader {
     }
 }
 
-/// Reads enough bytes to tell the encoding, but none after the first line's end.
-fn first_bytes(input: &mut impl Read) -> io::Result<Vec<u8>> {
-    let (mut start, mut length) = (vec![0; BUFFER], 0);
-    while length < 4 && !start[..length].contains(&b'\n') {
-        match input.read(&mut start[length..]) {
-            Ok(0) => break,
-            Ok(read) => length += read,
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
-    }
-    start.truncate(length);
-    Ok(start)
-}
-
-/// Recognises UTF-16 by its byte order mark, by the zeros in two Latin characters, or by the zero in its first line feed.
-fn utf16(start: &[u8]) -> Option<&'static Encoding> {
-    match start {
-        [0xff, 0xfe, _, _, ..] | [1..=255, 0, 1..=255, 0, ..] => Some(UTF_16LE),
-        [0xfe, 0xff, _, _, ..] | [0, 1..=255, 0, 1..=255, ..] => Some(UTF_16BE),
-        [0xff, 0xfe] => Some(UTF_16LE),
-        _ => match start.chunks_exact(2).find(|unit| unit.contains(&b'\n')) {
-            Some([b'\n', 0]) => Some(UTF_16LE),
-            Some([0, b'\n']) if !is_ascii_with_one_zero(start) => Some(UTF_16BE),
-            _ => None,
-        },
-    }
-}
-
-/// Whether bytes are plain text but for one stray zero. Read as UTF-16, they would be sent as Chinese.
-fn is_ascii_with_one_zero(bytes: &[u8]) -> bool {
-    let others = bytes.iter().filter(|byte| !byte.is_ascii_graphic() && !byte.is_ascii_whitespace());
-    others.eq(&[0])
-}
-
 #[cfg(test)]
 mod tests {
     use decury::base::id::Incarnation;
@@ -182,7 +148,6 @@ mod tests {
                 InputText::TooLong(start) => {
                     format!("{number} long {}", String::from_utf8_lossy(&start[..2]))
                 }
-                InputText::Utf32 => format!("{number} UTF-32"),
             });
         }
         lines
@@ -197,17 +162,18 @@ mod tests {
             assert_eq!(lines("\u{feff}hi".as_bytes(), piece), ["1 hi"]);
             assert!(lines(b"", piece).is_empty());
             assert_eq!(lines(b"\n", piece), ["1 "]);
-            assert_eq!(lines(b"!\0q\0\n\0", piece), ["1 !q"]);
-            assert_eq!(lines(b"\xff\xfe\0\0!\0\0\0\n\0\0\0a\0\0\0", piece), ["1 UTF-32"]);
+            assert_eq!(lines(b"\xff\xfe!\0q\0\n\0", piece), ["1 !q"]);
+            assert!(lines(b"\xff\xfe", piece).is_empty());
         }
     }
 
     #[test]
-    fn utf16_without_a_mark_may_begin_in_any_script() {
-        for text in ["你好\r\n!p bob psst\r\n", "Привет\n!p bob psst\n"] {
+    fn utf16_without_a_mark_is_refused_before_its_first_line() {
+        for text in ["!j ops\nhello\n", "你好\r\n!p bob psst\r\n", "Привет\n!p bob psst\n"] {
             for unit in [u16::to_le_bytes, u16::to_be_bytes] {
                 let saved: Vec<u8> = text.encode_utf16().flat_map(unit).collect();
-                assert_eq!(lines(&saved, BUFFER), lines(text.as_bytes(), BUFFER));
+                let error = LineReader::new(Cursor::new(saved)).unwrap().next_line().unwrap_err();
+                assert_eq!(error.to_string(), ZERO_BYTES);
             }
         }
     }
@@ -225,7 +191,7 @@ mod tests {
                 panic!("the writer waits for an answer");
             }
         }
-        for first in [&b"\n"[..], b"a\n", b"!j decury:AIAB\n", b"\xff\xfea\0\n\0"] {
+        for first in [&b"\n"[..], b"a\n", b"!j decury:AIAB\n", b"\xef\xbb\xbf\n", b"\xff\xfea\0\n\0"] {
             assert!(LineReader::new(first.chain(Silent)).unwrap().next_line().unwrap().is_some());
         }
     }

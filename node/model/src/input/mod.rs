@@ -51,12 +51,8 @@ pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
         InputText::Whole(bytes) => match std::str::from_utf8(bytes) {
             // In UTF-16, a zero stands beside each line feed.
             Ok(line) if matches!(bytes, [0, ..] | [.., 0]) && !line_kind::is_known_command(line) => {
-                let why = match line_kind::looks_like_utf16(line) {
-                    true => "the line looks like UTF-16, so it was not sent; save the whole script as UTF-8",
-                    false => {
-                        "the line has a zero byte, so it was not sent; remove that, and save scripts as UTF-8"
-                    }
-                };
+                let why =
+                    "the line has a zero byte, so it was not sent; remove that, and save scripts as UTF-8";
                 (bytes, not_text(why))
             }
             Ok(line) => return parse_text(line, Naming { names, is_script: true }),
@@ -65,9 +61,6 @@ pub fn parse_script(line: InputText<'_>, names: &Names) -> Option<Command> {
             }
         },
         InputText::TooLong(start) => (start, too_long()),
-        InputText::Utf32 => {
-            (&[][..], not_text("the input looks like UTF-32, so none of it was sent; save it as UTF-8"))
-        }
     };
     Some(refusal(&String::from_utf8_lossy(bytes), error))
 }

@@ -31,12 +31,11 @@ fn utf16_that_was_appended_to_utf8_is_refused() {
 }
 
 #[test]
-fn only_the_zeros_of_utf16_are_blamed_on_it() {
+fn a_zero_at_either_end_of_a_line_is_named() {
     for line in ["hello\0", "\0hello", "hello\0\0", "\0!p bob psst"] {
         let (_, text) = refused(line.as_bytes());
-        assert!(text.contains("a zero byte") && !text.contains("UTF-16"), "{line:?}: {text}");
+        assert!(text.contains("a zero byte"), "{line:?}: {text}");
     }
-    assert!(refused(b"\0h\0i\0").1.contains("UTF-16"));
 }
 
 fn refused(line: &[u8]) -> (ErrorCode, String) {
@@ -486,7 +485,7 @@ fn a_command_with_stray_characters_is_neither_run_nor_sent() {
         ("\\!p bob psst", "backslash"),
         ("\u{ff01}p bob psst", "unusual"),
         ("\u{ef}\u{bb}\u{bf}!p bob psst", "unusual"),
-        ("\0!\0p\0 \0b\0", "UTF-16"),
+        ("\0!\0p\0 \0b\0", "a zero byte"),
         ("hello\r!p bob psst", "line break"),
     ] {
         let Command::Refuse { code, text } = parsed(line) else { panic!("{line:?}") };

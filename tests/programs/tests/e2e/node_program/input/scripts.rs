@@ -45,11 +45,18 @@ fn notice<'a>(events: &'a [Value], kind: &str) -> Option<&'a Value> {
 fn a_script_means_the_same_however_it_is_saved() {
     let script = "\u{feff}!j ops\r\ngrüße\r\n";
     let utf16: Vec<u8> = script.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    for saved in [script.as_bytes(), &utf16, &utf16[2..], script.replace('\n', "").as_bytes()] {
+    for saved in [script.as_bytes(), &utf16, script.replace('\n', "").as_bytes()] {
         assert_eq!(outcome(saved), ["#ops grüße"], "{saved:?}");
     }
     let utf32: Vec<u8> = script.chars().flat_map(|c| u32::from(c).to_le_bytes()).collect();
-    assert_eq!(outcome(&utf32), ["1 bad_text"]);
+    for saved in [&utf16[2..], &utf32] {
+        let mut node = NodeProgram::start("ann", &ALONE);
+        node.type_bytes(saved);
+        let ended = node.ended();
+        assert_eq!(ended.code(), Some(1));
+        assert_eq!(ended.stderr.matches("UTF-16 without a byte order mark").count(), 1, "{}", ended.stderr);
+        assert!(ended.events.iter().all(|event| event["event"] != "message"));
+    }
 }
 
 #[test]
