@@ -35,6 +35,13 @@ pub fn split(text: &str) -> Result<(&str, Option<u16>), &'static str> {
     }
 }
 
+/// Whether a word that stands by itself looks like an address or a port.
+pub fn is_address(word: &str) -> bool {
+    let is_port = |text: &str| text.parse::<u16>().is_ok();
+    let has_port = word.rsplit_once(':').is_some_and(|(_, port)| is_port(port));
+    word == "localhost" || word.parse::<IpAddr>().is_ok() || is_port(word) || has_port
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,52 +1,43 @@
-//! Resolves conflicts between options that cannot be used together.
+//! Decides between settings of the same option, and of options that cannot be used together.
 //!
-//! If the options come from different sources, the more specific source wins, as it does for a single option. Two
-//! from the same source are an error.
+//! The more specific source wins. Two from the same source are an error.
 
 use std::mem::discriminant;
 
 use clap::Command;
 
-use crate::setting::{Setting, find};
+use crate::setting::Setting;
 
 /// Returns the settings that count. `settings` begin with the most specific source.
 pub(crate) fn winners<'a>(
-    command: &Command,
-    settings: &'a [Setting],
-) -> Result<Vec<&'a Setting>, clap::Error> {
-    let mut winners: Vec<&Setting> = Vec::new();
+    program: &Command,
+    settings: Vec<Setting<'a>>,
+) -> Result<Vec<Setting<'a>>, clap::Error> {
+    let mut winners: Vec<Setting<'a>> = Vec::new();
     for setting in settings {
-        if let Some(winner) = winners.iter().find(|winner| winner.key == setting.key) {
-            if discriminant(&winner.source) == discriminant(&setting.source) {
+        let is_rival = |winner: &&Setting<'_>| {
+            winner.option == setting.option
+                || excludes(program, winner, &setting)
+                || excludes(program, &setting, winner)
+        };
+        match winners.iter().find(is_rival) {
+            None => winners.push(setting),
+            Some(rival) if discriminant(&rival.source) != discriminant(&setting.source) => {}
+            Some(rival) if rival.option == setting.option => {
                 return Err(setting.refuse(&format!("{} cannot be used multiple times", setting.name())));
             }
-            continue;
-        }
-        // The first rival is from the most specific source.
-        match winners.iter().find(|winner| are_rivals(command, winner, setting)) {
-            Some(rival) if discriminant(&rival.source) == discriminant(&setting.source) => {
-                let place =
-                    |key: &str| command.get_arguments().position(|option| option.get_long() == Some(key));
-                let mut pair = [*rival, setting];
-                pair.sort_by_key(|setting| place(&setting.key));
-                let [first, second] = pair;
-                return Err(second.refuse(&format!(
+            Some(rival) => {
+                return Err(setting.refuse(&format!(
                     "{} cannot be used with {}",
-                    second.name(),
-                    first.name()
+                    setting.name(),
+                    rival.name()
                 )));
             }
-            Some(_) => {}
-            None => winners.push(setting),
         }
     }
     Ok(winners)
 }
 
-fn are_rivals(command: &Command, a: &Setting, b: &Setting) -> bool {
-    let excludes = |a: &Setting, b: &Setting| {
-        let rivals = find(command, &a.key).map(|option| command.get_arg_conflicts_with(option));
-        rivals.into_iter().flatten().any(|rival| rival.get_long() == Some(&b.key))
-    };
-    !a.is_off() && !b.is_off() && (excludes(a, b) || excludes(b, a))
+fn excludes(program: &Command, a: &Setting<'_>, b: &Setting<'_>) -> bool {
+    !a.is_off() && !b.is_off() && program.get_arg_conflicts_with(a.option).contains(&b.option)
 }

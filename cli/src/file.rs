@@ -7,11 +7,13 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use clap::{Arg, Command};
 use decury_files::small_text::{self, TextError};
 use thiserror::Error;
 use toml::de::{DeTable, DeValue};
 
-use crate::setting::{OptionSource, Setting, Value};
+use crate::setting::{OptionSource, Setting, Value, find};
+use crate::{CONFIG, harmless, switch};
 
 /// Largest size of a file in bytes, far more than all options need.
 const FILE_MAX: u64 = 64 * 1024;
@@ -38,7 +40,7 @@ pub enum FileError {
 }
 
 /// Reads a file that must exist, or a pipe.
-pub(crate) fn read(path: &Path) -> Result<Vec<Setting>, FileError> {
+pub(crate) fn read<'a>(program: &'a Command, path: &Path) -> Result<Vec<Setting<'a>>, FileError> {
     let unreadable = |error| FileError::Unreadable(path.to_owned(), error);
     if path.is_dir() {
         return Err(FileError::NoFile(path.to_owned()));
@@ -53,27 +55,26 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Setting>, FileError> {
     })?;
     let mut entries: Vec<_> = table.into_inner().into_iter().collect();
     entries.sort_by_key(|(key, _)| key.span().start);
-    let mut settings: Vec<Setting> = Vec::new();
+    let mut settings = Vec::new();
     for (key, value) in entries {
-        let (line, key) = (line_at(key.span().start), key.into_inner().into_owned());
-        let is_word = key.chars().all(|c| c.is_ascii_alphabetic() || c == '-');
-        let key = if is_word { key.to_ascii_lowercase() } else { key };
-        if settings.iter().any(|setting| setting.key == key) {
-            return Err(wrong(line, "duplicate key".to_owned()));
+        let line = line_at(key.span().start);
+        if value.get_ref().is_table() {
+            return Err(wrong(line, "expected key = value; the file has no [sections]".to_owned()));
         }
-        let value = setting(value.into_inner()).map_err(|why| wrong(line, why.to_owned()))?;
-        settings.push(Setting { source: OptionSource::File(path.to_owned(), line), key, value });
+        let option = option(program, key.get_ref()).map_err(|why| wrong(line, why))?;
+        let value = setting(option, value.into_inner()).map_err(|why| wrong(line, why.to_owned()))?;
+        settings.push(Setting { option, source: OptionSource::File(path.to_owned(), line), value });
     }
     Ok(settings)
 }
 
 /// Reads a file that may be missing. That includes a path that leads through a regular file.
-pub(crate) fn read_if_there(path: &Path) -> Result<Vec<Setting>, FileError> {
+pub(crate) fn read_if_there<'a>(program: &'a Command, path: &Path) -> Result<Vec<Setting<'a>>, FileError> {
     // No one writes to a pipe that no option names, so opening it would block for ever.
     if decury_files::pipe::is_pipe(path) {
         return Err(FileError::NoFile(path.to_owned()));
     }
-    match read(path) {
+    match read(program, path) {
         Err(FileError::Unreadable(_, TextError::Unreadable(error)))
             if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
         {
@@ -96,17 +97,30 @@ fn unseen_cause(line: &str) -> Option<&'static str> {
     outside_of_text.contains(is_odd).then_some("this line has a no-break or invisible space; type it again")
 }
 
-fn setting(value: DeValue<'_>) -> Result<Value, &'static str> {
+fn option<'a>(program: &'a Command, key: &str) -> Result<&'a Arg, String> {
+    match find(program, &key.to_ascii_lowercase()) {
+        Some(option) if option.get_long() == Some(CONFIG) => {
+            Err(format!("{key} works only on the command line, not in a file"))
+        }
+        Some(option) => Ok(option),
+        None => {
+            Err(format!("unknown option {}; write it as --help does, without the leading --", harmless(key)))
+        }
+    }
+}
+
+fn setting(option: &Arg, value: DeValue<'_>) -> Result<Value, &'static str> {
     match value {
         DeValue::Boolean(on) => Ok(Value::Switch(on)),
         DeValue::Array(items) => {
             let items = items.into_iter().map(|item| scalar(item.into_inner()));
             items.collect::<Result<_, _>>().map(Value::Texts)
         }
-        DeValue::Table(_) => {
-            Err("expected text in quotes, a number, true, false, or a list; the file has no [sections]")
+        value => {
+            let text = scalar(value)?;
+            Ok(switch::position(option, &text.to_string_lossy())
+                .map_or(Value::Texts(vec![text]), Value::Switch))
         }
-        value => scalar(value).map(|text| Value::Texts(vec![text])),
     }
 }
 

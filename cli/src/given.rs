@@ -5,7 +5,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use clap::{Arg, ArgMatches};
+use clap::ArgMatches;
 
 pub use crate::setting::argument;
 use crate::setting::{OptionSource, Setting};
@@ -27,12 +27,13 @@ pub struct GivenOption {
 
 impl GivenOption {
     /// Describes a setting that has won against the other sources. `parsed` is the result of all of them.
-    pub(crate) fn of(setting: &Setting, option: &Arg, parsed: &ArgMatches) -> Option<GivenOption> {
+    pub(crate) fn of(setting: &Setting<'_>, parsed: &ArgMatches) -> Option<GivenOption> {
         let is_typed = match setting.source {
             OptionSource::CommandLine => true,
-            OptionSource::Variable(_) => false,
+            OptionSource::Variable => false,
             OptionSource::File(..) => return None,
         };
+        let option = setting.option;
         let id = option.get_id().as_str();
         let values = if setting.is_off() {
             vec!["off".into()]
@@ -44,7 +45,7 @@ impl GivenOption {
             parsed.get_raw(id)?.map(OsStr::to_owned).collect()
         };
         Some(GivenOption {
-            key: setting.key.clone(),
+            key: setting.key().to_owned(),
             values,
             variable: option.get_env().map(OsStr::to_owned),
             is_typed,

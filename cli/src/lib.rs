@@ -2,18 +2,16 @@
 //!
 //! Each option is defined once, for clap. Its variable and its setting in the [`file`](mod@file) become further arguments,
 //! unless a more specific source names the option or one that excludes it (`arg_conflicts`). The order is: the command
-//! line, the environment, the file. The option's own parser checks each setting separately, so that an error can name
-//! its source. Every option whose value is a `PathBuf` is read by [`typed_path`].
+//! line, the environment, the file. Every option whose value is a `PathBuf` is read by [`typed_path`].
 //!
-//! clap's own `env` neither cleans values nor names the variable in an error, and a crate for configuration would need
-//! each option defined twice. An empty variable is an error, because the default could be another key or directory.
+//! clap cannot merge the sources itself. Its `env` neither cleans a value nor names the variable in an error, its
+//! `overrides_with` ignores variables, and its `requires` ignores defaults.
 
 pub mod address;
 mod arg_conflicts;
 pub mod autostart;
 pub mod file;
 pub mod given;
-pub mod hint;
 pub mod platform;
 mod setting;
 pub mod status;
@@ -30,7 +28,7 @@ use std::path::PathBuf;
 use clap::builder::{OsStringValueParser, Resettable, TypedValueParser as _};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
-use clap::{Arg, ArgMatches, Command, Id, Parser};
+use clap::{Arg, ArgMatches, Command, Parser};
 use decury_files::typed_path;
 
 use given::GivenOption;
@@ -74,48 +72,33 @@ fn resolve<P: Parser>(
     mut arguments: Vec<OsString>,
     default: Option<PathBuf>,
 ) -> Result<(P, Vec<GivenOption>), clap::Error> {
-    let defined = P::command();
-    let mut settings = switch::take_spelled(&defined, &mut arguments);
-    let spelled = settings.len();
-    // Rules between options hold for all sources together, so they are checked last.
-    let lenient = with_each_option(P::command(), |option| own_sources(option).requires(Resettable::Reset));
-    let typed =
-        lenient.clone().try_get_matches_from(&arguments).map_err(|error| match error.use_stderr() {
-            true => hint::with_equals_sign(&defined, &arguments)
-                .or_else(|| hint::switch_value(&error))
-                .or_else(|| hint::guessed_option(&defined, &arguments, &error))
-                .unwrap_or_else(|| hint::without_escape_tip(error)),
-            // Only the definition has the variables, which the help lists.
-            false => P::command().try_get_matches_from(&arguments).err().unwrap_or(error),
-        })?;
+    let program = with_each_option(P::command(), with_typed_path);
+    let mut settings = switch::take_spelled(&program, &mut arguments);
+    // This pass finds what the command line names, and answers `--help`. Errors wait until all sources are together.
+    let typed = program.clone().ignore_errors(true).try_get_matches_from(&arguments)?;
+    settings.extend(typed_and_variables(&program, &typed)?);
+    settings.extend(configured(&program, &typed, &settings, default)?);
+    let settings = arg_conflicts::winners(&program, settings)?;
 
-    settings.extend(typed_and_variables(&defined, &typed)?);
-    for setting in configured(&typed, &settings, default)? {
-        settings.push(switch::from_word(&defined, setting));
+    let mut all = vec![OsString::from(program.get_name())];
+    for setting in &settings {
+        all.extend(setting.arguments(&program)?);
+        all.extend(switch::negation(&program, setting, &settings));
     }
-    let winners = arg_conflicts::winners(&defined, &settings)?;
-    let mut all = vec![OsString::from(defined.get_name())];
-    for (place, setting) in settings.iter().enumerate() {
-        let wins = winners.iter().any(|winner| std::ptr::eq(*winner, setting));
-        let option = match setting.source {
-            OptionSource::File(..) => Some(setting.option(&lenient)?),
-            OptionSource::Variable(_) if wins => setting::find(&lenient, &setting.key),
-            OptionSource::CommandLine if place < spelled => setting::find(&lenient, &setting.key),
-            _ => None,
-        };
-        let added = option.map(|option| setting.arguments(&lenient, option, &all[..1])).transpose()?;
-        all.extend(added.filter(|_| wins).into_iter().flatten());
+    all.extend(arguments.into_iter().skip(1));
+    // The options of a subcommand follow its name.
+    if let Some((name, typed)) = typed.subcommand()
+        && let Some(subcommand) = program.find_subcommand(name)
+    {
+        let end = all.iter().position(|word| word == "--").unwrap_or(all.len());
+        for setting in typed_and_variables(subcommand, typed)? {
+            all.splice(end..end, setting.arguments(&program)?);
+        }
     }
-    all.extend(switch::negations(&defined, &winners));
-    let of_subcommand = subcommand_variables(&defined, &lenient, &typed, &arguments)?;
-    all.extend(setting::inserted(&arguments, of_subcommand).into_iter().skip(1));
-    // A subcommand need not repeat the arguments that complete the program's configuration.
-    let last =
-        if typed.subcommand().is_some() { lenient } else { with_each_option(P::command(), own_sources) };
-    let matches = last.try_get_matches_from(all)?;
-    let given = winners
-        .iter()
-        .filter_map(|setting| GivenOption::of(setting, setting::find(&defined, &setting.key)?, &matches));
+
+    let without_variables = with_each_option(program.clone(), |option| option.env(Resettable::Reset));
+    let matches = without_variables.subcommand_negates_reqs(true).try_get_matches_from(all)?;
+    let given = settings.iter().filter_map(|setting| GivenOption::of(setting, &matches));
     Ok((P::from_arg_matches(&matches)?, given.collect()))
 }
 
@@ -124,9 +107,7 @@ fn with_each_option(command: Command, change: fn(Arg) -> Arg) -> Command {
     command.mut_args(change).mut_subcommands(|subcommand| with_each_option(subcommand, change))
 }
 
-/// Takes from clap what this crate does in its place: variables, conflicts and paths.
-fn own_sources(option: Arg) -> Arg {
-    let option = option.env(Resettable::Reset).conflicts_with(Resettable::<Id>::Reset);
+fn with_typed_path(option: Arg) -> Arg {
     match is_path(&option) {
         true => option.value_parser(OsStringValueParser::new().try_map(typed_path::of_option)),
         false => option,
@@ -138,55 +119,36 @@ fn is_path(option: &Arg) -> bool {
 }
 
 /// Returns the options of a command that the command line names, followed by the others that have a variable.
-fn typed_and_variables(command: &Command, typed: &ArgMatches) -> Result<Vec<Setting>, clap::Error> {
+fn typed_and_variables<'a>(
+    command: &'a Command,
+    typed: &ArgMatches,
+) -> Result<Vec<Setting<'a>>, clap::Error> {
     let is_typed =
         |option: &&Arg| typed.value_source(option.get_id().as_str()) == Some(ValueSource::CommandLine);
-    let (named, others): (Vec<&Arg>, Vec<&Arg>) = command.get_arguments().partition(is_typed);
-    let named = named.into_iter().filter_map(Arg::get_long).map(|key| {
-        Ok(Setting { source: OptionSource::CommandLine, key: key.to_owned(), value: Value::Switch(true) })
-    });
+    let options = command.get_arguments().filter(|option| !option.is_positional());
+    let (named, others): (Vec<&Arg>, Vec<&Arg>) = options.partition(is_typed);
+    let named = named
+        .into_iter()
+        .map(|option| Ok(Setting { option, source: OptionSource::CommandLine, value: Value::Typed }));
     named.chain(others.into_iter().filter_map(variable::read)).collect()
 }
 
-/// Returns the arguments that variables add to the chosen subcommand.
-fn subcommand_variables(
-    defined: &Command,
-    lenient: &Command,
+/// Reads the configuration file that one of these `settings` names, or else the default one.
+fn configured<'a>(
+    program: &'a Command,
     typed: &ArgMatches,
-    arguments: &[OsString],
-) -> Result<Vec<OsString>, clap::Error> {
-    let Some((name, typed)) = typed.subcommand() else { return Ok(Vec::new()) };
-    let Some(defined) = defined.find_subcommand(name) else { return Ok(Vec::new()) };
-    if typed.subcommand().is_some() {
-        return subcommand_variables(defined, lenient, typed, arguments);
-    }
-    let mut added = Vec::new();
-    for setting in typed_and_variables(defined, typed)? {
-        if let (OptionSource::Variable(_), Some(option)) =
-            (&setting.source, setting::find(defined, &setting.key))
-        {
-            added.extend(setting.arguments(lenient, option, arguments)?);
-        }
-    }
-    Ok(added)
-}
-
-/// Reads the configuration file that the command line or one of these `settings` names, or else the default one.
-fn configured(
-    typed: &ArgMatches,
-    settings: &[Setting],
+    settings: &[Setting<'_>],
     default: Option<PathBuf>,
-) -> Result<Vec<Setting>, clap::Error> {
-    let named = match settings.iter().find(|setting| setting.key == CONFIG) {
-        Some(setting @ Setting { value: Value::Texts(texts), .. }) => {
-            let path = texts.first().cloned().map(typed_path::of_option).transpose();
-            path.map_err(|bad| setting.refuse(&bad.to_string()))?
+) -> Result<Vec<Setting<'a>>, clap::Error> {
+    let named = match settings.iter().find(|setting| setting.key() == CONFIG) {
+        Some(setting) => {
+            setting.parse(program)?.as_ref().unwrap_or(typed).get_one::<PathBuf>(CONFIG).cloned()
         }
-        _ => typed.get_one::<PathBuf>(CONFIG).cloned(),
+        None => None,
     };
     match (named, default) {
-        (Some(path), _) => file::read(&path).map_err(refused),
-        (None, Some(path)) => file::read_if_there(&path).map_err(refused),
+        (Some(path), _) => file::read(program, &path).map_err(refused),
+        (None, Some(path)) => file::read_if_there(program, &path).map_err(refused),
         (None, None) => Ok(Vec::new()),
     }
 }
@@ -204,7 +166,8 @@ pub fn end(error: &clap::Error) -> ! {
 /// Formats an error as one line, with a hint instead of clap's usage text.
 fn one_line(error: &clap::Error) -> String {
     let text = error.to_string();
-    let parts = text.lines().map(str::trim).filter(|part| !part.is_empty());
+    // Whoever follows clap's tip to pass an unknown option as a value, as in `-- --order`, gets a worse error.
+    let parts = text.lines().map(str::trim).filter(|part| !part.is_empty() && !part.contains("use '-- "));
     let parts =
         parts.take_while(|part| !part.starts_with("Usage:") && !part.starts_with("For more information"));
     format!("{} (see --help)", harmless(&parts.collect::<Vec<_>>().join("; ").replace(":;", ":")))

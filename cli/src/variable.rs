@@ -11,31 +11,26 @@ use crate::setting::{OptionSource, Setting, Value};
 use crate::switch;
 
 /// Returns the setting of an option whose variable is set.
-pub(crate) fn read(option: &Arg) -> Option<Result<Setting, clap::Error>> {
+pub(crate) fn read(option: &Arg) -> Option<Result<Setting<'_>, clap::Error>> {
     let name = option.get_env()?;
-    let text = std::env::var_os(name)?;
-    let source = OptionSource::Variable(name.to_string_lossy().into_owned());
-    let setting = Setting { source, key: option.get_long()?.to_owned(), value: Value::Switch(false) };
-    Some(match value(option, text) {
-        Ok(value) => Ok(Setting { value, ..setting }),
-        Err(why) => Err(setting.refuse(&format!("{} {why}", setting.name()))),
+    Some(match value(option, std::env::var_os(name)?) {
+        Some(value) => Ok(Setting { option, source: OptionSource::Variable, value }),
+        // This is often a mistake in a script, and the default in its place could be another key or directory.
+        None => Err(crate::refused(format!("{} is empty; give it a value, or unset it", name.display()))),
     })
 }
 
-fn value(option: &Arg, raw: OsString) -> Result<Value, &'static str> {
-    let Some(given) = raw.to_str() else {
-        return if crate::is_path(option) { Ok(Value::Texts(vec![raw])) } else { Err("is not valid UTF-8") };
-    };
+fn value(option: &Arg, raw: OsString) -> Option<Value> {
+    let Some(given) = raw.to_str() else { return Some(Value::Texts(vec![raw])) };
     let text = in_quotes(trim(given)).map_or(trim(given), trim);
     let text = match switch::position(option, text) {
-        Some(is_on) => return Ok(Value::Switch(is_on)),
-        // This is often a mistake in a script, and the default in its place could be another key or directory.
-        _ if text.is_empty() => return Err("is empty; give it a value, or unset it"),
+        Some(is_on) => return Some(Value::Switch(is_on)),
+        _ if text.is_empty() => return None,
         _ if crate::is_path(option) => given,
         _ if option.is_hide_env_values_set() => {
             in_quotes(trim(given)).unwrap_or(given.trim_end_matches(['\r', '\n']))
         }
         _ => text,
     };
-    Ok(Value::Texts(vec![text.into()]))
+    Some(Value::Texts(vec![text.into()]))
 }

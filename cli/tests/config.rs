@@ -118,11 +118,11 @@ fn the_default_file_may_be_missing_but_a_named_one_must_exist() {
 #[test]
 fn an_error_names_the_line_and_what_was_expected() {
     for (text, words) in [
-        ("\nnmae = 'ann'", "FILE:2: unknown option nmae; did you mean name?"),
-        ("suspect_after = '2s'", "FILE:1: unknown option suspect_after; did you mean suspect-after?"),
-        ("[node]\nname = 'ann'", "FILE:1: expected text in quotes"),
+        ("\nnmae = 'ann'", "FILE:2: unknown option nmae; write it as --help does"),
+        ("suspect_after = '2s'", "FILE:1: unknown option suspect_after"),
+        ("[node]\nname = 'ann'", "FILE:1: expected key = value"),
         ("'\\u001b' = 1", "FILE:1: unknown option"),
-        ("\"\\u001b[2J\" = 1", "FILE:1: unknown option \u{fffd}[2J; use the long names that --help lists"),
+        ("\"\\u001b[2J\" = 1", "FILE:1: unknown option \u{fffd}[2J;"),
         ("port = 1\n\nsuspect-after = 'soon'", "FILE:3: invalid value 'soon' for '--suspect-after"),
         ("suspect-after = 'soon'", "expected a number and s"),
         ("port = [1, 2]", "FILE:1: the argument '--port <PORT>' cannot be used multiple times"),
@@ -134,7 +134,7 @@ fn an_error_names_the_line_and_what_was_expected() {
         ("name = ann", "FILE:1: "),
         ("port = 1\nport = 2", "FILE:2: duplicate key"),
         ("config = 'x'", "FILE:1: config works only on the command line"),
-        ("help = true", "FILE:1: help works only on the command line"),
+        ("help = true", "FILE:1: unknown option help"),
     ] {
         let error = refusal(text);
         assert!(error.contains(words), "{text:?}: {error}");
@@ -174,7 +174,7 @@ fn the_command_line_wins_over_a_conflicting_option_in_the_file() {
     assert!(parse(&["--alone"], Some(&path)).is_ok(), "the value of an ignored setting does not matter");
     assert!(
         refusal("alone = true\nport = 1\ntracker = ['a:1']")
-            .contains("FILE:1: alone cannot be used with tracker")
+            .contains("FILE:3: tracker cannot be used with alone")
     );
     let error = parse(&["--alone", "--tracker", "a:1"], None).unwrap_err();
     assert_eq!(error, "error: --alone cannot be used with --tracker\n");
@@ -194,7 +194,7 @@ fn a_file_means_the_same_however_an_editor_saves_it() {
     assert!(refusal("```toml\nname = 'ann'\n```").contains("FILE:1: this line is a fence"));
     assert!(refusal("name = “ann”").contains("FILE:1: these are typographic quotes"));
     assert!(refusal("name\u{a0}= 'ann'").contains("FILE:1: this line has a no-break"));
-    assert!(refusal("name = 'ann'\nName = 'bob'").contains("FILE:2: duplicate key"));
+    assert!(refusal("name = 'ann'\nName = 'bob'").contains("FILE:2: name cannot be used multiple times"));
 }
 
 #[test]
@@ -227,11 +227,25 @@ fn a_switch_takes_a_word_on_the_command_line_but_only_once() {
     );
     for (arguments, words) in [
         (&["--stay=off", "--stay"][..], "--stay cannot be used multiple times"),
-        (&["--alone=on", "--host"], "--alone cannot be used with --host"),
-        (&["--stay=maybe"], "unexpected value 'maybe' for '--stay'; use true or false"),
+        (&["--alone=on", "--host"], "--host cannot be used with --alone"),
+        (&["--stay=maybe"], "unexpected value 'maybe' for '--stay'"),
         (&["--", "--stay=off"], "unexpected argument"),
     ] {
         let error = parse(arguments, None).unwrap_err();
         assert!(error.contains(words), "{error}");
     }
+}
+
+#[test]
+fn a_switch_that_is_off_excludes_nothing() {
+    assert_eq!(parse(&["--tracker", "a:1", "--alone=off"], None).unwrap().tracker, ["a:1"]);
+}
+
+#[test]
+fn a_broken_file_does_not_hide_the_help() {
+    let scratch = ConfigDir::new();
+    let arguments = ["probe", "--help"].map(OsString::from).to_vec();
+    let help = decury_cli::parse_from::<TestArgs>(arguments, Some(scratch.file("port ="))).unwrap_err();
+    assert_eq!(help.exit_code(), 0);
+    assert!(help.to_string().contains("DECURY_CLI_TEST_NAME"), "{help}");
 }

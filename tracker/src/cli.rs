@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand};
 use decury::base::duration::parse_duration;
 use decury::base::id::{BadName, UserName};
-use decury_cli::address::look_up;
+use decury_cli::address::{is_address, look_up};
 use decury_cli::refused;
 
 use crate::data::DataPlace;
@@ -291,7 +291,7 @@ impl Cli {
 }
 
 fn unknown(command: &str) -> clap::Error {
-    if decury_cli::hint::is_address(command) {
+    if is_address(command) {
         return refused(format_args!(
             "unexpected argument '{command}': the address to listen on goes in --listen"
         ));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::builder::TypedValueParser;
 use decury::base::address::canonical;
 use decury::base::duration::parse_duration;
-use decury_cli::address::{look_up, split};
+use decury_cli::address::{is_address, look_up, split};
 use decury_model::DeviceCode;
 use decury_model::{BadInvitation, HostName, Invitation, TRACKER_PORT};
 use decury_tracker::protocol::token::{EmptyToken, TrackerToken};
@@ -36,8 +36,8 @@ impl TypedValueParser for InvitationParser {
         let is_word = text.len() <= decury::base::limits::NAME_MAX && !text.contains(':');
         text.parse().map_err(|bad| {
             let advice = match bad {
-                BadInvitation::Other if decury_cli::hint::is_address(&text) => {
-                    "a tracker's address goes in --tracker, another user's in --peer, and your own in --bind"
+                BadInvitation::Other if is_address(&text) => {
+                    "a tracker's address goes in --tracker or --host=ADDR, another user's in --peer, and your own in --bind"
                 }
                 BadInvitation::Other if is_word => {
                     "your name goes in --name; to join a group, use --join GROUP, or give an invitation (decury:...)"

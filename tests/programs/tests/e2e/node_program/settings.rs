@@ -79,7 +79,7 @@ fn a_bad_variable_is_refused_by_name_with_its_cause() {
     for (name, value, cause) in [
         ("DECURY_NO_TRACKER", &b"flase"[..], "use true or false"),
         ("DECURY_TRACKER_KEY", b"", "is empty"),
-        ("DECURY_NAME", b"Jos\xe9", "is not valid UTF-8"),
+        ("DECURY_NAME", b"Jos\xe9", "invalid UTF-8"),
         ("DECURY_NAME", "a/b".as_bytes(), "'/' is not allowed"),
         ("DECURY_HISTORY", b"64", "write 64M"),
         ("DECURY_CONFIG", b"$NO_SUCH_VARIABLE/a.toml", "NO_SUCH_VARIABLE is not set"),

@@ -31,12 +31,11 @@ fn invalid_arguments_exit_with_code_2_and_a_reason() {
         (&["--name", "a b"], "1 to 50 letters"),
         (&["--name", "ann", "--tracker", "no where"], "HOST:PORT"),
         (&["--name", "ann", "--peer", "192.0.2.7"], "a peer's port has no default"),
-        (&["--name", "ann", "--host", "0.0.0.0:7401"], "use an equals sign: --host=0.0.0.0:7401"),
+        (&["--name", "ann", "--host", "0.0.0.0:7401"], "--host=ADDR"),
         (&["ann"], "your name goes in --name"),
         (&["127.0.0.1"], "your own in --bind"),
         (&["127.0.0.1:7400"], "goes in --tracker"),
-        (&["--port", "5000"], "--bind IP:PORT"),
-        (&["--user", "ann"], "you may mean --name"),
+        (&["--port", "5000"], "unexpected argument '--port' found (see --help)"),
         (&["--name", "ann", "--fault", "loss=2"], "a fraction from 0 to 1"),
     ] {
         let (code, stderr) = outcome(arguments);
