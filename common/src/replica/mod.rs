@@ -8,6 +8,8 @@ mod comparison;
 mod engine;
 mod entry;
 mod errors;
+#[cfg(test)]
+mod fixed_tests;
 mod history;
 mod limits;
 mod links;

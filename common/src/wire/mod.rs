@@ -9,6 +9,8 @@
 
 pub mod application;
 pub mod cast;
+#[cfg(test)]
+mod fixed_tests;
 pub mod gossip;
 pub mod membership;
 pub mod mesh;

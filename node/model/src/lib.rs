@@ -4,6 +4,8 @@
 //! lines into commands, [`json_mode`] writes events for programs, and [`timeline`] works out what people see.
 
 pub mod base;
+#[cfg(test)]
+mod fixed_tests;
 pub mod groups;
 pub mod input;
 pub mod json_mode;

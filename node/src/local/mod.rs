@@ -13,6 +13,9 @@
 mod address;
 pub(crate) mod client;
 mod connection;
+#[cfg(test)]
+#[cfg(unix)]
+mod fixed_tests;
 mod frames;
 pub(crate) mod launch;
 mod screen;

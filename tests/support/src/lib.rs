@@ -3,11 +3,13 @@
 #![allow(clippy::unwrap_used, reason = "a setup that fails is a test that fails")]
 
 mod bottleneck;
+mod fixed_bytes;
 mod scratch_dir;
 
 use proptest::test_runner::{Config, RngSeed};
 
 pub use bottleneck::Bottleneck;
+pub use fixed_bytes::FixedBytes;
 pub use scratch_dir::{ScratchDir, has_content, is_same};
 
 /// Returns the settings of a property test that is the same in each run.

@@ -5,6 +5,7 @@
 
 mod circles;
 mod excuses;
+mod fixed_bytes;
 mod languages;
 mod layers;
 mod leftovers;

@@ -14,6 +14,8 @@ mod accounts;
 mod bans;
 mod command;
 mod creators;
+#[cfg(test)]
+mod fixed_tests;
 mod group;
 mod guests;
 mod key_names;

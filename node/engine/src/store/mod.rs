@@ -30,6 +30,8 @@ mod file_tasks;
 #[cfg(test)]
 mod file_tests;
 mod filing;
+#[cfg(test)]
+mod fixed_tests;
 mod format;
 mod former_files;
 mod gaps;

@@ -9,7 +9,7 @@ use super::reading::Talk;
 use super::row::{chat, chat_key, number, optional_number, parsed, time_column};
 
 /// The states and the classes in the order of their numbers in the table.
-const STATES: [FileState; 5] =
+pub(super) const STATES: [FileState; 5] =
     [FileState::Offered, FileState::Running, FileState::Complete, FileState::Cancelled, FileState::Failed];
 const CLASSES: [FileClass; 3] = [FileClass::Small, FileClass::Own, FileClass::Large];
 /// The number of different offers of one hash that are looked at.

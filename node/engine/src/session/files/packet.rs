@@ -110,8 +110,16 @@ impl FilePacket<'_> {
 mod tests {
     use decury::base::limits::APP_DATAGRAM_MAX;
     use decury::base::rng::Rng;
+    use decury_test_support::FixedBytes;
 
     use super::*;
+
+    #[test]
+    fn packets_have_their_fixed_bytes() {
+        let mut fixed = FixedBytes::open("file-packets");
+        fixed.postcard::<FilePacket<'_>>("FilePacket");
+        fixed.finish();
+    }
 
     #[test]
     fn the_largest_piece_fits_a_datagram() {
