@@ -10,6 +10,9 @@ mod v0_5;
 mod v0_6;
 mod v0_7;
 mod v0_7_files;
+mod v0_8;
+mod v0_8_files;
+mod v0_8_replicas;
 mod whole;
 
 use std::fs;
@@ -32,6 +35,13 @@ const V0_4: Release = Release("0.4.0");
 const V0_5: Release = Release("0.5.0");
 const V0_6: Release = Release("0.6.0");
 const V0_7: Release = Release("0.7.0");
+const V0_8: Release = Release("0.8.0");
+
+/// With these arguments, the server for a stored visitor stays on loopback.
+const HOST: [&str; 5] = ["--no-tracker", "--web", "127.0.0.1:0", "--web-url", "http://camp.example/"];
+
+/// The default of `node` is to have no cache, which would delete the stored one.
+const WITH_CACHE: [&str; 3] = ["--no-tracker", "--file-cache", "256M"];
 
 impl Release {
     fn path(self, name: &str) -> PathBuf {

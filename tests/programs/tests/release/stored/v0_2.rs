@@ -4,14 +4,11 @@ use std::fs;
 
 use decury_model::Invitation;
 
-use super::{V0_2, address, covers, fingerprint};
+use super::{HOST, V0_2, address, covers, fingerprint};
 use crate::harness::{RunningTracker, TestWorld};
 use crate::people::ask;
 use crate::process::program;
 use crate::web::SocketPage;
-
-/// With these arguments, the server for the visitor of 0.2.0 stays on loopback.
-const HOST: [&str; 5] = ["--no-tracker", "--web", "127.0.0.1:0", "--web-url", "http://camp.example/"];
 
 #[test]
 fn a_node_has_its_amendments_names_titles_and_blocks() {

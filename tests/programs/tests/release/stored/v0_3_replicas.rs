@@ -3,16 +3,21 @@
 use decury::{Node, Replica, ReplicaOptions};
 use serde_json::json;
 
-use super::V0_3;
+use super::{Release, V0_3};
 use crate::harness::TestWorld;
 use crate::process::PATIENCE;
 use crate::release::map::Map;
 
 #[test]
 fn any_two_directories_have_the_voters_and_all_acknowledged_commands() {
+    assert_any_two_have_the_map(V0_3);
+}
+
+/// Checks the directories that the voters ann, bob and cid of a release's `replicated_map` have written.
+pub(super) fn assert_any_two_have_the_map(release: Release) {
     for names in [["ann", "bob"], ["ann", "cid"], ["bob", "cid"]] {
         let world = TestWorld::new();
-        V0_3.restore(&world, "replicas");
+        release.restore(&world, "replicas");
         let nodes =
             names.map(|name| Node::builder(name).bind(&world.bind).suspect_after(PATIENCE).start().unwrap());
         nodes[1].add_peer(&nodes[0].address().to_string()).unwrap();
@@ -23,7 +28,7 @@ fn any_two_directories_have_the_voters_and_all_acknowledged_commands() {
             Replica::start(node, "map", options, Map::default()).unwrap()
         });
         for map in &maps {
-            assert_eq!(map.read(|map| json!(map.0)).wait().unwrap(), V0_3.facts()["map"], "{names:?}");
+            assert_eq!(map.read(|map| json!(map.0)).wait().unwrap(), release.facts()["map"], "{names:?}");
             let voters = map.info().unwrap().voters;
             assert!(voters.iter().map(|voter| voter.as_str()).eq(["ann", "bob", "cid"]), "{voters:?}");
         }

@@ -7,12 +7,9 @@ use std::fs;
 use serde_json::Value;
 
 use super::whole::restore_backup;
-use super::{V0_7, address, covers};
+use super::{V0_7, WITH_CACHE, address, covers};
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
-
-/// The default of `node` is to have no cache, which would delete the stored one.
-const WITH_CACHE: [&str; 3] = ["--no-tracker", "--file-cache", "256M"];
 
 fn album() -> TestWorld {
     let world = TestWorld::new();
