@@ -16,7 +16,7 @@ fn closed_tracker(world: &TestWorld) -> RunningTracker {
     world.run_tracker(tracker.env("DECURY_TRACKER_TOKEN_FILE", world.data("token")).env("RUST_LOG", "trace"))
 }
 
-fn is_refused(mut node: RunningNode, code: &str) {
+pub(crate) fn is_refused(mut node: RunningNode, code: &str) {
     node.event(code, |event| event["event"] == "error" && event["code"] == code);
     let mut ended = node.ended();
     // The `decury` of another test may have the usual port.

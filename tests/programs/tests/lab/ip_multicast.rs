@@ -23,7 +23,7 @@ pub(crate) const ALL: &[(&str, Tests)] = &[
     ("ipv6", &[("ipv6_multicast_is_used_while_it_arrives", || is_used_while_it_arrives("ipv6"))]),
 ];
 
-pub(crate) const WITH_RELEASES: Tests = &[("multicast_reaches_the_releases_that_have_it", with_releases)];
+pub(crate) const WITH_RELEASE: Tests = &[("multicast_works_with_the_release", with_release)];
 
 /// Lets a node write until its `!lm` says that multicast reaches exactly these members.
 fn writes_until_it_reaches(node: &mut RunningNode, expected: &[&str]) {
@@ -80,14 +80,12 @@ fn vanished_interfaces() {
     writes_until_it_reaches(&mut ann, &["bob", "cid"]);
 }
 
-/// One datagram has a tag of either kind: 0.3 and 0.4 check an HMAC, and later nodes a GMAC.
-fn with_releases() {
-    let (lab, names) = (TestLab::new(7), ["ann", "bob", "cid", "dan", "eve", "fay", "gil"]);
+fn with_release() {
+    let (lab, names) = (TestLab::new(4), ["ann", "bob", "cid", "dan"]);
     let _tracker = lab.tracker();
     let arguments = ["--tracker", TRACKER, "--bind", "0.0.0.0:0", "--join", "lobby:total", "--multicast"];
-    let builds =
-        [Build::Current, Build::V0_3, Build::V0_4, Build::V0_5, Build::V0_6, Build::V0_7, Build::Current];
-    let mut nodes = [0, 1, 2, 3, 4, 5, 6].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
+    let builds = [Build::Current, Build::V0_8, Build::V0_8, Build::Current];
+    let mut nodes = [0, 1, 2, 3].map(|at| lab.node_built_as(builds[at], names[at], &arguments));
     for node in &nodes {
         node.sees("lobby", &names);
     }

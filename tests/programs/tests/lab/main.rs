@@ -56,7 +56,7 @@ fn main() {
     for (network, tests) in ip_multicast::ALL {
         trials.extend(needs.trials("ip_multicast", &[Need::Lab(network), ip, nft], tests));
     }
-    trials.extend(needs.trials("ip_multicast", &[lan, Need::Releases], ip_multicast::WITH_RELEASES));
+    trials.extend(needs.trials("ip_multicast", &[lan, Need::Release], ip_multicast::WITH_RELEASE));
     trials.extend(needs.trials("hosts", &[lan], hosts::ALL));
     trials.extend(needs.trials("capture", &[lan], capture::ALL));
     trials.extend(needs.trials("sockets", &[lan, ip], sockets::AT_A_HOST));

@@ -17,8 +17,8 @@ pub(crate) enum Need {
     Lab(&'static str),
     Program(&'static str),
     Ipv6,
-    /// The programs of the releases, which `scripts/release-check` builds.
-    Releases,
+    /// The programs of the release, which `scripts/release-check` builds.
+    Release,
 }
 
 impl Need {
@@ -31,9 +31,9 @@ impl Need {
                 (!is_there).then(|| format!("{name} is not in PATH"))
             }
             Need::Ipv6 => UdpSocket::bind("[::1]:0").err().map(|error| format!("no IPv6: {error}")),
-            Need::Releases => env::var_os(builds::PROGRAMS)
+            Need::Release => env::var_os(builds::PROGRAMS)
                 .is_none()
-                .then(|| "scripts/release-check runs those with the releases".to_owned()),
+                .then(|| "scripts/release-check runs those with the release".to_owned()),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Starts the programs of a release, or today's.
+//! Starts the programs of the latest release, or today's.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -6,18 +6,12 @@ use std::process::Command;
 use crate::harness::{RunningNode, RunningTracker, SUSPECT_AFTER, TestWorld};
 use crate::process::program;
 
-/// The variable that names a directory with the programs of each release, by commit.
+/// The variable that names a directory with the release's programs, in a folder named after its commit.
 pub(super) const PROGRAMS: &str = "RELEASED_PROGRAMS";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Build {
-    V0_1,
-    V0_2,
-    V0_3,
-    V0_4,
-    V0_5,
-    V0_6,
-    V0_7,
+    V0_8,
     Current,
 }
 
@@ -29,13 +23,7 @@ impl Build {
     /// Turns a command for today's program of this name into the same one for this build's.
     pub(super) fn instead_of(self, name: &str, current: Command) -> Command {
         let commit = match self {
-            Build::V0_1 => "b024a02",
-            Build::V0_2 => "3ca1add",
-            Build::V0_3 => "d200e83",
-            Build::V0_4 => "404beef0",
-            Build::V0_5 => "6f7e753a",
-            Build::V0_6 => "2a4c9e95",
-            Build::V0_7 => "4e8e07db",
+            Build::V0_8 => "71cad727",
             Build::Current => return current,
         };
         let directory = std::env::var_os(PROGRAMS).expect("scripts/release-check sets the variable");

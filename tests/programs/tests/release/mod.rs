@@ -1,6 +1,6 @@
-//! Guards the promises to users of each release: their programs keep working, and their data opens whole.
+//! Guards the promises to users: data of each release opens whole, and programs for the latest one keep working.
 //!
-//! The tests in `mixed` need the releases' programs. `scripts/release-check` builds those, and runs them.
+//! The tests in `mixed` need that release's programs. `scripts/release-check` builds those, and runs them.
 
 mod builds;
 mod hearing;

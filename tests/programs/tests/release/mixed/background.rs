@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{BOTH_WAYS_SINCE_0_3, Build, gets_private};
+use super::{BOTH_WAYS, Build, gets_private};
 use crate::background::Ann;
 use crate::harness::TestWorld;
 
@@ -12,7 +12,7 @@ const WAIT: &str = "--wait=50s";
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn status_send_tail_and_stop_reach_a_background_node_of_the_other_build() {
-    for (node, client) in BOTH_WAYS_SINCE_0_3 {
+    for (node, client) in BOTH_WAYS {
         eprintln!("commands of {client:?}, and a node of {node:?}");
         let world = TestWorld::new();
         let tracker = world.tracker();

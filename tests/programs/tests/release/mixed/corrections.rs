@@ -1,22 +1,22 @@
-//! A wrong yes about a key that is taken back, between the releases since 0.7.0 and today.
+//! A wrong yes about a key that is taken back, between the release and today.
 
 use super::household::{Household, accept_line};
 use super::people::{address, enter_as};
-use super::{BOTH_WAYS_SINCE_0_7, quit};
+use super::{BOTH_WAYS, quit};
 use crate::people::ask;
 use crate::release::hearing::{gets, never_got};
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_correction_reaches_the_users_computer_of_the_other_build() {
-    for (at_desk, on_laptop) in BOTH_WAYS_SINCE_0_7 {
+    for (at_desk, on_laptop) in BOTH_WAYS {
         let household = Household::new(at_desk);
         let [mut desk, bob, cid] = household.camp([at_desk, at_desk, on_laptop]);
         let mut laptop = household.add_computer(&mut desk, on_laptop, "laptop");
         gets(&laptop, "hello");
         quit(bob);
         quit(cid);
-        let (mut namesake, marked) = enter_as(&household, at_desk, "bob", (&mut desk, at_desk));
+        let (mut namesake, marked) = enter_as(&household, at_desk, "bob", &mut desk);
         assert_eq!(ask(&mut desk, &format!("!trust {marked}"))["kind"], "verified");
         desk.notice("rekeyed");
         assert_eq!(laptop.notice("verified")["user"], "bob");
@@ -45,7 +45,7 @@ fn a_correction_reaches_the_users_computer_of_the_other_build() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_correction_reaches_an_unattended_member_and_the_first_bob_of_the_other_build() {
-    for (admin, other) in BOTH_WAYS_SINCE_0_7 {
+    for (admin, other) in BOTH_WAYS {
         let household = Household::new(admin);
         let [mut ann, bob, cid] = household.camp([admin, other, other]);
         let mut pi = household.start_with(other, "pi", &["--name", "pi", "--stay"]);
@@ -53,7 +53,7 @@ fn a_correction_reaches_an_unattended_member_and_the_first_bob_of_the_other_buil
         pi.close_input();
         quit(bob);
         quit(cid);
-        let (mut namesake, marked) = enter_as(&household, other, "bob", (&mut ann, admin));
+        let (mut namesake, marked) = enter_as(&household, other, "bob", &mut ann);
         assert_eq!(ask(&mut ann, &format!("!trust {marked}"))["kind"], "verified");
         ann.notice("rekeyed");
         assert_eq!(pi.notice("verified")["user"], "bob");

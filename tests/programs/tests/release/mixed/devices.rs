@@ -1,8 +1,8 @@
-//! One user's computers, of which one runs a release and one today's build.
+//! One user's computers, of which one runs the release and one today's build.
 
 use serde_json::Value;
 
-use super::{BOTH_WAYS_SINCE_0_3, quit};
+use super::{BOTH_WAYS, quit};
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 
@@ -13,7 +13,7 @@ fn key(node: &RunningNode) -> Value {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_computer_of_the_other_build_is_added_follows_and_takes_over() {
-    for (first, second) in BOTH_WAYS_SINCE_0_3 {
+    for (first, second) in BOTH_WAYS {
         eprintln!("{first:?} adds {second:?}");
         let world = TestWorld::new();
         let tracker = first.tracker(&world, &[]);

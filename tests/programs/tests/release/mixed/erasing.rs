@@ -1,9 +1,9 @@
-//! Deleted conversations, between a user's computers of the releases since 0.6.0 and of today.
+//! Deleted conversations, between a user's computers of the release and of today.
 
 use serde_json::Value;
 
 use super::household::Household;
-use super::{BOTH_WAYS_SINCE_0_6, quit};
+use super::{BOTH_WAYS, quit};
 use crate::harness::RunningNode;
 use crate::people::ask;
 use crate::release::hearing::gets;
@@ -16,7 +16,7 @@ fn texts(node: &mut RunningNode, chat: &str) -> Vec<Value> {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_deletion_reaches_a_computer_of_the_other_build_and_spares_later_messages() {
-    for (at_desk, on_laptop) in BOTH_WAYS_SINCE_0_6 {
+    for (at_desk, on_laptop) in BOTH_WAYS {
         let household = Household::new(at_desk);
         let [mut desk, mut bob, _cid] = household.camp([at_desk, on_laptop, at_desk]);
         bob.types("!p ann an old letter");

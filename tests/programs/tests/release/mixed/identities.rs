@@ -1,7 +1,7 @@
-//! New keys, departures, succession and groups of one name, between the releases since 0.4.0 and today.
+//! New keys, departures, succession and groups of one name, between the release and today.
 
 use super::household::{Household, accept_line};
-use super::{BOTH_WAYS_SINCE_0_4, gets_receipt, quit, whisper};
+use super::{BOTH_WAYS, gets_receipt, quit, whisper};
 use crate::harness::RunningNode;
 use crate::people::ask;
 use crate::release::hearing::{gets, never_got};
@@ -13,7 +13,7 @@ fn gets_admin(node: &RunningNode, user: &str) {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_new_key_is_accepted_by_the_other_build_and_the_lost_computer_gets_nothing() {
-    for (owner, other) in BOTH_WAYS_SINCE_0_4 {
+    for (owner, other) in BOTH_WAYS {
         let household = Household::new(other);
         let [mut ann, mut bob, mut cid] = household.camp([other, owner, owner]);
         let laptop = household.add_computer(&mut bob, other, "laptop");
@@ -48,7 +48,7 @@ fn a_new_key_is_accepted_by_the_other_build_and_the_lost_computer_gets_nothing()
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_group_passes_to_a_successor_of_the_other_build_and_back() {
-    for (founder, successor) in BOTH_WAYS_SINCE_0_4 {
+    for (founder, successor) in BOTH_WAYS {
         let household = Household::new(founder);
         let [mut ann, mut bob, mut cid] = household.camp([founder, successor, founder]);
         let mut dan = household.start(successor, "dan", "dan");
@@ -70,7 +70,7 @@ fn a_group_passes_to_a_successor_of_the_other_build_and_back() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_member_follows_one_of_the_other_build_who_continues_the_group() {
-    for (one, other) in BOTH_WAYS_SINCE_0_4 {
+    for (one, other) in BOTH_WAYS {
         let household = Household::new(one);
         let [ann, mut bob, mut cid] = household.camp([other, one, other]);
         quit(ann);
@@ -90,7 +90,7 @@ fn a_member_follows_one_of_the_other_build_who_continues_the_group() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn last_words_and_the_departure_reach_an_absent_member_of_the_other_build() {
-    for (leaver, other) in BOTH_WAYS_SINCE_0_4 {
+    for (leaver, other) in BOTH_WAYS {
         let household = Household::new(other);
         let [ann, bob, mut cid] = household.camp([other, other, leaver]);
         quit(ann);
@@ -109,7 +109,7 @@ fn last_words_and_the_departure_reach_an_absent_member_of_the_other_build() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_removal_recalls_a_private_message_from_the_tracker_of_the_other_build() {
-    for (admin, other) in BOTH_WAYS_SINCE_0_4 {
+    for (admin, other) in BOTH_WAYS {
         let household = Household::new(other);
         let [mut ann, bob, cid] = household.camp([admin, other, other]);
         quit(bob);
@@ -128,7 +128,7 @@ fn a_removal_recalls_a_private_message_from_the_tracker_of_the_other_build() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn groups_of_one_name_stay_apart_on_computers_of_both_builds() {
-    for (at_desk, on_laptop) in BOTH_WAYS_SINCE_0_4 {
+    for (at_desk, on_laptop) in BOTH_WAYS {
         let household = Household::new(at_desk);
         let mut desk = household.start(at_desk, "desk", "ann");
         quit(household.add_computer(&mut desk, on_laptop, "laptop"));

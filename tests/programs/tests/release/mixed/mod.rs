@@ -1,4 +1,4 @@
-//! Runs the programs of the releases together with today's.
+//! Runs the programs of the latest release together with today's.
 
 mod answers;
 mod background;
@@ -17,67 +17,16 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::builds::Build::{self, Current, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7};
-use crate::harness::{RunningNode, RunningTracker, TestWorld};
+use super::builds::Build::{self, Current, V0_8};
+use crate::closed_tracker::is_refused;
+use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 use crate::process::Process;
 
 const ORDERS: [&str; 4] = ["fifo", "causal", "total", "safe"];
 
-/// Each release with today's build, in both roles.
-const BOTH_WAYS: [(Build, Build); 14] = [
-    (V0_1, Current),
-    (Current, V0_1),
-    (V0_2, Current),
-    (Current, V0_2),
-    (V0_3, Current),
-    (Current, V0_3),
-    (V0_4, Current),
-    (Current, V0_4),
-    (V0_5, Current),
-    (Current, V0_5),
-    (V0_6, Current),
-    (Current, V0_6),
-    (V0_7, Current),
-    (Current, V0_7),
-];
-
-/// The same for the features that have come with 0.3.0.
-const BOTH_WAYS_SINCE_0_3: [(Build, Build); 10] = [
-    (V0_3, Current),
-    (Current, V0_3),
-    (V0_4, Current),
-    (Current, V0_4),
-    (V0_5, Current),
-    (Current, V0_5),
-    (V0_6, Current),
-    (Current, V0_6),
-    (V0_7, Current),
-    (Current, V0_7),
-];
-
-/// The same for the features that have come with 0.4.0.
-const BOTH_WAYS_SINCE_0_4: [(Build, Build); 8] = [
-    (V0_4, Current),
-    (Current, V0_4),
-    (V0_5, Current),
-    (Current, V0_5),
-    (V0_6, Current),
-    (Current, V0_6),
-    (V0_7, Current),
-    (Current, V0_7),
-];
-
-/// The same for the features that have come with 0.5.0.
-const BOTH_WAYS_SINCE_0_5: [(Build, Build); 6] =
-    [(V0_5, Current), (Current, V0_5), (V0_6, Current), (Current, V0_6), (V0_7, Current), (Current, V0_7)];
-
-/// The same for the features that have come with 0.6.0.
-const BOTH_WAYS_SINCE_0_6: [(Build, Build); 4] =
-    [(V0_6, Current), (Current, V0_6), (V0_7, Current), (Current, V0_7)];
-
-/// The same for the features that have come with 0.7.0.
-const BOTH_WAYS_SINCE_0_7: [(Build, Build); 2] = [(V0_7, Current), (Current, V0_7)];
+/// The release and today's build, in both roles.
+const BOTH_WAYS: [(Build, Build); 2] = [(V0_8, Current), (Current, V0_8)];
 
 fn all_see(nodes: &[RunningNode]) {
     let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
@@ -133,63 +82,10 @@ fn whisper(node: &mut RunningNode, to: &str, text: &str) -> Value {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_1_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_1, Current, Current, V0_1]);
-    merge_and_crash([Current, V0_1, V0_1, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_2_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_2, Current, Current, V0_2]);
-    merge_and_crash([Current, V0_2, V0_2, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_3_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_3, Current, Current, V0_3]);
-    merge_and_crash([Current, V0_3, V0_3, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_4_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_4, Current, Current, V0_4]);
-    merge_and_crash([Current, V0_4, V0_4, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_5_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_5, Current, Current, V0_5]);
-    merge_and_crash([Current, V0_5, V0_5, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_6_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_6, Current, Current, V0_6]);
-    merge_and_crash([Current, V0_6, V0_6, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_0_7_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([V0_7, Current, Current, V0_7]);
-    merge_and_crash([Current, V0_7, V0_7, Current]);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn groups_with_all_releases_survive_a_merge_and_a_crash_in_every_order() {
-    merge_and_crash([Current, V0_1, V0_2, V0_3]);
-    merge_and_crash([V0_2, Current, V0_1, V0_3]);
-    merge_and_crash([V0_4, V0_1, Current, V0_3]);
-    merge_and_crash([V0_3, V0_4, V0_2, Current]);
-    merge_and_crash([V0_5, V0_1, V0_4, Current]);
-    merge_and_crash([V0_6, V0_5, Current, V0_2]);
-    merge_and_crash([V0_7, V0_3, V0_6, Current]);
+fn groups_survive_a_merge_and_a_crash_in_every_order() {
+    for (one, other) in BOTH_WAYS {
+        merge_and_crash([one, other, other, one]);
+    }
 }
 
 /// The first build also runs the tracker.
@@ -237,35 +133,8 @@ fn merge_and_crash(builds: [Build; 4]) {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn a_hole_that_0_2_has_left_is_filled_after_the_upgrade() {
-    let world = TestWorld::new();
-    let tracker = V0_2.tracker(&world, &[]);
-    let start = |build: Build, name| build.node(&world, name, &tracker, "causal");
-    let (mut ann, mut cid) = (start(V0_2, "ann"), start(V0_2, "cid"));
-    cid.sees("lobby", &["ann", "cid"]);
-    cid.types("good night");
-    ann.hears("lobby", "cid", "good night");
-    quit(cid);
-    ann.counts(1..=150);
-    ann.messages("lobby", 151);
-    let dee = start(V0_2, "dee");
-    dee.messages("lobby", 100);
-    quit(ann);
-    let cid = start(V0_2, "cid");
-    cid.messages("lobby", 100);
-    quit(cid);
-    quit(dee);
-
-    let (_ann, cid) = (start(Current, "ann"), start(Current, "cid"));
-    assert_eq!(cid.notice("synced")["count"], 50);
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn private_messages_and_mailboxes_work_between_all_builds() {
-    for (at, (one, other)) in [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, Current]
-        .into_iter()
-        .flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
+fn private_messages_and_mailboxes_work_between_the_builds() {
+    for (at, (one, other)) in [V0_8, Current].into_iter().flat_map(|at| BOTH_WAYS.map(|builds| (at, builds)))
     {
         eprintln!("from {one:?} to {other:?}, at the tracker {at:?}");
         let world = TestWorld::new();
@@ -320,7 +189,7 @@ fn invitations_and_files_work_between_the_builds() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn a_crowd_with_members_of_a_release_gets_a_file_from_a_far_author() {
+fn a_crowd_with_members_of_the_release_gets_a_file_from_a_far_author() {
     for (authors, others) in BOTH_WAYS {
         let world = TestWorld::new();
         let tracker = world.tracker();
@@ -349,40 +218,35 @@ fn a_crowd_with_members_of_a_release_gets_a_file_from_a_far_author() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn tokens_and_bans_meet_0_1_in_both_directions() {
-    let world = TestWorld::new();
-    let operate = |at: Build, tracker: &RunningTracker, words: &[&str]| {
-        let mut operator = Current.program("tracker");
-        operator.args(words).args(["--tracker", &tracker.address, "--data"]);
-        operator.arg(world.data(&format!("tracker-{at:?}"))).output().unwrap()
-    };
-    let is_refused = |tracker: &RunningTracker| {
-        let arguments = ["--ui", "json", "--tracker", &tracker.address];
-        let mut node = world.start_as(V0_1.program("node"), "bob", "bob", &arguments);
-        node.says("the tracker refused the sign-in");
-        assert_eq!(node.ended().code, Some(1));
-    };
-    let token = world.data("token");
-    fs::write(&token, "sesame").unwrap();
-    let token = ["--token-file", token.to_str().unwrap()];
+fn a_tracker_checks_the_tokens_and_bans_of_the_other_build() {
+    for (at, other) in BOTH_WAYS {
+        let world = TestWorld::new();
+        let token = world.data("token");
+        fs::write(&token, "sesame").unwrap();
+        let tracker = at.tracker(&world, &["--token-file", token.to_str().unwrap()]);
+        let start = |options: &[&str]| {
+            let arguments = [&["--ui", "json", "--tracker", &tracker.address], options].concat();
+            world.start_as(other.program("node"), "bob", "bob", &arguments)
+        };
+        let operate = |words: &[&str]| {
+            let mut operator = other.program("tracker");
+            operator.args(words).args(["--tracker", &tracker.address, "--data"]);
+            let output = operator.arg(world.data(&format!("tracker-{at:?}"))).output().unwrap();
+            assert!(output.status.success(), "{output:?}");
+        };
+        operate(&["status", "--token-file", token.to_str().unwrap()]);
+        is_refused(start(&[]), "token_needed");
+        is_refused(start(&["--tracker-token", "barley"]), "wrong_token");
 
-    let old = V0_1.tracker(&world, &[]);
-    let ann = Current.start(&world, "ann", &["--tracker", &old.address, "--tracker-token", "sesame"]);
-    assert_eq!(ann.signs_in(), old.address);
-    assert!(operate(V0_1, &old, &["status", token[0], token[1]]).status.success());
-    let refused = operate(V0_1, &old, &["ban", "ann"]);
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("it must be updated"), "{refused:?}");
-
-    let closed = Current.tracker(&world, &token);
-    is_refused(&closed);
-    closed.kill();
-    let open = Current.tracker(&world, &[]);
-    let mut bob = V0_1.start(&world, "bob", &["--tracker", &open.address]);
-    assert_eq!(bob.signs_in(), open.address);
-    assert!(operate(Current, &open, &["ban", "bob"]).status.success());
-    bob.notice("tracker_lost");
-    bob.kill();
-    is_refused(&open);
+        let mut bob = start(&["--tracker-token", "sesame"]);
+        assert_eq!(bob.signs_in(), tracker.address);
+        operate(&["ban", "bob"]);
+        bob.event("the ban", |event| event["code"] == "banned");
+        bob.kill();
+        is_refused(start(&["--tracker-token", "sesame"]), "banned");
+        operate(&["unban", "bob"]);
+        assert_eq!(start(&["--tracker-token", "sesame"]).signs_in(), tracker.address);
+    }
 }
 
 /// Starts one member of etcd at a loopback address of this process's own. Returns its URL too.
@@ -400,21 +264,11 @@ fn etcd(world: &TestWorld) -> (Process, String) {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_cluster_is_updated_one_tracker_at_a_time() {
-    update_cluster(V0_1);
-    update_cluster(V0_2);
-    update_cluster(V0_3);
-    update_cluster(V0_4);
-    update_cluster(V0_5);
-    update_cluster(V0_6);
-    update_cluster(V0_7);
-}
-
-fn update_cluster(release: Build) {
     let world = TestWorld::new();
     let (_etcd, url) = etcd(&world);
-    let old = release.tracker(&world, &["--etcd", &url]);
-    let mut bob = release.node(&world, "bob", &old, "total");
-    let mut ann = release.node(&world, "ann", &old, "total");
+    let old = V0_8.tracker(&world, &["--etcd", &url]);
+    let mut bob = V0_8.node(&world, "bob", &old, "total");
+    let mut ann = V0_8.node(&world, "ann", &old, "total");
     bob.sees("lobby", &["ann", "bob"]);
     bob.types("!keep lobby on");
     bob.notice("keep_on");
@@ -433,78 +287,24 @@ fn update_cluster(release: Build) {
 
     // A tracker of the release still starts on these keys, and works beside the new one.
     old.kill();
-    let old = release.tracker(&world, &["--etcd", &url]);
-    let mut nodes = vec![release.node(&world, "ann", &old, "total"), bob];
+    let old = V0_8.tracker(&world, &["--etcd", &url]);
+    let mut nodes = vec![V0_8.node(&world, "ann", &old, "total"), bob];
     gets_receipt(&nodes[0], &id, "delivered");
     all_see(&nodes);
     all_talk(&mut nodes, "total", 100);
     quit(nodes.remove(0));
     let id = whisper(&mut nodes[0], "ann", "after the update");
     gets_receipt(&nodes[0], &id, "stored");
-    gets_private(&release.node(&world, "ann", &old, "total"), "after the update");
+    gets_private(&V0_8.node(&world, "ann", &old, "total"), "after the update");
 }
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn release_0_1_reads_the_plain_texts_of_a_user_with_a_name_live_as_history_and_in_letters() {
-    let world = TestWorld::new();
-    let tracker = V0_1.tracker(&world, &[]);
-    let [mut ann, mut bob] =
-        [(Current, "ann"), (V0_1, "bob")].map(|(build, name)| build.node(&world, name, &tracker, "causal"));
-    ann.sees("lobby", &["ann", "bob"]);
-    for line in ["!nick José", "live", "!react ann +1", "!topic Camp"] {
-        ann.types(line);
-    }
-    bob.hears("lobby", "ann", "live");
-    let cid = V0_1.node(&world, "cid", &tracker, "causal");
-    assert!(cid.hears("lobby", "ann", "live")["proven"].is_null());
-    assert_eq!(cid.messages("lobby", 3).len(), 3, "labels are no messages");
-    quit(cid);
-    bob.types("!keep lobby on");
-    ann.messages("lobby", 2);
-    quit(bob);
-    ann.types("mailed");
-    let id = whisper(&mut ann, "bob", "sealed");
-    gets_receipt(&ann, &id, "stored");
-    quit(ann);
-    let bob = V0_1.node(&world, "bob", &tracker, "causal");
-    gets_private(&bob, "sealed");
-    assert_eq!(bob.messages("lobby", 1)[0]["text"], "mailed");
-    assert!(bob.until("no complaint", |said| Some(
-        said.lines.iter().all(|event| event["kind"] != "letter_missing")
-    )));
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn release_0_1_follows_a_removal_with_the_invitation_that_it_gets() {
-    let world = TestWorld::new();
-    let [mut ann, mut bob, mut eve] = [(Current, "ann"), (V0_1, "bob"), (V0_1, "eve")]
-        .map(|(build, name)| build.start(&world, name, &["--no-tracker"]));
-    ann.types("!j camp --secret");
-    let line = ann.types("!invite");
-    let accept = format!("!j {}", ann.answer(line)["text"].as_str().unwrap());
-    [&mut bob, &mut eve].into_iter().for_each(|node| _ = node.types(&accept));
-    ann.sees("camp", &["ann", "bob", "eve"]);
-    ann.types("!remove eve");
-    ann.types("after");
-    let advice = bob.event("the invitation", |event| event["event"] == "private")["text"].clone();
-    bob.types("!e camp");
-    bob.types(&format!("!j {}", advice.as_str().unwrap().rsplit(' ').next().unwrap()));
-    bob.hears("camp", "ann", "after");
-    eve.sees("camp", &["eve"]);
-    assert!(eve.until("nothing new", |said| Some(said.lines.iter().all(|event| event["text"] != "after"))));
-}
-
-#[test]
-#[ignore = "needs the release's programs: scripts/release-check"]
-fn amendments_removals_tokens_and_bans_work_with_every_release_since_0_2() {
-    for (one, other) in [(V0_2, Current), (Current, V0_2)].into_iter().chain(BOTH_WAYS_SINCE_0_3) {
+fn amendments_and_removals_work_between_the_builds() {
+    for (one, other) in BOTH_WAYS {
         let world = TestWorld::new();
-        let token = world.data("token");
-        fs::write(&token, "sesame").unwrap();
-        let tracker = one.tracker(&world, &["--token-file", token.to_str().unwrap()]);
-        let arguments = ["--tracker", &tracker.address, "--tracker-token", "sesame"];
+        let tracker = one.tracker(&world, &[]);
+        let arguments = ["--tracker", &tracker.address];
         let mut ann = one.start(&world, "ann", &arguments);
         ask(&mut ann, "!nick Änne");
         ask(&mut ann, "!j camp --secret");
@@ -537,11 +337,6 @@ fn amendments_removals_tokens_and_bans_work_with_every_release_since_0_2() {
         let cid = enter(&mut ann, "cid");
         cid.hears("camp", "bob", "after");
         cid.event("the edit", |event| event["text"] == "hello");
-
-        let mut operator = other.program("tracker");
-        operator.args(["ban", "eve", "--tracker", &tracker.address, "--data"]);
-        assert!(operator.arg(world.data(&format!("tracker-{one:?}"))).output().unwrap().status.success());
-        eve.event("the ban", |event| event["code"] == "banned");
         assert!(
             eve.until("its events", |said| Some(said.lines.iter().all(|event| event["text"] != "after")))
         );
@@ -550,7 +345,7 @@ fn amendments_removals_tokens_and_bans_work_with_every_release_since_0_2() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn the_reports_of_all_builds_reach_every_tracker_and_every_reader() {
+fn the_reports_of_both_builds_reach_each_tracker_and_each_reader() {
     for (at, other) in BOTH_WAYS {
         let world = TestWorld::new();
         let tracker = at.tracker(&world, &[]);
@@ -566,22 +361,18 @@ fn the_reports_of_all_builds_reach_every_tracker_and_every_reader() {
             let text = String::from_utf8(output.stdout).unwrap();
             let runs = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
             let seen = Vec::from_iter(runs.map(|run| (run["sent"].as_u64(), run["protocol"].is_object())));
-            // The counts need a node, a tracker and a reader of 0.6.0 or later.
-            let has_counts =
-                |node| [node, at, reader].iter().all(|build| matches!(build, V0_6 | V0_7 | Current));
-            let expected = [(Some(1), has_counts(at)), (Some(1), has_counts(other))];
-            assert_eq!(seen, expected, "{reader:?} at {at:?}: {text}");
+            assert_eq!(seen, [(Some(1), true); 2], "{reader:?} at {at:?}: {text}");
         }
     }
 }
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn a_member_of_any_release_relays_around_a_slow_link() {
-    for release in [V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7] {
+fn a_member_of_the_other_build_relays_around_a_slow_link() {
+    for (ends, relay) in BOTH_WAYS {
         let world = TestWorld::new();
-        let tracker = Current.tracker(&world, &[]);
-        let mut nodes = [("ann", Current), ("bob", release), ("cid", Current)]
+        let tracker = ends.tracker(&world, &[]);
+        let mut nodes = [("ann", ends), ("bob", relay), ("cid", ends)]
             .map(|(name, build)| build.node(&world, name, &tracker, "total"));
         all_see(&nodes);
         ask(&mut nodes[2], "!fault from=ann,delay=30s");

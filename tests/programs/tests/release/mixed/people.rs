@@ -1,10 +1,10 @@
-//! Namesakes, accepted keys and computers that know less than their group, between the releases since 0.5.0 and today.
+//! Namesakes, accepted keys and computers that know less than their group, between the release and today.
 
 use std::thread;
 use std::time::{Duration, Instant};
 
 use super::household::{Household, accept_line};
-use super::{BOTH_WAYS_SINCE_0_5, Build, quit};
+use super::{BOTH_WAYS, Build, quit};
 use crate::harness::RunningNode;
 use crate::people::ask;
 use crate::process::PATIENCE;
@@ -19,7 +19,7 @@ pub(super) fn enter_as(
     household: &Household,
     build: Build,
     name: &str,
-    (host, hosts_build): (&mut RunningNode, Build),
+    host: &mut RunningNode,
 ) -> (RunningNode, String) {
     // At the tracker, the name belongs to the member.
     let mut node =
@@ -28,10 +28,7 @@ pub(super) fn enter_as(
     let ready = node.event("ready", |event| event["event"] == "ready");
     let marked = format!("{name}~{}", &ready["fingerprint"].as_str().unwrap()[..8]);
     host.event("his entry", |event| event["event"] == "view" && event["joined"][0] == marked);
-    // Release 0.6.0 has broken this promise.
-    if !matches!(hosts_build, Build::V0_6) {
-        assert_eq!(host.notice("key_changed")["user"], marked);
-    }
+    assert_eq!(host.notice("key_changed")["user"], marked);
     (node, marked)
 }
 
@@ -43,10 +40,10 @@ fn accept_new_key(node: &mut RunningNode, user: &str) {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn namesakes_of_both_builds_share_a_group_and_each_has_his_own_messages() {
-    for (one, other) in BOTH_WAYS_SINCE_0_5 {
+    for (one, other) in BOTH_WAYS {
         let household = Household::new(one);
         let [mut ann, mut bob, cid] = household.camp([one, one, other]);
-        let (mut namesake, marked) = enter_as(&household, other, "bob", (&mut ann, one));
+        let (mut namesake, marked) = enter_as(&household, other, "bob", &mut ann);
         assert_eq!(ask(&mut ann, &format!("!verify {marked} --other"))["kind"], "other_person");
         for node in [&ann, &cid] {
             node.sees("camp", &["ann", "bob", &marked, "cid"]);
@@ -75,16 +72,16 @@ fn namesakes_of_both_builds_share_a_group_and_each_has_his_own_messages() {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn a_member_of_a_release_is_back_when_a_wrong_yes_is_taken_back() {
-    for release in [Build::V0_5, Build::V0_6, Build::V0_7] {
-        let household = Household::new(Build::Current);
-        let [mut ann, bob, mut cid] = household.camp([Build::Current, release, release]);
+fn a_member_of_the_other_build_is_back_when_a_wrong_yes_is_taken_back() {
+    for (admin, other) in BOTH_WAYS {
+        let household = Household::new(admin);
+        let [mut ann, bob, mut cid] = household.camp([admin, other, other]);
         quit(bob);
-        let (namesake, marked) = enter_as(&household, release, "bob", (&mut ann, Build::Current));
+        let (namesake, marked) = enter_as(&household, other, "bob", &mut ann);
         assert_eq!(ask(&mut ann, &format!("!trust {marked}"))["kind"], "verified");
         ann.notice("rekeyed");
         assert_eq!(ask(&mut ann, "!verify bob --other")["user"], marked);
-        let bob = household.start_with(release, "bob", &["--name", "bob", "--peer", &address(&ann)]);
+        let bob = household.start_with(other, "bob", &["--name", "bob", "--peer", &address(&ann)]);
         ann.sees("camp", &["ann", "bob", &marked, "cid"]);
         cid.types("for all");
         ann.types("!p bob only for the first");
@@ -98,12 +95,12 @@ fn a_member_of_a_release_is_back_when_a_wrong_yes_is_taken_back() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_computer_of_the_other_build_learns_the_users_answers_about_keys() {
-    for (at_desk, on_laptop) in BOTH_WAYS_SINCE_0_5 {
+    for (at_desk, on_laptop) in BOTH_WAYS {
         let household = Household::new(at_desk);
         let [mut desk, bob, mut cid] = household.camp([at_desk, at_desk, on_laptop]);
         let mut laptop = household.add_computer(&mut desk, on_laptop, "laptop");
         gets(&laptop, "hello");
-        let (mut namesake, marked) = enter_as(&household, at_desk, "bob", (&mut desk, at_desk));
+        let (mut namesake, marked) = enter_as(&household, at_desk, "bob", &mut desk);
         namesake.types("I am the second");
         assert_eq!(gets(&laptop, "I am the second")["from"], marked);
         ask(&mut desk, &format!("!verify {marked} --other"));
@@ -131,7 +128,7 @@ fn a_computer_of_the_other_build_learns_the_users_answers_about_keys() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn an_accepted_fresh_start_is_passed_on_to_an_unattended_member_and_to_the_lost_computer() {
-    for (admin, other) in BOTH_WAYS_SINCE_0_5 {
+    for (admin, other) in BOTH_WAYS {
         let household = Household::new(admin);
         let [mut ann, lost, cid] = household.camp([admin, other, other]);
         let mut pi = household.start_with(other, "pi", &["--name", "pi", "--stay"]);
@@ -140,7 +137,7 @@ fn an_accepted_fresh_start_is_passed_on_to_an_unattended_member_and_to_the_lost_
         quit(cid);
         quit(lost);
 
-        let (mut bob, marked) = enter_as(&household, other, "bob", (&mut ann, admin));
+        let (mut bob, marked) = enter_as(&household, other, "bob", &mut ann);
         assert_eq!(ask(&mut ann, &format!("!trust {marked}"))["kind"], "verified");
         assert_eq!(pi.notice("verified")["user"], "bob");
         let lost = household.start_with(other, "bob", &["--name", "bob", "--peer", &address(&ann)]);
@@ -156,7 +153,7 @@ fn an_accepted_fresh_start_is_passed_on_to_an_unattended_member_and_to_the_lost_
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_member_of_the_other_build_tells_a_computer_that_its_user_has_left() {
-    for (leaver, other) in BOTH_WAYS_SINCE_0_5 {
+    for (leaver, other) in BOTH_WAYS {
         let household = Household::new(other);
         let [mut ann, bob, mut cid] = household.camp([other, other, leaver]);
         let desktop = household.add_computer(&mut cid, leaver, "desktop");
@@ -178,7 +175,7 @@ fn a_member_of_the_other_build_tells_a_computer_that_its_user_has_left() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_member_of_the_other_build_connects_a_laptop_with_its_desktop() {
-    for (one, other) in BOTH_WAYS_SINCE_0_5 {
+    for (one, other) in BOTH_WAYS {
         let household = Household::new(one);
         let [mut desk, mut bob, cid] = household.camp([one, other, other]);
         let laptop = household.add_computer(&mut desk, one, "laptop");
@@ -197,7 +194,7 @@ fn a_member_of_the_other_build_connects_a_laptop_with_its_desktop() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn members_of_the_other_build_tell_a_restored_founder_of_a_removal_and_a_newer_member() {
-    for (founder, other) in BOTH_WAYS_SINCE_0_5 {
+    for (founder, other) in BOTH_WAYS {
         let household = Household::new(other);
         let world = &household.world;
         let [mut ann, bob, cid] = household.camp([founder, other, other]);
@@ -247,7 +244,7 @@ fn members_of_the_other_build_tell_a_restored_founder_of_a_removal_and_a_newer_m
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn the_receipt_for_a_group_message_comes_through_the_mailbox_from_the_other_build() {
-    for (author, other) in BOTH_WAYS_SINCE_0_5 {
+    for (author, other) in BOTH_WAYS {
         let household = Household::new(other);
         let [mut ann, bob, cid] = household.camp([author, other, other]);
         quit(bob);

@@ -1,8 +1,7 @@
-//! Sends what only today's page makes to the members of the releases.
+//! Files that a page offers, between the release and today.
 
 use serde_json::json;
 
-use super::super::builds::Build::{Current, V0_1, V0_2, V0_3};
 use super::BOTH_WAYS;
 use crate::harness::TestWorld;
 use crate::web::SocketPage;
@@ -13,12 +12,12 @@ const JPEG: &str = "_9j_wAALCABaAKABAREA";
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_video_with_a_preview_and_a_voice_message_are_files_with_their_names_and_captions() {
-    for (_, release) in BOTH_WAYS.into_iter().filter(|&(author, _)| author == Current) {
+    for (author, reader) in BOTH_WAYS {
         let world = TestWorld::new();
         let tracker = world.tracker();
-        let options = ["--tracker", &tracker.address, "--join", "lobby"];
-        let ann = Current.start(&world, "ann", &[&options[..], &["--web", "127.0.0.1:0"]].concat());
-        let bob = release.start(&world, "bob", &options);
+        let options = ["--tracker", &tracker.address, "--join", "lobby", "--web", "127.0.0.1:0"];
+        let ann = author.start(&world, "ann", &options);
+        let bob = reader.start(&world, "bob", &options);
         ann.sees("lobby", &["ann", "bob"]);
         let mut page = SocketPage::open(&ann);
         let longest = format!("{JPEG:_<8000}");
@@ -30,16 +29,14 @@ fn a_video_with_a_preview_and_a_voice_message_are_files_with_their_names_and_cap
             bob.event(name, |event| event["event"] == "file" && event["name"] == name);
             let message =
                 bob.event(name, |event| event["event"] == "message" && event.to_string().contains(name));
-            assert!(!message.to_string().contains(JPEG), "{release:?} shows the preview as text");
-            // Captions have come with 0.4.0.
-            if ![V0_1, V0_2, V0_3].contains(&release) {
-                assert_eq!(message["caption"], "1/2 way", "{release:?}");
-            }
+            assert!(!message.to_string().contains(JPEG), "{reader:?} shows the preview as text");
+            assert_eq!(message["caption"], "1/2 way", "{reader:?}");
         }
-        page.types(r##"{"timeline":{"open":{"chat":"#lobby","around":null,"reach":9}}}"##);
-        page.types(r#"{"timeline":"next"}"#);
-        assert!(
-            page.event(|event| event["event"] == "timeline").to_string().contains(r#""has_preview":true"#)
-        );
+        for mut page in [page, SocketPage::open(&bob)] {
+            page.types(r##"{"timeline":{"open":{"chat":"#lobby","around":null,"reach":9}}}"##);
+            page.types(r#"{"timeline":"next"}"#);
+            let timeline = page.event(|event| event["event"] == "timeline");
+            assert!(timeline.to_string().contains(r#""has_preview":true"#), "{timeline}");
+        }
     }
 }

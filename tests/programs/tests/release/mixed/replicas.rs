@@ -1,11 +1,11 @@
-//! Replicas of the releases and of today, in the example `replicated_map`.
+//! Replicas of the release and of today, in the example `replicated_map`.
 
 use std::fs;
 use std::net::UdpSocket;
 
 use decury::{Node, Replica, ReplicaOptions};
 
-use super::{Build, Current, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7};
+use super::{Build, Current, V0_8};
 use crate::harness::TestWorld;
 use crate::process::{PATIENCE, Process};
 use crate::release::map::Map;
@@ -50,29 +50,20 @@ fn ask_map(map: &Process, line: &str) -> String {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn replicas_are_updated_and_rolled_back_one_at_a_time() {
-    update_and_roll_back(V0_2, false);
-    update_and_roll_back(V0_3, false);
-    update_and_roll_back(V0_4, false);
-    update_and_roll_back(V0_5, false);
-    update_and_roll_back(V0_6, false);
-    update_and_roll_back(V0_7, false);
+    update_and_roll_back(false);
 }
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn durable_replicas_are_updated_and_rolled_back_one_at_a_time() {
-    update_and_roll_back(V0_3, true);
-    update_and_roll_back(V0_4, true);
-    update_and_roll_back(V0_5, true);
-    update_and_roll_back(V0_6, true);
-    update_and_roll_back(V0_7, true);
+    update_and_roll_back(true);
 }
 
-fn update_and_roll_back(release: Build, is_durable: bool) {
+fn update_and_roll_back(is_durable: bool) {
     let world = TestWorld::new();
     let voters = Voters::new(&world);
     let start = |build, n| voters.start(build, n, is_durable);
-    let mut maps = [start(release, 0), start(release, 1), start(Current, 2)];
+    let mut maps = [start(V0_8, 0), start(V0_8, 1), start(Current, 2)];
     // The state needs many messages.
     let large = "x".repeat(50_000);
     for key in 0..10 {
@@ -80,7 +71,7 @@ fn update_and_roll_back(release: Build, is_durable: bool) {
     }
     // Each build has to load the state once while only the other one holds it.
     for (round, (build, n)) in
-        [(Current, 2), (Current, 0), (Current, 1), (release, 0), (release, 2)].into_iter().enumerate()
+        [(Current, 2), (Current, 0), (Current, 1), (V0_8, 0), (V0_8, 2)].into_iter().enumerate()
     {
         maps[n].kill();
         ask_map(&maps[(n + 1) % 3], &format!("missed={round}"));
@@ -96,22 +87,14 @@ fn update_and_roll_back(release: Build, is_durable: bool) {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn directories_and_snapshots_pass_between_a_release_and_today_after_a_power_cut() {
-    cut_the_power(V0_3);
-    cut_the_power(V0_4);
-    cut_the_power(V0_5);
-    cut_the_power(V0_6);
-    cut_the_power(V0_7);
-}
-
-fn cut_the_power(release: Build) {
+fn directories_and_snapshots_pass_between_the_release_and_today_after_a_power_cut() {
     let world = TestWorld::new();
     let voters = Voters::new(&world);
-    let mut maps = [0, 1, 2].map(|n| voters.start(release, n, true));
+    let mut maps = [0, 1, 2].map(|n| voters.start(V0_8, n, true));
     for map in &maps {
         ask_map(map, "round=0");
     }
-    for (round, (build, other)) in (1..).zip([(Current, release), (release, Current)]) {
+    for (round, (build, other)) in (1..).zip([(Current, V0_8), (V0_8, Current)]) {
         // After a megabyte, a snapshot replaces the log.
         let large = round.to_string().repeat(50_000);
         for _ in 0..25 {
@@ -138,43 +121,32 @@ fn cut_the_power(release: Build) {
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn replicas_of_0_2_get_directories_and_then_an_old_one_stays_out() {
+fn replicas_get_directories_as_they_are_updated() {
     let world = TestWorld::new();
     let voters = Voters::new(&world);
     let start = |build, n, is_durable| voters.start(build, n, is_durable);
-    let mut maps = [0, 1, 2].map(|n| start(V0_2, n, false));
+    let mut maps = [0, 1, 2].map(|n| start(V0_8, n, false));
     for map in &maps {
         ask_map(map, "answer=42");
     }
-    // The last old member can get its directory in the same step.
-    for (n, is_durable) in [(0, false), (1, false), (2, true), (0, true), (1, true)] {
+    for n in 0..3 {
         maps[n].kill();
-        maps[n] = start(Current, n, is_durable);
+        maps[n] = start(Current, n, true);
         assert_eq!(ask_map(&maps[n], "answer"), "is 42");
     }
     for map in &mut maps {
         map.kill();
     }
-    let maps = [start(V0_2, 0, false), start(Current, 1, true), start(Current, 2, true)];
-    maps[0].types(b"answer=0\n".to_vec());
-    let refusal = maps[0].until("an answer", |said| said.lines.first().cloned());
-    assert!(refusal.as_str().unwrap().contains("no quorum"), "{refusal}");
+    let maps = [0, 1, 2].map(|n| start(Current, n, true));
     assert_eq!(ask_map(&maps[1], "answer"), "is 42");
 }
 
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
-fn replicas_since_0_4_take_repeats_and_answer_a_comparison() {
-    repeat_and_compare(V0_4);
-    repeat_and_compare(V0_5);
-    repeat_and_compare(V0_6);
-    repeat_and_compare(V0_7);
-}
-
-fn repeat_and_compare(release: Build) {
+fn replicas_of_the_release_take_repeats_and_answer_a_comparison() {
     let world = TestWorld::new();
     let voters = Voters::new(&world);
-    let maps = [0, 1, 2].map(|n| voters.start(release, n, true));
+    let maps = [0, 1, 2].map(|n| voters.start(V0_8, n, true));
     for map in &maps {
         ask_map(map, "answer=42");
     }

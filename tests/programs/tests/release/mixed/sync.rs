@@ -1,8 +1,6 @@
-//! Sync and carried messages between the releases since 0.3.0 and today.
+//! Sync and carried messages between the release and today.
 
-use super::{
-    BOTH_WAYS_SINCE_0_3, Current, V0_3, V0_4, V0_5, V0_6, V0_7, gets_private, gets_receipt, quit, whisper,
-};
+use super::{BOTH_WAYS, gets_private, gets_receipt, quit, whisper};
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 
@@ -16,7 +14,7 @@ fn texts(node: &mut RunningNode, chat: &str) -> Vec<String> {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn sync_fills_a_hole_from_the_other_build() {
-    for (source, asker) in BOTH_WAYS_SINCE_0_3 {
+    for (source, asker) in BOTH_WAYS {
         eprintln!("from {source:?} to {asker:?}");
         let world = TestWorld::new();
         let tracker = source.tracker(&world, &[]);
@@ -48,9 +46,9 @@ fn sync_fills_a_hole_from_the_other_build() {
 #[test]
 #[ignore = "needs the release's programs: scripts/release-check"]
 fn a_member_carries_a_message_and_its_receipt_for_the_other_build() {
-    // Each role is once the only one with today's build.
-    let roles = |old| [[Current, old, old], [old, Current, old], [old, old, Current]];
-    for builds in [V0_3, V0_4, V0_5, V0_6, V0_7].into_iter().flat_map(roles) {
+    // Each role is once the only one with its build.
+    let roles = |(one, other)| [[one, other, other], [other, one, other], [other, other, one]];
+    for builds in BOTH_WAYS.into_iter().flat_map(roles) {
         eprintln!("sender, carrier and receiver: {builds:?}");
         let [sender, carrier, receiver] = builds;
         let world = TestWorld::new();

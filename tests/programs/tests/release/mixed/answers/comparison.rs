@@ -13,8 +13,6 @@ const IGNORED: [&str; 7] =
     ["label", "why", "page_text", "typed_text", "loss_percent", "copies", "bytes_per_s"];
 /// The events whose `text` is for people.
 const WORDED: [&str; 3] = ["notice", "error", "help"];
-/// The beginning of the error for an unknown command.
-pub(super) const UNKNOWN_COMMAND: &str = "unknown command";
 /// The notices that say how long something takes, or what this computer's network is like.
 const OF_THE_MACHINE: [&str; 5] = ["waiting_for", "away", "settled", "page_address", "peer_met"];
 /// The length from which a word of letters and digits is random: a part of an id, a key, a hash or an invitation.
@@ -29,9 +27,7 @@ pub(super) fn stable(mut event: Value) -> Option<Value> {
         return None;
     }
     if is_one_of("event", &WORDED) {
-        // Nothing but the words tells a release's answer to a later command from other errors.
-        let is_unknown = event["text"].as_str().is_some_and(|text| text.starts_with(UNKNOWN_COMMAND));
-        event["text"] = if is_unknown { UNKNOWN_COMMAND } else { "*" }.into();
+        event["text"] = "*".into();
     } else if is_one_of("event", &["stats", "bye"]) {
         mask_figures(&mut event);
     } else if event["event"] == "info" {

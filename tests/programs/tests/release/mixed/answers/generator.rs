@@ -96,15 +96,7 @@ impl Generator {
 
     /// Returns texts that may mention the second member.
     pub(super) fn notifications(&mut self, count: usize) -> Vec<Step> {
-        // No release reads such a text rightly: 0.6.0 knows no marks, and 0.7.0 takes the number for one.
-        let is_comparable = |text: &String| {
-            !text.contains("mark}") || !(text.contains("#20260104") || text.contains("#deadbeef"))
-        };
-        std::iter::repeat_with(|| self.text())
-            .filter(is_comparable)
-            .take(count)
-            .map(Step::Notifying)
-            .collect()
+        (0..count).map(|_| Step::Notifying(self.text())).collect()
     }
 
     /// Returns calls of the program that name a conversation.

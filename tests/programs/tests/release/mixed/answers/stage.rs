@@ -38,19 +38,6 @@ pub(super) enum Step {
     Start(String),
 }
 
-impl Step {
-    /// Returns what Ann types.
-    pub(super) fn words(&self) -> &str {
-        let (Step::Line(words)
-        | Step::Final(words)
-        | Step::Notifying(words)
-        | Step::Send(words)
-        | Step::Tail(words)
-        | Step::Start(words)) = self;
-        words
-    }
-}
-
 /// A node, and how far its events are read.
 struct Member {
     node: RunningNode,
@@ -156,14 +143,6 @@ impl Stage {
     /// Whether the stage is of no further use, for example because Ann's node has ended.
     pub(super) fn is_over(&self) -> bool {
         self.is_over
-    }
-
-    /// Returns the titles that Ann's groups have had.
-    pub(super) fn titles(&self) -> Vec<String> {
-        self.ann.node.until("its events", |said| {
-            let topics = said.lines.iter().filter(|event| event["event"] == "topic");
-            Some(topics.filter_map(|topic| Some(topic["text"].as_str()?.to_owned())).collect())
-        })
     }
 
     pub(super) fn take(&mut self, step: &Step) -> Outcome {
