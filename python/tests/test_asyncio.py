@@ -97,3 +97,15 @@ def test_tasks_wake_up_after_a_log_filter_has_raised(
     monkeypatch.setattr(logging.getLogger("decury"), "filters", [broken])
     asyncio.run(main())
     assert "request_id" in capsys.readouterr().err
+
+
+def test_each_way_to_send_returns_the_id_of_its_message():
+    async def main():
+        async with aio.Node("ann", bind="127.0.0.1:0", user_key=bytes(32), rest_when_idle=True) as node:
+            group = node.open("lobby", leave_if_stuck=60)
+            ids = [await group.send("a"), await group.send_all([memoryview(b"b")]), group.try_send("c")]
+            await group.flush()
+            messages = [await until(group, decury.Message) for _ in ids]
+            assert [(message.id, message.text) for message in messages] == list(zip(ids, "abc", strict=True))
+
+    asyncio.run(main())

@@ -97,6 +97,16 @@ def test_wrong_use_says_what_to_do(start, use, error, advice):
         use(node, node.open("lobby"))
 
 
+def test_bytes_that_are_no_text_can_be_read():
+    assert decury.Direct("ann", b"\xff").text == "\ufffd"
+    assert decury.chat.read(b"\xff") is None
+    assert decury.chat.read(decury.chat.text("ping")) == ("ping", None)
+
+
+def test_given_up_is_true_only_if_a_message_may_be_lost():
+    assert decury.GivenUp("lobby", (), 1) and not decury.GivenUp("lobby", (), 0)
+
+
 def test_warnings_reach_the_logger(start):
     records, logger = queue.Queue(), logging.getLogger("decury")
     logger.addHandler(handler := QueueHandler(records))

@@ -45,6 +45,7 @@ def test_state_and_voters_move_to_another_member_and_outlast_its_restart(start, 
     ann = start("ann")
     at_ann = replica(ann)
     assert at_ann.submit("grüße 👋") == 1
+    at_ann.recover()
     assert at_ann.submit_once("job", 1, "once") == (True, 2)
     bob = start("bob", ann)
     at_bob = replica(bob, directory=tmp_path)
@@ -71,6 +72,25 @@ def test_asyncio_keeps_the_order_and_runs_while_apply_hangs():
                 assert (await asyncio.wait([calls], timeout=0.1))[1] == {calls}
             count, read, index = await calls
             assert (count, read[-1], await at_ann.peek(lines)) == (301, "late", read) and index > seen
+
+    asyncio.run(main())
+
+
+def test_asyncio_has_the_calls_for_repeats_and_voters():
+    async def main():
+        async with decury.aio.Node("ann", bind="127.0.0.1:0") as node:
+            async with decury.aio.Replica(node, "lines", Lines(), voters=["ann"], give_up_after=60, version=3) as it:
+                assert await it.leader_changed() == "ann"
+                assert await it.submit_once("job", 1, "a") == (True, 1)
+                assert await it.submit_retrying("job", 1, "a") == (False, None)
+                await it.add_voter("ann")
+                with pytest.raises(decury.Refused):
+                    await it.remove_voter("ann")
+                await it.recover()
+                assert (await it.compare_states()).groups == (("ann",),)
+                assert (it.info().voters, it.info().version) == (("ann",), 3)
+            with pytest.raises(decury.Stopped):
+                it.status()
 
     asyncio.run(main())
 

@@ -15,6 +15,7 @@ mod known_faults;
 mod labels;
 mod late_history;
 mod net;
+mod order_state;
 mod private;
 mod regressions;
 mod sealed;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use decury::{Group, GroupError, GroupEvent, GroupKey, GroupOptions, Node, Order, TrySendError, ViewChange};
 
-use crate::PATIENCE;
+use crate::{PATIENCE, sendable};
 
 pub(crate) fn node(name: &str, peers: &[&Node]) -> Node {
     let node = Node::builder(name).bind("127.0.0.1:0");
@@ -190,4 +190,17 @@ async fn one_thread_of_tokio_sends_bursts_and_reads_a_stream_and_dropped_calls_l
             () = tokio::task::yield_now() => {}
         }
     }
+}
+
+#[test]
+fn each_call_of_a_group_can_move_between_threads() {
+    let [ann, bob] = pair(Order::Total);
+    let id = sendable(ann.send("one")).within(PATIENCE).unwrap();
+    assert!(matches!(sendable(bob.next()).within(PATIENCE), Ok(GroupEvent::Message(it)) if it.id == id));
+    sendable(ann.send_all(&["two", "three"])).within(PATIENCE).unwrap();
+    sendable(bob.next_batch()).within(PATIENCE).unwrap();
+    sendable(ann.send_to("bob".parse().unwrap(), "psst")).within(PATIENCE).unwrap();
+    until(&bob, |event| matches!(event, GroupEvent::Direct(_)).then_some(()));
+    sendable(ann.flush()).within(PATIENCE).unwrap();
+    assert!(sendable(ann.shutdown()).within(PATIENCE).unwrap().is_empty());
 }

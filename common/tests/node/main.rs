@@ -8,6 +8,7 @@ mod groups;
 mod replicas;
 mod waiting;
 
+use std::fmt::Debug;
 use std::net::UdpSocket;
 use std::pin::pin;
 use std::sync::Arc;
@@ -36,6 +37,11 @@ fn next_text(node: &Node) -> String {
         Event::Message(message) => Some(message.text().into_owned()),
         _ => None,
     })
+}
+
+/// Compiles only if a runtime with several threads can await the call. No signature says that.
+fn sendable<F: Future + Debug + Send + Unpin>(call: F) -> F {
+    call
 }
 
 /// Starts ann and bob, and waits until both are in the group.
@@ -143,6 +149,21 @@ fn a_node_reports_the_link_to_each_peer() {
 }
 
 #[test]
+fn nodes_that_rest_when_idle_talk_and_count_their_bytes() {
+    let builder = |name| Node::builder(name).bind("127.0.0.1:0").suspect_after(PATIENCE).rest_when_idle();
+    let ann = builder("ann").start().unwrap();
+    let bob = builder("bob").peer(&ann.address().to_string()).start().unwrap();
+    meet(&ann, &bob);
+    let lobby = "lobby".parse().unwrap();
+    let text = "x".repeat(10_000);
+    bob.send(lobby, text.clone()).unwrap();
+    assert_eq!(next_text(&ann), text);
+    assert!(bob.traffic().bytes_sent >= 10_000);
+    assert!(ann.traffic().bytes_received >= 10_000);
+    assert!(bob.reached_by_multicast(lobby).is_empty());
+}
+
+#[test]
 fn advertised_addresses_replace_those_of_the_machine() {
     let builder = || Node::builder("ann").bind("127.0.0.1:0");
     let node = builder().advertise("192.0.2.1").advertise("[2001:db8::1]:7").start().unwrap();
@@ -157,6 +178,8 @@ fn advertised_addresses_replace_those_of_the_machine() {
         let refused = builder().advertise(wrong).start().unwrap_err();
         assert!(matches!(refused, Error::Address { address, .. } if address == wrong), "{wrong}");
     }
+    let nine = (1..=9).fold(builder(), |builder, n| builder.advertise(&format!("127.0.0.{n}")));
+    assert!(matches!(nine.start(), Err(Error::Address { .. })));
 }
 
 #[test]

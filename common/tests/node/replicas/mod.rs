@@ -3,6 +3,7 @@
 mod directories;
 mod repeats;
 mod sickness;
+mod threads;
 mod versions;
 mod voters;
 mod wrong_states;
