@@ -4,13 +4,6 @@
 
 mod builds;
 mod hearing;
-mod library;
-mod library_0_2;
-mod library_0_3;
-mod library_0_4;
-mod library_0_5;
-mod library_0_6;
-mod library_0_7;
 mod map;
 mod mixed;
 mod stored;
