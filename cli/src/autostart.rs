@@ -60,7 +60,6 @@ impl Autostart {
         if self.is_disabled() { system::enable(&self.name) } else { Ok(()) }
     }
 
-    /// Deletes the file.
     pub fn turn_off(&self) -> io::Result<()> {
         match std::fs::remove_file(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),

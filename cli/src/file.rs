@@ -27,10 +27,8 @@ pub enum FileError {
     /// The path is not a regular file, but a directory or a pipe.
     #[error("the configuration {} is not a regular file", .0.display())]
     NoFile(PathBuf),
-    /// A line of the file is wrong.
     #[error("{}:{line}: {why}", .path.display())]
     Line {
-        /// The file.
         path: PathBuf,
         /// The line's number, starting at 1.
         line: usize,

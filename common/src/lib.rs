@@ -6,6 +6,7 @@
 //!   thread and reads no clock.
 //! - `durable` (default): [`ReplicaOptions::directory`], with the database redb.
 //! - `internals`: shows the layers below [`Endpoint`] in the documentation. They may change with every version.
+#![warn(missing_docs)]
 
 // The layers are hidden and not private, because the programs and the simulator use them. Making them private without
 // the feature would compile the library in two ways, one of them full of unused code.

@@ -161,9 +161,7 @@ pub enum TrackerTask {
     },
     /// Do something that only a tracker's operator may do.
     Operate {
-        /// The operation.
         operation: OperatorTask,
-        /// The tracker's addresses.
         trackers: Vec<SocketAddr>,
         /// The place of the tracker's key.
         data: DataPlace,
@@ -179,7 +177,6 @@ pub enum OperatorTask {
     Backup(PathBuf),
     /// Remove this user's account.
     Forget(UserName),
-    /// List the users.
     Users,
     /// Ban this user's key.
     Ban(UserName),

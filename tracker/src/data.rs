@@ -26,7 +26,6 @@ pub enum DataPlace {
     Memory,
     /// The directory of its port, below the XDG state directory. With port 0, nothing is kept.
     OfPort,
-    /// This directory.
     Directory(PathBuf),
 }
 
@@ -58,7 +57,6 @@ pub enum KeyError {
     Entropy(#[from] decury::io::NoEntropy),
 }
 
-/// A tracker's keys.
 #[derive(Debug)]
 pub(crate) struct TrackerData {
     pub(crate) pair: KeyPair,
@@ -155,7 +153,6 @@ impl TrackerData {
         Ok(())
     }
 
-    /// Returns the public key.
     pub(crate) fn key(&self) -> TrackerKey {
         TrackerKey(self.pair.public())
     }

@@ -65,17 +65,11 @@ impl TrackerOptions {
 /// The reason why a tracker could not start.
 #[derive(Debug, Error)]
 pub enum StartError {
-    /// The address is in use.
     #[error("cannot listen on {0}: the address is in use; another tracker may be running")]
     InUse(SocketAddr),
     /// The address does not belong to this machine, or the system refuses it.
     #[error("cannot listen on {listen}: {source}")]
-    Listen {
-        /// The address.
-        listen: SocketAddr,
-        /// The system's error.
-        source: io::Error,
-    },
+    Listen { listen: SocketAddr, source: io::Error },
     /// There is no key.
     #[error(transparent)]
     Key(#[from] KeyError),

@@ -26,6 +26,7 @@ pub mod limits;
 #[cfg(feature = "io")]
 mod logger;
 #[cfg(feature = "meeting")]
+#[warn(missing_docs)]
 pub mod meeting;
 #[cfg(feature = "io")]
 mod metrics;

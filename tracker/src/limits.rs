@@ -71,7 +71,6 @@ pub const ALL_MAILBOXES_BYTES: usize = 1024 * 1024 * 1024;
 pub const DORMANT_AFTER: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// Sealed bytes in one part of a letter.
 pub const LETTER_PART_MAX: usize = 8 * 1024 + 64;
-/// Parts of one letter.
 pub const LETTER_PARTS_MAX: usize = 9;
 /// Items in one part of a mailbox's content.
 pub const MAIL_PAGE_MAX: usize = 32;

@@ -11,7 +11,6 @@ use crate::server::ACTIVITY;
 /// Lines that wait for the terminal. Further ones are counted and left out.
 const WAITING_MAX: usize = 1_024;
 
-/// Installs the logger.
 pub(crate) fn install() {
     let mut builder = env_logger::Builder::from_env(env_logger::Env::default().default_filter_or("warn"));
     // This library can log whole requests to etcd, and with them the password.

@@ -52,7 +52,6 @@ pub enum QueryError {
     /// The tracker closed the connection.
     #[error("{0}")]
     Closing(#[from] Closing),
-    /// The tracker refused the request.
     #[error("{0}")]
     Refused(#[from] TrackerRefusal),
 }

@@ -23,16 +23,12 @@ pub enum StreamAction {
     },
     /// Writes bytes. If too many bytes of a connection are unwritten, the driver closes it.
     Write {
-        /// The connection.
         stream: StreamId,
         /// The bytes to write.
         bytes: Vec<u8>,
     },
     /// Closes the connection once everything is written. The driver reports nothing more about it.
-    Close {
-        /// The connection.
-        stream: StreamId,
-    },
+    Close { stream: StreamId },
 }
 
 /// A state machine that communicates over ordered byte streams (TCP).
@@ -49,9 +45,7 @@ pub trait StreamMachine {
     /// Handles the passing of time. Early and late calls are harmless.
     fn handle_stream_timeout(&mut self, now: Instant);
 
-    /// Returns the next instruction.
     fn poll_stream(&mut self, now: Instant) -> Option<StreamAction>;
 
-    /// Returns the next deadline.
     fn poll_stream_timeout(&self) -> Option<Wakeup>;
 }

@@ -22,7 +22,6 @@ const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// The reason why a data directory cannot be used.
 #[derive(Debug, Error)]
 pub enum DataError {
-    /// Another running program uses the directory.
     #[error("another running program uses the data directory {0}; choose another one with --data")]
     Taken(PathBuf),
     /// The system denies access to the directory.

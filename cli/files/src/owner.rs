@@ -95,7 +95,6 @@ mod system {
 }
 
 #[cfg(windows)]
-#[expect(missing_docs, reason = "the items for Unix have them")]
 mod system {
     use std::path::Path;
 

@@ -155,7 +155,6 @@ mod system {
 }
 
 #[cfg(windows)]
-#[expect(missing_docs, reason = "the items for Unix have them")]
 mod system {
     use std::fs::{self, File, Metadata, OpenOptions};
     use std::io;

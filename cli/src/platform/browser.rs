@@ -26,7 +26,6 @@ pub enum BrowserError {
     /// This program has ended with an error.
     #[error("{0} has failed ({1})")]
     Failed(String, ExitStatus),
-    /// This program cannot be started.
     #[error("{0} cannot be started: {1}")]
     System(String, io::Error),
 }

@@ -94,7 +94,6 @@ mod system {
 }
 
 #[cfg(windows)]
-#[expect(missing_docs, reason = "the items for Unix have them")]
 mod system {
     use std::fs::File;
     use std::io;

@@ -16,13 +16,11 @@ const BUS: &str = "DBUS_SESSION_BUS_ADDRESS";
 /// The reason why the desktop has not shown a notification.
 #[derive(Debug, Error)]
 pub enum NotifyError {
-    /// The system's program for notifications is not installed.
     #[error("{PROGRAM} is not installed{}", system::PACKAGE)]
     Missing,
     /// That program has failed, with these words.
     #[error("no desktop has taken it ({0})")]
     Refused(String),
-    /// That program cannot be started.
     #[error("{PROGRAM} cannot be started: {0}")]
     System(io::Error),
 }

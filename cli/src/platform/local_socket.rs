@@ -159,7 +159,6 @@ mod system {
 }
 
 #[cfg(windows)]
-#[expect(missing_docs, reason = "the items for Unix have them")]
 mod system {
     use std::io;
     use std::path::{Path, PathBuf};

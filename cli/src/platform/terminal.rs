@@ -127,7 +127,6 @@ mod system {
     pub struct Settings(Termios);
 
     impl Settings {
-        /// Returns the present settings.
         pub fn read() -> io::Result<Settings> {
             Ok(Settings(tcgetattr(io::stdin())?))
         }
@@ -181,7 +180,6 @@ mod system {
 }
 
 #[cfg(windows)]
-#[expect(missing_docs, reason = "the items for Unix have them")]
 mod system {
     use std::io::{self, Read, Write as _};
     use std::time::Duration;

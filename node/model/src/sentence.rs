@@ -53,12 +53,10 @@ pub const fn translatable(words: &'static str) -> &'static str {
 
 /// What a front end calls people and groups, and in which language.
 pub trait Naming {
-    /// Returns the reader's language.
     fn language(&self) -> Language {
         Language::ENGLISH
     }
 
-    /// Returns a person's name.
     fn person(&self, user: UserName) -> String;
 
     /// Returns the name with all that a reader needs in order to address the person.
@@ -66,7 +64,6 @@ pub trait Naming {
         self.person(user)
     }
 
-    /// Returns a group's name.
     fn group(&self, group: GroupName) -> String;
 }
 

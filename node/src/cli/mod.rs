@@ -326,7 +326,6 @@ pub enum Ui {
 /// A group to join at the start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinArg {
-    /// Which.
     pub group: GroupName,
     /// The order to create it with.
     pub order: Option<Order>,

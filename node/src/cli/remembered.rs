@@ -27,7 +27,6 @@ const NAME: &str = "%name";
 /// The largest of these files, in bytes.
 const FILE_MAX: u64 = 64 * 1024;
 
-/// A user's settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Remembered {

@@ -52,7 +52,6 @@ pub enum BadIdentityFile {
     /// The first line has an unknown version.
     #[error("is in a format that this version does not know; update the program")]
     Version,
-    /// The key has this number of digits, in place of that one.
     #[error("is damaged: its key has {0} hexadecimal digits in place of {1}; copy the whole file again")]
     Length(usize, usize),
     /// There are several first lines.

@@ -52,7 +52,6 @@ pub enum IdentityCommand {
 /// The reason why a task failed.
 #[derive(Debug, Error)]
 pub enum IdentityError {
-    /// The user's node is running.
     #[error("{0} is running; end it with decury stop or !q first")]
     Running(UserName),
     /// The data directory cannot be used.
@@ -90,7 +89,6 @@ pub enum IdentityError {
     /// The system provides no random numbers.
     #[error(transparent)]
     Entropy(#[from] NoEntropy),
-    /// The output is closed.
     #[error("cannot write to the output: {0}")]
     Output(io::Error),
 }

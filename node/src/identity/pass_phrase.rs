@@ -31,7 +31,6 @@ pub struct PassPhraseArgs {
 /// The reason why there is no usable pass phrase.
 #[derive(Debug, Error)]
 pub enum PassPhraseError {
-    /// The file cannot be read.
     #[error("cannot read the pass phrase from {0}: {1}")]
     File(PathBuf, TextError),
     /// The variable is in an old encoding such as Latin-1.
@@ -40,7 +39,6 @@ pub enum PassPhraseError {
     /// The variable is set, but has no text. That is often a script's mistake, and must not leave a key unprotected.
     #[error("{VARIABLE} is empty or has only blanks; give it the pass phrase, or unset it")]
     Blank,
-    /// The first line of the file is empty.
     #[error("the first line of {0} is empty; it must be the pass phrase")]
     Empty(PathBuf),
     /// Both inputs differ.

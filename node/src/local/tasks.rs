@@ -38,7 +38,6 @@ pub(super) struct Reception {
     senders: Slots,
 }
 
-/// A semaphore.
 #[derive(Debug)]
 struct Slots(Sender<()>, Receiver<()>);
 

@@ -74,10 +74,8 @@ pub(crate) enum RunError {
     /// The rest of a script cannot be read.
     #[error("{0}")]
     Input(String),
-    /// The output is closed.
     #[error("cannot write to the output: {0}")]
     Output(io::Error),
-    /// The output was not read in time.
     #[error("the output was not read in time, so its last lines are missing{0}")]
     Unread(&'static str),
     /// A system call failed that usually succeeds.

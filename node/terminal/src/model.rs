@@ -244,7 +244,6 @@ impl Model {
 }
 
 impl SharedModel {
-    /// Changes the model.
     pub fn update<T>(&self, change: impl FnOnce(&mut Model) -> T) -> T {
         let result = change(&mut self.lock());
         self.news.notify_all();
@@ -256,7 +255,6 @@ impl SharedModel {
         self.lock().expect(re, group);
     }
 
-    /// Reads the model.
     pub fn read<T>(&self, look: impl FnOnce(&Model) -> T) -> T {
         look(&self.lock())
     }

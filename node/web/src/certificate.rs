@@ -18,7 +18,6 @@ pub const FILE_MAX: u64 = 256 * 1024;
 
 /// The reason why the page cannot be served over HTTPS.
 #[derive(Debug, Error)]
-#[expect(missing_docs, reason = "the messages describe the variants")]
 pub enum BadCertificate {
     #[error("cannot read {}: {}", .0.display(), .1)]
     Unreadable(PathBuf, small_text::TextError),

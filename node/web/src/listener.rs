@@ -6,7 +6,6 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use decury::io::nearby_address;
 use decury_tracker::tcp::Streams;
 
-/// The server's address.
 #[derive(Debug)]
 pub(super) struct Listener {
     /// The address that the user has asked for.

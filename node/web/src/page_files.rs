@@ -168,7 +168,6 @@ impl PageFileTask {
         }
     }
 
-    /// Does the work.
     pub(super) fn run(self) -> io::Result<FilePart> {
         let size = match self {
             PageFileTask::Resume { path, at, .. } if size(&path).unwrap_or(0) != at => {

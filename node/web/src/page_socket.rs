@@ -98,7 +98,6 @@ impl PageSocket {
         _ = self.inner.flush();
     }
 
-    /// Returns the bytes to write.
     pub(super) fn take_bytes(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.inner.get_mut().leaving)
     }

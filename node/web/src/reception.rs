@@ -91,7 +91,6 @@ pub(super) enum Entry {
     Door(GroupName),
     /// The wait for the answer to a knock.
     Knock(GroupName, UserName),
-    /// A visitor's page.
     Visitor(UserName),
 }
 

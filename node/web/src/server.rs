@@ -73,7 +73,6 @@ const NO_STREAM: StreamId = StreamId(0);
 /// The size from which an update is worth compressing.
 const COMPRESS_FROM: usize = 1_024;
 
-/// The server of the page.
 #[derive(Debug)]
 pub struct PageServer<S = Infallible> {
     pub(super) access: Access,

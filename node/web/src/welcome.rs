@@ -57,7 +57,6 @@ pub struct Welcome {
     wishes: VecDeque<(Asker, Beginning)>,
 }
 
-/// The server.
 pub type WelcomeServer = PageServer<Welcome>;
 
 impl WelcomeServer {

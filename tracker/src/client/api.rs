@@ -20,7 +20,6 @@ use thiserror::Error;
 use super::KnownTrackers;
 use decury::gossip::HostName;
 
-/// A client's configuration.
 #[derive(Clone, Debug)]
 pub struct TrackerClientConfig {
     /// The trackers, in the order in which to try them.
@@ -49,26 +48,18 @@ pub struct TrackerClientConfig {
 pub enum TrackerQuestion {
     /// Join a group and get its members. The group is created if it does not exist. Answer: [`Reply::Joined`].
     Join {
-        /// The group.
         group: GroupName,
         /// The order for a new group. `None` means causal.
         order: Option<Order>,
     },
     /// Report that this node has left a group or was not admitted. Answer: [`Reply::Done`].
-    Leave {
-        /// The group.
-        group: GroupName,
-    },
+    Leave { group: GroupName },
     /// List all groups. Answer: [`Reply::Groups`].
     Groups,
     /// List a group's members. Answer: [`Reply::Members`].
-    Members {
-        /// The group.
-        group: GroupName,
-    },
+    Members { group: GroupName },
     /// Check whether a group exists. Answer: [`Reply::Members`].
     Exists {
-        /// The group.
         group: GroupName,
         /// Whether the user wanted to leave the group. An error then does not explain how to join.
         leaves: bool,
@@ -79,32 +70,18 @@ pub enum TrackerQuestion {
         after: Option<UserName>,
     },
     /// Locate a user's node. Answer: [`Reply::Found`].
-    Find {
-        /// The user.
-        user: UserName,
-    },
+    Find { user: UserName },
     /// Put a part of a letter into a user's mailbox. Answer: [`Reply::Done`].
-    Post {
-        /// The receiver.
-        to: UserName,
-        /// The part.
-        part: Box<LetterPart>,
-    },
+    Post { to: UserName, part: Box<LetterPart> },
     /// Read a part of this user's mailbox. Answer: [`Reply::Mail`].
     Mail {
         /// Read only items with a higher number.
         after: u64,
     },
     /// Remove items from this user's mailbox. Answer: [`Reply::Done`].
-    TakeMail {
-        /// The items' numbers.
-        numbers: List<u64, MAIL_PAGE_MAX>,
-    },
+    TakeMail { numbers: List<u64, MAIL_PAGE_MAX> },
     /// Remove items without receipts for their senders. Answer: [`Reply::Done`].
-    DropMail {
-        /// The items' numbers.
-        numbers: List<u64, MAIL_PAGE_MAX>,
-    },
+    DropMail { numbers: List<u64, MAIL_PAGE_MAX> },
     /// Delete the account of this node's user. Answer: [`Reply::Done`], after which the client makes no more attempts.
     DeleteAccount,
     /// Remove this user's letters from a mailbox. Ask this only if the tracker can.
@@ -164,14 +141,12 @@ pub enum Reply {
     Groups(Vec<GroupEntry>),
     /// A group's members, sorted by name.
     Members {
-        /// The group.
         group: GroupName,
         /// The members, including nodes that are still joining.
         members: Vec<UserName>,
     },
     /// The users, sorted by name.
     Users {
-        /// The users.
         users: Vec<UserEntry>,
         /// Whether there are more after the last.
         more: bool,
@@ -179,10 +154,7 @@ pub enum Reply {
     /// The user's node and its addresses.
     Found(FoundUser),
     /// The user is away, and has a mailbox.
-    Away {
-        /// The user's key.
-        key: UserKey,
-    },
+    Away { key: UserKey },
     /// Items of this user's mailbox.
     Mail {
         /// The items, sorted by number.
@@ -198,7 +170,6 @@ pub enum QuestionFailure {
     /// No tracker answered in time.
     #[error("no tracker answers at the moment (the option --host runs one)")]
     Unavailable,
-    /// The tracker refused the request.
     #[error("{0}")]
     Refused(#[from] TrackerRefusal),
 }
@@ -228,14 +199,12 @@ pub enum ConnectionTrouble {
 pub enum TrackerClientEvent {
     /// The client has signed in for the first time.
     SignedIn {
-        /// The tracker.
         tracker: SocketAddr,
         /// The address at which the tracker sees this node.
         observed: IpAddr,
     },
     /// The client has signed in again after [`TrackerClientEvent::Lost`], and has reported the node's groups.
     Back {
-        /// The tracker.
         tracker: SocketAddr,
         /// The address at which the tracker sees this node.
         observed: IpAddr,
@@ -250,17 +219,11 @@ pub enum TrackerClientEvent {
         why: ConnectionTrouble,
     },
     /// The connection to the tracker is lost after a sign-in. The client tries to connect again.
-    Lost {
-        /// The tracker.
-        tracker: SocketAddr,
-        /// The reason.
-        why: ConnectionTrouble,
-    },
+    Lost { tracker: SocketAddr, why: ConnectionTrouble },
     /// The tracker has an unexpected key, so the node does not sign in there.
     ///
     /// This event occurs once for each address. The attempts continue.
     WrongKey {
-        /// The tracker.
         tracker: SocketAddr,
         /// The key that it should have.
         expected: TrackerKey,
@@ -271,7 +234,6 @@ pub enum TrackerClientEvent {
     NewTracker {
         /// The tracker, as the user has named it.
         tracker: HostName,
-        /// Its key.
         key: TrackerKey,
     },
     /// The tracker could not store the user's account, so the name belongs to the user only while signed in.
@@ -284,7 +246,6 @@ pub enum TrackerClientEvent {
     Answer {
         /// The number that `ask` returned.
         number: u32,
-        /// The request.
         question: TrackerQuestion,
         /// The answer, or the reason why there is none.
         result: Result<Reply, QuestionFailure>,

@@ -69,7 +69,6 @@ pub fn has_answered(found: &FoundUser, sought_for: Duration) -> bool {
     Duration::from_millis(found.silent_ms.into()) < sought_for + LIVENESS_EVERY
 }
 
-/// The client.
 #[derive(Clone, Debug)]
 pub struct TrackerClient {
     config: TrackerClientConfig,
@@ -206,7 +205,6 @@ impl TrackerClient {
         self.lacks_account
     }
 
-    /// Returns the next event.
     pub fn poll_event(&mut self) -> Option<TrackerClientEvent> {
         self.events.pop_front()
     }

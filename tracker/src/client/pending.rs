@@ -28,7 +28,6 @@ const PAGES_MAX: usize = ALL_GROUPS_MAX.div_ceil(LISTING_MAX);
 /// The number of answers with mail that are handled together. The next ones follow when their content is on the disk.
 const MAIL_PAGES_MAX: usize = 16;
 
-/// A pending question.
 #[derive(Clone, Debug)]
 struct PendingQuestion {
     number: u32,

@@ -40,7 +40,6 @@ impl TrackerClient {
         Some(open.waits_since()? + if may_move { self.answer_time.limit() } else { OVERDUE_AFTER })
     }
 
-    /// Returns the connection's next deadline.
     pub(super) fn link_timeout(&self) -> Option<Wakeup> {
         match &self.link {
             TrackerLink::Waiting { until } => {

@@ -14,7 +14,6 @@ use crate::store::{KeyValue, StoreChange};
 /// The first part of a ban's key in the store. The user's key follows, and the value is the name.
 pub(super) const BAN: &str = "ban/";
 
-/// All bans.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Bans(BTreeMap<UserKey, UserName>);
 

@@ -20,11 +20,9 @@ pub struct DirectoryCommand {
     pub session: SessionId,
     /// The time of the change, in microseconds since 1970.
     pub at_us: u64,
-    /// The change.
     pub action: DirectoryChange,
 }
 
-/// A change of the directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DirectoryChange {
     /// A user signs in on a new connection.
@@ -33,16 +31,12 @@ pub enum DirectoryChange {
     Report(GroupReport),
     /// A node wants to join a group.
     Join {
-        /// The group.
         group: GroupName,
         /// The order to create it with; `causal` if missing.
         order: Option<Order>,
     },
     /// A node has left a group.
-    Leave {
-        /// The group.
-        group: GroupName,
-    },
+    Leave { group: GroupName },
     /// A node reports its run at the end.
     Run(Figures),
     /// The connection is lost. The node may return within its lease.

@@ -12,7 +12,6 @@ use decury::order::Order;
 /// The members of a node's view, by its last report. Empty while the node is joining.
 type ReportedView = List<NamedNode, MEMBERS_MAX>;
 
-/// One group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct TrackedGroup {
     pub(super) id: GroupId,

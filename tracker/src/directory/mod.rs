@@ -99,19 +99,16 @@ pub struct Directory {
     bans: Bans,
     mailboxes: Mailboxes,
     guests: RecentGuests,
-    /// The reported runs.
     runs: ReportedRuns,
     shared: SharedUsers,
     seats: Seats,
 }
 
 impl Directory {
-    /// Creates an empty directory.
     pub fn new() -> Directory {
         Directory::default()
     }
 
-    /// Applies a command.
     pub fn apply(&mut self, command: DirectoryCommand) -> DirectoryOutcome {
         let DirectoryCommand { session, at_us, action } = command;
         let known = self.sessions.get(&session).copied();

@@ -28,7 +28,6 @@ pub struct Figures {
 /// Message counts, rates and latencies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// Messages sent.
     pub sent: u64,
     /// Messages delivered, including the node's own.
     pub received: u64,
@@ -53,9 +52,7 @@ pub type RunCounts = List<Option<ProtocolCounts>, { GROUPS_MAX + 2 }>;
 /// Latency is the time from handing a message over for sending until its delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Percentiles {
-    /// The median.
     pub p50_us: u64,
-    /// The 99th percentile.
     pub p99_us: u64,
     /// The 99th percentile of the error of the offset between the two clocks.
     pub clock_error_us: u64,
@@ -68,11 +65,8 @@ pub struct ReportedRun {
     pub number: u64,
     /// Time of the report in microseconds since 1970, by the tracker's clock.
     pub at_us: u64,
-    /// The node's user.
     pub user: UserName,
-    /// The node's incarnation.
     pub incarnation: Incarnation,
-    /// Its figures.
     pub figures: Figures,
 }
 

@@ -41,7 +41,6 @@ pub struct StreamKeys {
 pub enum StreamItem {
     /// The handshake is over, and the other side has proved that it owns this key.
     Open([u8; 32]),
-    /// A frame.
     Frame(Vec<u8>),
     /// A frame from before the end of the handshake. Nothing proves who has sent it.
     Unproven(Vec<u8>),

@@ -15,13 +15,11 @@ pub const GROUP_LETTER: u32 = u32::MAX - 1;
 /// A part of a letter. A letter has as many as it takes, since a frame has no room for a long one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LetterPart {
-    /// The id of the message in the letter.
     pub id: MessageId,
     /// The place of this part, starting at 0.
     pub part: u8,
     /// The number of parts.
     pub parts: u8,
-    /// The sealed bytes.
     pub sealed: List<u8, LETTER_PART_MAX>,
 }
 
@@ -32,7 +30,6 @@ pub struct MailItem {
     pub number: u64,
     /// The user who has sent the letter, or received the one that the receipt is for.
     pub from: UserName,
-    /// The content.
     pub content: MailContent,
 }
 
@@ -43,14 +40,10 @@ pub enum MailContent {
     Letter {
         /// The sender's key.
         key: UserKey,
-        /// The part.
         part: LetterPart,
     },
     /// The receiver's node has stored this message.
-    Receipt {
-        /// The message.
-        id: MessageId,
-    },
+    Receipt { id: MessageId },
 }
 
 /// Items of a mailbox, sorted by number.

@@ -33,7 +33,6 @@ pub type SealedDatagram = List<u8, DATAGRAM_MAX>;
 pub struct TrackerRequestFrame {
     /// The node's number for the request. The answer repeats it.
     pub request: u32,
-    /// The request.
     pub body: TrackerRequest,
 }
 
@@ -50,26 +49,19 @@ pub enum TrackerRequest {
     Report(GroupReport),
     /// Requests to join a group, which is created if it does not exist. Answer: [`TrackerAnswer::Joined`].
     Join {
-        /// The group.
         group: GroupName,
         /// The order for a new group (`None` means causal). An existing group keeps its own.
         order: Option<Order>,
     },
     /// Reports that the node has left a group or no longer wants to join it. Answer: [`TrackerAnswer::Done`].
-    Leave {
-        /// The group.
-        group: GroupName,
-    },
+    Leave { group: GroupName },
     /// Lists the groups by name. Answer: [`TrackerAnswer::Groups`].
     Groups {
         /// Lists only names after this one: the last of the previous answer, if that had `more`.
         after: Option<GroupName>,
     },
     /// Lists the members of a group. Answer: [`TrackerAnswer::Members`].
-    Members {
-        /// The group.
-        group: GroupName,
-    },
+    Members { group: GroupName },
     /// Lists the users by name, whether they are signed in or not. Answer: [`TrackerAnswer::Users`].
     Users {
         /// Lists only names after this one: the last of the previous answer, if that had `more`.
@@ -79,10 +71,7 @@ pub enum TrackerRequest {
     SignOut,
     /// Finds a user's node. Answer: [`TrackerAnswer::Found`], and that node gets [`TrackerNotice::Sought`]; or
     /// [`TrackerAnswer::Away`].
-    Find {
-        /// The user.
-        user: UserName,
-    },
+    Find { user: UserName },
     /// No client sends this.
     Reserved(Reserved),
     /// Lists the reported runs, the oldest first. Answer: [`TrackerAnswer::Runs`].
@@ -95,12 +84,7 @@ pub enum TrackerRequest {
     /// Passes a datagram to a node that shares a group with this one. That node gets [`TrackerNotice::Relayed`].
     ///
     /// This is the only request without an answer. Like a network, the tracker may drop the datagram.
-    Relay {
-        /// The receiver.
-        to: Incarnation,
-        /// The datagram.
-        datagram: SealedDatagram,
-    },
+    Relay { to: Incarnation, datagram: SealedDatagram },
     /// Confirms relayed datagrams. Answer: [`TrackerAnswer::Done`].
     ///
     /// The answer confirms that the tracker has read all datagrams that this node has sent before.
@@ -117,22 +101,14 @@ pub enum TrackerRequest {
     /// Removes another user's account, so that the name is free. Answer: [`TrackerAnswer::Done`].
     ///
     /// This request needs no sign-in, but only a client with the tracker's own key may send it.
-    Forget {
-        /// The user.
-        user: UserName,
-    },
+    Forget { user: UserName },
     /// Copies the tracker's data to a file on its machine. Answer: [`TrackerAnswer::Done`]. Needs the same key.
     Backup {
         /// The absolute path, in UTF-8.
         path: List<u8, PATH_MAX>,
     },
     /// Puts a part of a letter into a user's mailbox. Answer: [`TrackerAnswer::Done`], once it is durable.
-    Post {
-        /// The receiver.
-        to: UserName,
-        /// The part.
-        part: LetterPart,
-    },
+    Post { to: UserName, part: LetterPart },
     /// Reads this user's mailbox. Answer: [`TrackerAnswer::Mail`].
     Mail {
         /// Lists only items after this number: the last of the previous answer, if that had `more`.
@@ -165,10 +141,7 @@ pub enum TrackerRequest {
         user: UserName,
     },
     /// Ends the bans of a name. Answer: [`TrackerAnswer::Done`]. Needs the tracker's own key.
-    Unban {
-        /// The user.
-        user: UserName,
-    },
+    Unban { user: UserName },
     /// Gives an account to its key's successor, and empties its mailbox. It precedes the sign-in, and is always answered
     /// with `Done`.
     MoveAccount(Box<KeyChange>),
@@ -222,11 +195,8 @@ pub struct SignIn {
 /// A group as one of its members sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupReport {
-    /// The group's name.
     pub group: GroupName,
-    /// The group's id.
     pub id: GroupId,
-    /// The group's order.
     pub order: Order,
     /// The members of the reporting node's view. Empty while it is joining.
     pub members: List<NamedNode, MEMBERS_MAX>,
@@ -235,9 +205,7 @@ pub struct GroupReport {
 /// A peer and its addresses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrackerContact {
-    /// The node.
     pub incarnation: Incarnation,
-    /// The user's name.
     pub name: UserName,
     /// The addresses at which the node's UDP socket can be reached.
     ///
@@ -248,7 +216,6 @@ pub struct TrackerContact {
 /// A node that is connected to the tracker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FoundUser {
-    /// The node.
     pub contact: TrackerContact,
     /// Milliseconds since the tracker last received a frame from it.
     pub silent_ms: u32,
@@ -263,7 +230,6 @@ pub struct FoundUser {
 pub enum TrackerFrame {
     /// The answer to a request.
     Answer {
-        /// The request's number.
         request: u32,
         /// The answer, or the reason why the request was refused.
         result: Result<TrackerAnswer, TrackerRefusal>,
@@ -304,7 +270,6 @@ pub enum TrackerAnswer {
     },
     /// A group's members.
     Members {
-        /// The group.
         group: GroupName,
         /// The members, sorted by name, including nodes that are joining.
         members: List<UserName, CONTACTS_MAX>,
@@ -319,20 +284,15 @@ pub enum TrackerAnswer {
     /// A user's node, which is connected to the tracker.
     Found(FoundUser),
     /// The user has an account, but is not connected. Letters can be sealed for this key.
-    Away {
-        /// The user's key.
-        key: UserKey,
-    },
+    Away { key: UserKey },
     /// A part of a mailbox's content.
     Mail {
-        /// The items.
         items: MailPage,
         /// Whether there are more after the last.
         more: bool,
     },
     /// The tracker's state in numbers.
     Status(TrackerStatus),
-    /// The reported runs.
     Runs {
         /// The runs, sorted by number.
         runs: List<ReportedRun, LISTING_MAX>,
@@ -406,11 +366,8 @@ pub struct Welcome {
 /// All that a node needs to join a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Joined {
-    /// The group.
     pub group: GroupName,
-    /// The group's id.
     pub id: GroupId,
-    /// The group's order.
     pub order: Order,
     /// Whether the group was created by this request.
     pub created: bool,
@@ -423,11 +380,8 @@ pub struct Joined {
 /// A group in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupEntry {
-    /// The group's name.
     pub name: GroupName,
-    /// The group's id.
     pub id: GroupId,
-    /// The group's order.
     pub order: Order,
     /// Number of members, including nodes that are joining.
     pub members: u8,
@@ -436,7 +390,6 @@ pub struct GroupEntry {
 /// A user in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserEntry {
-    /// The user's name.
     pub name: UserName,
     /// When the user was last signed in, in microseconds since 1970. `None` if that is now.
     pub seen_us: Option<u64>,
@@ -445,7 +398,6 @@ pub struct UserEntry {
 /// The reason why a request was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum TrackerRefusal {
-    /// Another user has this name.
     #[error("the name belongs to another user")]
     NameTaken,
     /// The same user has signed in with another node since.
@@ -460,7 +412,6 @@ pub enum TrackerRefusal {
     /// The connection is not signed in, and the request is not a sign-in.
     #[error("not signed in")]
     NotSignedIn,
-    /// The connection is already signed in.
     #[error("already signed in")]
     AlreadySignedIn,
     /// The tracker does not know the group.
@@ -499,7 +450,6 @@ pub enum TrackerRefusal {
     /// The tracker is closed, and the client has shown another token.
     #[error("the tracker has another token")]
     WrongToken,
-    /// The operator has banned the user's key.
     #[error("the tracker's operator has banned this user")]
     Banned,
     /// No ban belongs to this name.
@@ -515,7 +465,6 @@ pub enum TrackerNotice {
     /// The tracker sends it when that node starts joining, when it reports to be in the group again, or when it is
     /// missing in the view that the receiving node has reported.
     Contact {
-        /// The group.
         group: GroupName,
         /// The node and its addresses.
         contact: TrackerContact,
@@ -523,18 +472,12 @@ pub enum TrackerNotice {
     /// A node has left the group, has signed out, or has lost its connection to the tracker.
     ///
     /// This is only a hint to check that node.
-    MemberGone {
-        /// The group.
-        group: GroupName,
-        /// The node.
-        incarnation: Incarnation,
-    },
+    MemberGone { group: GroupName, incarnation: Incarnation },
     /// Another group has this name now, so the node must leave its own and ask to join again.
     ///
     /// The tracker has restarted and forgotten the node's group. Meanwhile another group has got the name,
     /// and the one with the smaller id keeps it.
     GroupReplaced {
-        /// The group.
         group: GroupName,
         /// The id of the group that has the name now.
         id: GroupId,
@@ -553,12 +496,7 @@ pub enum TrackerNotice {
         messages: u32,
     },
     /// Another node has sent a datagram with [`TrackerRequest::Relay`].
-    Relayed {
-        /// The sender.
-        from: Incarnation,
-        /// The datagram.
-        datagram: SealedDatagram,
-    },
+    Relayed { from: Incarnation, datagram: SealedDatagram },
     /// The next answer may be out of date, because the tracker cannot reach the store that it shares with others.
     Outdated,
 }

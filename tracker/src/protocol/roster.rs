@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 pub struct RosterEntry {
     /// The user's name. It is listed again if it has another owner since a ban.
     pub name: UserName,
-    /// The user's key.
     pub key: UserKey,
     /// Whether the user is connected to a tracker.
     pub is_online: bool,

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The numbers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrackerStatus {
     /// Time since the tracker's start, in seconds.
@@ -13,7 +12,6 @@ pub struct TrackerStatus {
     pub users: u64,
     /// Users with accounts.
     pub accounts: u64,
-    /// Groups.
     pub groups: u64,
     /// Messages in all mailboxes.
     pub waiting_messages: u64,

@@ -19,7 +19,6 @@ use crate::protocol::messages::{
 use crate::store::{ChangeResult, DirectoryStore, KeyValue, StoreChange, StoreEvent};
 use crate::stream_machine::{StreamId, StreamMachine as _};
 
-/// The changes for the store.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoreChanges {
     /// The changes of this turn.

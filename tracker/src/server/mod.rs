@@ -85,10 +85,8 @@ impl Default for ServerConfig {
     }
 }
 
-/// One connection.
 #[derive(Clone, Debug)]
 struct ClientConnection {
-    /// The client's address.
     peer: SocketAddr,
     frames: FrameStream,
     /// The node's key, once it has proved that it owns it.
@@ -348,7 +346,6 @@ impl<S: DirectoryStore> Server<S> {
         self.origin_us.saturating_add(now.as_micros())
     }
 
-    /// Returns the tracker's store.
     pub fn store(&self) -> &S {
         &self.store
     }
@@ -358,7 +355,6 @@ impl<S: DirectoryStore> Server<S> {
         &mut self.store
     }
 
-    /// Returns the tracker's directory.
     pub fn directory(&self) -> &Directory {
         &self.directory
     }

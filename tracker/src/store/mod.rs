@@ -36,7 +36,6 @@ pub struct TrackerNumber(pub u64);
 pub struct StoreChange {
     /// The values that these keys must have.
     pub expected: Vec<KeyValue>,
-    /// The new values.
     pub writes: Vec<KeyValue>,
     /// The keys whose values to return.
     pub reads: Vec<String>,
@@ -44,7 +43,6 @@ pub struct StoreChange {
     pub copy_to: Option<PathBuf>,
 }
 
-/// The result of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChangeResult {
     /// The change is durable. These are the values to return.

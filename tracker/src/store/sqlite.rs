@@ -35,7 +35,6 @@ pub struct SqliteStore {
     thread: Option<JoinHandle<()>>,
 }
 
-/// The thread's state.
 struct StoreWriter {
     path: PathBuf,
     connection: Connection,
@@ -47,7 +46,6 @@ struct StoreWriter {
     has_failed: bool,
     /// Number of changes in the last commit.
     last_len: usize,
-    /// Duration of the last commit.
     last_commit: Duration,
 }
 

@@ -32,7 +32,6 @@ impl From<Database> for NodeDisk {
 }
 
 impl NodeDisk {
-    /// Creates an empty disk.
     pub fn new(name: UserName, user: &UserSecret) -> NodeDisk {
         let (database, _) = Database::in_memory(name, u64::MAX, user).expect("a new database");
         database.into()

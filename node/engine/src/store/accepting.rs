@@ -113,7 +113,6 @@ impl Batch<'_> {
         Ok(accepted.correspondent.map(|key| key.0))
     }
 
-    /// Returns whether the message is new.
     fn add_message(
         &mut self,
         accepted: &Accepted,

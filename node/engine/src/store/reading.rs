@@ -19,7 +19,6 @@ use super::row::{BY_ID, COUNT_BITS, ENTRY, bytes, chat, chat_key, entry, id_colu
 /// The most bytes of text in one answer.
 const HISTORY_QUERY_BYTES: usize = 8 * 1024 * 1024;
 
-/// A stored conversation.
 #[derive(Clone, Copy)]
 pub(super) struct Talk<'a> {
     pub(super) db: &'a Connection,

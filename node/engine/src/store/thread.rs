@@ -142,7 +142,6 @@ impl Store {
         self.replies.iter().find_map(history).unwrap_or(Err(StoreTrouble::Unusable))
     }
 
-    /// Returns the next answer.
     pub fn poll(&mut self) -> Option<StoreReply> {
         self.replies.try_recv().ok()
     }

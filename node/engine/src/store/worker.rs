@@ -33,7 +33,6 @@ const RETRY_EVERY: Duration = Duration::from_secs(1);
 const WAITING_MAX: usize = 16_384;
 const WAITING_BYTES: usize = 16 * 1024 * 1024;
 
-/// The thread's state.
 pub(super) struct Worker {
     pub(super) database: Database,
     pub(super) tasks: Receiver<(u64, StoreTask)>,

@@ -81,7 +81,6 @@ impl UserFiles {
         }
     }
 
-    /// Returns the next answer.
     pub fn poll(&self) -> Option<FileReply> {
         self.replies.try_recv().ok()
     }

@@ -64,7 +64,6 @@ pub enum ErrorCode {
     Banned,
     /// Too many messages are waiting to be sent.
     Busy,
-    /// No tracker answers.
     TrackerUnavailable,
     /// The store cannot be read.
     StoreUnavailable,

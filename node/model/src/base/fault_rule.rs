@@ -31,13 +31,10 @@ pub enum BadFaultRule {
     /// Neither a name nor an address.
     #[error("from= takes a user name or an IP address, perhaps with a port")]
     From,
-    /// Not a duration.
     #[error("{0}= takes a number and a unit: us, ms or s, as in 500ms or 1.5s, at most a day")]
     Duration(&'static str),
-    /// Not a fraction.
     #[error("{0}= takes a fraction from 0 to 1, as in 0.1, with at most six decimal places")]
     Fraction(&'static str),
-    /// The rule has no effect.
     #[error("this fault has no effect; add delay=, jitter=, loss=, dup= or cut")]
     Nothing,
 }
@@ -51,7 +48,6 @@ pub enum FaultSource {
     /// All programs on this host.
     #[strum(transparent)]
     Host(IpAddr),
-    /// This socket.
     #[strum(transparent)]
     Address(SocketAddr),
 }
@@ -92,7 +88,6 @@ impl FaultRule {
         [cut, loss.of(Fault::Loss), delay].into_iter().flatten()
     }
 
-    /// Returns the duplication, if any.
     pub fn duplication(&self) -> Option<Fault> {
         self.dup.of(|ratio| Fault::Duplicate(ratio, COPY_WITHIN))
     }

@@ -13,7 +13,6 @@ pub struct GroupNames(BTreeMap<GroupName, NamedGroup>);
 /// One of these groups.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NamedGroup {
-    /// Its title.
     pub title: Option<Title>,
     /// Whether only its history remains.
     pub is_left: bool,

@@ -12,7 +12,6 @@ pub const LOCAL_CLIENTS: RangeInclusive<u64> = 1 << 23..=(u64::MAX >> LINE_BITS)
 /// A line of one front end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LineNumber {
-    /// The front end's number.
     pub front_end: u64,
     /// It starts at 1.
     pub line: u64,

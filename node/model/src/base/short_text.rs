@@ -37,9 +37,7 @@ pub enum BadShortText {
 /// What a text is meant as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A display name.
     Name,
-    /// A group's title.
     Title,
 }
 

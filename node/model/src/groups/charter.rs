@@ -54,9 +54,7 @@ pub enum Decision {
 /// The removal of a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removal {
-    /// The user's key.
     pub key: UserKey,
-    /// The user's name.
     pub name: Login,
     /// The id that the group had before.
     pub left: GroupId,
@@ -172,7 +170,6 @@ impl Charter {
         states.into_iter().filter_map(|(_, id)| id).chain(left).collect()
     }
 
-    /// Returns the founder's key.
     pub fn founder(&self) -> UserKey {
         self.founder
     }

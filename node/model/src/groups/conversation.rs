@@ -39,7 +39,6 @@ impl GroupIdentity {
 /// The group to which a history belongs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Conversation {
-    /// The group.
     pub identity: GroupIdentity,
     /// The group from which the user has moved here, with the history.
     pub predecessor: Option<GroupIdentity>,
@@ -48,7 +47,6 @@ pub struct Conversation {
 /// A group to which a member has moved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Continuation {
-    /// Its id.
     pub id: GroupId,
     /// Its key, if that member has founded it and invites this user.
     pub key: Option<GroupKey>,

@@ -53,7 +53,6 @@ pub struct Details {
 /// The facts of a group as a node stores them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredFacts {
-    /// The facts.
     pub facts: GroupFacts,
     /// The absent users whose mailboxes still lack a removal that this user has made.
     pub unposted: BTreeMap<UserKey, Login>,

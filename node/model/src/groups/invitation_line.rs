@@ -23,7 +23,6 @@ const BYTES_MAX: usize = 2_048;
 pub struct InvitationLine {
     /// What the inviter calls the group.
     pub title: Option<Title>,
-    /// The invitation.
     pub invitation: Invitation,
 }
 

@@ -11,7 +11,6 @@ const PURPOSE: &str = "presence";
 /// Of two about one user and one group, the later one counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Presence {
-    /// The user.
     pub user: UserKey,
     /// The id that the group had then.
     pub group: GroupId,
@@ -27,7 +26,6 @@ fn signed(group: GroupId, at: u64, is_in: bool) -> Vec<u8> {
 }
 
 impl Presence {
-    /// Makes the statement.
     pub fn signed(user: &UserSecret, group: GroupId, at: u64, is_in: bool) -> Presence {
         Presence {
             user: user.key(),

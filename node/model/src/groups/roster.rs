@@ -45,7 +45,6 @@ impl RosterEntry {
 /// A member who is not here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AwayMember {
-    /// The user.
     pub name: UserName,
     /// When the user was last here, in microseconds since 1970.
     pub last_seen: u64,

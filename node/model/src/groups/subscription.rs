@@ -30,12 +30,10 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    /// Encodes the subscription.
     pub(crate) fn encode(&self) -> Vec<u8> {
         [self.key.0, self.ticket.0].concat()
     }
 
-    /// Decodes a subscription.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Subscription> {
         let (&key, rest) = bytes.split_first_chunk()?;
         Some(Subscription { key: UserKey(key), ticket: Ticket(rest.try_into().ok()?) })

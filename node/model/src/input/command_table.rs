@@ -16,7 +16,6 @@ use crate::{
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
 
-/// A command's description.
 pub(super) struct CommandSpec {
     /// The command's names, the usual one first. Each works with `!` and with `/`.
     pub(super) names: &'static [&'static str],

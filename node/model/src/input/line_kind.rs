@@ -19,7 +19,6 @@ const MISREAD_BOM: &str = "\u{ef}\u{bb}\u{bf}";
 /// Characters that end a line in other systems.
 const OTHER_BREAKS: [char; 6] = ['\r', '\u{b}', '\u{c}', '\u{85}', '\u{2028}', '\u{2029}'];
 
-/// The kind of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LineKind<'a> {
     /// Text for the current group.

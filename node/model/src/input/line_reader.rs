@@ -29,7 +29,6 @@ pub enum InputText<'a> {
     TooLong(&'a [u8]),
 }
 
-/// Reads lines.
 pub struct LineReader {
     input: BufReader<Box<dyn Read>>,
     line: Vec<u8>,

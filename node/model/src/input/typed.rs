@@ -9,7 +9,6 @@ use crate::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleComma
 /// An entry of one or more lines.
 #[derive(Clone, Copy, Debug)]
 pub struct Typed<'a> {
-    /// The lines.
     pub text: &'a str,
     /// The open conversation.
     pub chat: Option<Chat>,

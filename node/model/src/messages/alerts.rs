@@ -22,7 +22,6 @@ pub enum Alerts {
     /// Private messages, and those that name the user.
     #[default]
     Mentions,
-    /// All messages.
     All,
 }
 

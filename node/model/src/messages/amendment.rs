@@ -31,7 +31,6 @@ pub struct Amendment {
     pub target: MessageId,
     /// Of a user's reactions or edits, that with the highest version stands.
     pub version: u64,
-    /// The change.
     pub change: Change,
 }
 
@@ -40,7 +39,6 @@ pub struct Amendment {
 pub struct Amending {
     /// The id of the message that carries it.
     pub id: MessageId,
-    /// Its author.
     pub from: UserName,
     /// Whether its author is proven.
     pub proven: bool,
@@ -51,11 +49,8 @@ pub struct Amending {
 /// A stored message, as far as it matters to its amendments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Original {
-    /// Its conversation.
     pub chat: Chat,
-    /// Its id.
     pub id: MessageId,
-    /// Its author.
     pub from: UserName,
     /// Whether the author has sent or signed it.
     pub proven: bool,

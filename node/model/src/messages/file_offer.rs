@@ -55,9 +55,7 @@ impl Serialize for FileHash {
 pub struct FileOffer {
     /// The file's name, without a directory.
     pub name: String,
-    /// The file's size.
     pub bytes: u64,
-    /// The file's hash.
     pub hash: FileHash,
 }
 
@@ -68,7 +66,6 @@ pub struct FileOffer {
 pub struct Shape {
     /// The width in pixels, as it is shown.
     pub width: u32,
-    /// The height.
     pub height: u32,
     /// The duration in milliseconds.
     pub millis: u32,

@@ -9,7 +9,6 @@ use super::file_offer::FileOffer;
 use crate::base::chat::Chat;
 use crate::{Language, Sentence, sentence};
 
-/// The state of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -37,7 +36,6 @@ pub struct FileReport {
     pub to: Chat,
     /// The file's name, size and hash.
     pub offer: FileOffer,
-    /// The state.
     pub state: FileState,
     /// The number of bytes that have arrived.
     pub done: u64,

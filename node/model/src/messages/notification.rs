@@ -6,10 +6,8 @@ use crate::base::chat::Chat;
 use crate::language::isolated;
 use crate::{Language, Sentence, plural, sentence};
 
-/// A notification.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notification {
-    /// The conversation.
     pub chat: Chat,
     /// The messages that it stands for: the last [`Notification::MESSAGES_MAX`] to come.
     pub messages: Vec<MessageId>,

@@ -31,7 +31,6 @@ pub enum Origin {
 
 /// What only the delivery of a message in its view shows. The first four fields are those of [`decury::Message`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the library describes them")]
 pub struct LiveDelivery {
     pub position: Option<u64>,
     pub uniform: Option<bool>,
@@ -66,7 +65,6 @@ impl Origin {
 /// Messages on their way into the store. Only sync brings several at once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Accepted {
-    /// The conversation.
     pub chat: Chat,
     /// The other person's key, if the messages are private and it is known.
     pub correspondent: Option<UserKey>,

@@ -155,7 +155,6 @@ pub type ByAuthor = BTreeMap<UserName, Vec<MessageRange>>;
 /// Successive messages of one sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageRange {
-    /// The sender.
     pub sender: MemberId,
     /// The number of the first one.
     pub first: u64,
@@ -164,7 +163,6 @@ pub struct MessageRange {
 }
 
 impl MessageRange {
-    /// Returns the range of one message.
     pub fn of(id: MessageId) -> MessageRange {
         MessageRange { sender: id.sender, first: id.count, last: id.count }
     }
@@ -179,7 +177,6 @@ impl MessageRange {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Quote {
-    /// Its key.
     pub key: Key,
     /// Its author and the beginning of its text, on one line and without markup, unless it is not stored or its author is blocked.
     #[cfg_attr(test, ts(type = "[string, string] | null"))]
@@ -212,7 +209,6 @@ pub struct Unread {
     pub count: usize,
     /// How many of them name the user.
     pub mentions: usize,
-    /// The first one.
     pub first: Option<Key>,
 }
 
@@ -229,7 +225,6 @@ pub struct Placement {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Position {
-    /// The conversation.
     pub chat: Chat,
     /// The item in the middle. Without one, or if it is not stored, the window follows the end.
     pub around: Option<Key>,

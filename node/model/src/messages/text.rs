@@ -212,7 +212,6 @@ impl Text {
         }
     }
 
-    /// Returns the length in bytes.
     pub fn size(&self) -> usize {
         self.bytes.len()
     }

@@ -46,18 +46,12 @@ pub enum AccountNotice {
     GroupLettersWait,
     /// The user gets a group's messages also while away, or no longer.
     Keep {
-        /// The group.
         group: GroupName,
         /// Whether that is so from now on.
         is_on: bool,
     },
     /// A group has too many subscriptions, so that of the member who has been away longest has ended here.
-    KeepFull {
-        /// The group.
-        group: GroupName,
-        /// The member.
-        user: UserName,
-    },
+    KeepFull { group: GroupName, user: UserName },
     /// The account is deleted, and the program ends.
     #[strum(serialize = "account_deleted")]
     Deleted {

@@ -12,7 +12,6 @@ use crate::{Sentence, english, plural, sentence};
 /// A key that says that it is a known person's.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// Its handle.
     pub user: UserName,
     /// The code that its owner sees for this node's user.
     pub code: String,
@@ -23,7 +22,6 @@ pub struct Claim {
 /// The known person whose place a key gets with the user's yes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replaced {
-    /// The person.
     pub person: UserName,
     /// Whether the yes can mean no one else.
     pub is_implied: bool,
@@ -54,9 +52,7 @@ pub enum KeyNotice {
     OwnKeyRestored(UserName),
     /// A member has accepted this node's key in the place of the one that has founded a group.
     TakenForFounder {
-        /// The group.
         group: GroupName,
-        /// The member.
         by: UserName,
         /// The founder, who has the user's login name.
         founder: UserName,
@@ -86,7 +82,6 @@ pub enum KeyNotice {
     RekeyAwaited(GroupName, UserName),
     /// The user could remove a retired key from a group, but it may be another person's.
     OldKeyStays {
-        /// The group.
         group: GroupName,
         /// The person for whom the user has accepted a new key.
         user: UserName,
@@ -99,7 +94,6 @@ pub enum KeyNotice {
     Rekeyed(GroupName, UserName),
     /// Messages that waited for a user are taken back, except for copies that are out of reach so far.
     Recalled {
-        /// The user.
         user: UserName,
         /// The number of messages.
         count: usize,

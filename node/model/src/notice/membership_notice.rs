@@ -19,7 +19,6 @@ pub enum MembershipNotice {
     HistoryRenamed(GroupName, GroupName),
     /// The user is about to leave a group as its only admin.
     SuccessorAsked {
-        /// The group.
         group: GroupName,
         /// The member who takes over, unless the user names another.
         heir: UserName,

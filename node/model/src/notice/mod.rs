@@ -42,43 +42,17 @@ use upkeep::UpkeepNotice;
 #[strum(serialize_all = "snake_case")]
 pub enum Notice {
     /// A member has stopped responding.
-    PeerSuspected {
-        /// The group.
-        group: GroupName,
-        /// The member.
-        user: UserName,
-    },
+    PeerSuspected { group: GroupName, user: UserName },
     /// A suspected member responds again.
-    PeerBack {
-        /// The group.
-        group: GroupName,
-        /// The member.
-        user: UserName,
-    },
+    PeerBack { group: GroupName, user: UserName },
     /// All other members of the group are out of reach.
-    Alone {
-        /// The group.
-        group: GroupName,
-    },
+    Alone { group: GroupName },
     /// A user's node is in the group and running, but cannot be reached.
-    Unreachable {
-        /// The group.
-        group: GroupName,
-        /// The user.
-        user: UserName,
-        /// The obstacle.
-        obstacle: Obstacle,
-    },
+    Unreachable { group: GroupName, user: UserName, obstacle: Obstacle },
     /// The group has been waiting for a member for a while.
-    WaitingFor {
-        /// The group.
-        group: GroupName,
-        /// The member.
-        user: UserName,
-    },
+    WaitingFor { group: GroupName, user: UserName },
     /// A tracker is set, and none has signed this node in since the start.
     NoTracker {
-        /// The trackers.
         trackers: Vec<HostName>,
         /// The reason, if one has answered.
         why: Option<String>,
@@ -89,7 +63,6 @@ pub enum Notice {
     TrackerLost,
     /// This node has signed in at a tracker after it was ready.
     TrackerBack {
-        /// The tracker.
         tracker: SocketAddr,
         /// Whether this is the first sign-in.
         first: bool,
@@ -103,15 +76,9 @@ pub enum Notice {
     },
     /// A line for a group waits until a tracker answers, because this node is not in the group yet.
     #[strum(serialize = "tracker_awaited")]
-    NotInYet {
-        /// The group.
-        group: GroupName,
-    },
+    NotInYet { group: GroupName },
     /// The tracker has too many connections, in total or from this node's network.
-    TrackerFull {
-        /// The tracker.
-        tracker: SocketAddr,
-    },
+    TrackerFull { tracker: SocketAddr },
     /// This machine's addresses have changed.
     AddressChanged {
         /// The first new address.
@@ -120,49 +87,35 @@ pub enum Notice {
     /// The address that the UDP socket was bound to is gone. The socket is now bound to all addresses.
     #[strum(serialize = "address_changed")]
     AddressLost {
-        /// The lost address.
         lost: SocketAddr,
         /// The first address at which this node can be reached now.
         address: Option<SocketAddr>,
     },
     /// The group exists with another order than the requested one.
     OrderDiffers {
-        /// The group.
         group: GroupName,
-        /// The group's order.
         order: Order,
         /// The requested order.
         wanted: Order,
     },
     /// Another group with another order has the same name. New members will join that one.
     OrderConflict {
-        /// The group.
         group: GroupName,
         /// The order of this node's group.
         order: Order,
     },
     /// The node is trying to reach a peer.
-    PeerTried {
-        /// The peer's location.
-        host: HostName,
-    },
+    PeerTried { host: HostName },
     /// The system cannot resolve the host name of a tracker or a peer. The node tries again.
     NotFound {
         /// The host name, with its port.
         name: String,
-        /// The system's error.
         why: String,
     },
     /// A requested peer has answered.
-    PeerMet {
-        /// The peer's user.
-        user: UserName,
-        /// The peer's address.
-        address: SocketAddr,
-    },
+    PeerMet { user: UserName, address: SocketAddr },
     /// A requested peer has not answered yet.
     PeerSilent {
-        /// The peer's address.
         address: SocketAddr,
         /// The address that the node sends from, if it has one of the same family.
         from: Option<SocketAddr>,
@@ -175,19 +128,14 @@ pub enum Notice {
     },
     /// A node announces itself in the local network, but does not answer.
     Firewall {
-        /// Its address.
         address: IpAddr,
         /// Its UDP port, and this node's.
         ports: [u16; 2],
     },
     /// No member of a group has answered since the user accepted an invitation to it.
-    InvitationPending {
-        /// The group.
-        group: GroupName,
-    },
+    InvitationPending { group: GroupName },
     /// The node dropped data that no node or tracker of this version sends.
     Stranger {
-        /// The sender's address.
         address: SocketAddr,
         /// The version of Decury that the data looks like, if any.
         version: Option<OtherVersion>,
@@ -201,35 +149,26 @@ pub enum Notice {
         is_own: bool,
     },
     /// Large datagrams to a user were late or lost, so this node no longer sends that way.
-    NarrowPath {
-        /// The user.
-        user: UserName,
-    },
+    NarrowPath { user: UserName },
     /// This node and a user hear each other, but a bad link keeps one of them out of a group.
     KeptOut {
-        /// The group.
         group: GroupName,
         /// The other user.
         user: UserName,
         /// Whether it is this node that is kept out.
         is_own: bool,
-        /// The reason.
         exclusion: Exclusion,
     },
     /// The delays of the user's own fault rules are longer than the suspicion time allows.
     FaultTooSlow {
         /// The longest delay.
         delay: Duration,
-        /// The suspicion time.
         suspect_after: Duration,
         /// Whether the node rests, and so adapts to the delay.
         rests: bool,
     },
     /// The tracker is back, and another user has registered this node's name there.
-    NameTaken {
-        /// The name.
-        user: UserName,
-    },
+    NameTaken { user: UserName },
     /// The same user has signed in with another node, and this one is not signed in any more.
     SignedInElsewhere,
     /// A user with another key uses the name of a known one.
@@ -266,44 +205,28 @@ pub enum Notice {
         former: Option<UserName>,
     },
     /// This node left a group before the other members confirmed all of its messages.
-    LeftUnheard {
-        /// The group.
-        group: GroupName,
-    },
+    LeftUnheard { group: GroupName },
     /// Some earlier messages of a group are unavailable. They were sent before this node joined, or while it was
     /// disconnected.
-    HistoryGap {
-        /// The group.
-        group: GroupName,
-    },
+    HistoryGap { group: GroupName },
     /// Sync has been bringing messages for a while.
     Syncing(SyncProgress),
     /// A sync that has brought messages is complete, or its source has gone.
     Synced(SyncProgress),
     /// A member has left a group for good.
-    MemberLeft {
-        /// The group.
-        group: GroupName,
-        /// The member.
-        user: UserName,
-    },
+    MemberLeft { group: GroupName, user: UserName },
     /// A member's clock is far ahead of this computer's.
     ClockAhead {
-        /// The member.
         user: UserName,
         /// The difference.
         ahead: Duration,
     },
     /// Another view of the group is in reach but full. Both views continue separately until there is room.
-    MergeRefused {
-        /// The group.
-        group: GroupName,
-    },
+    MergeRefused { group: GroupName },
     /// Another view of the group has a different member with the same name as one in this view. The views do not
     /// merge.
     #[strum(serialize = "merge_refused")]
     NameConflict {
-        /// The group.
         group: GroupName,
         /// The name of both members.
         user: UserName,
@@ -330,7 +253,6 @@ pub enum Notice {
     Carried {
         /// The receiver.
         user: UserName,
-        /// The member.
         by: UserName,
     },
     /// The user has written in private to a program of the library, which cannot read that.
@@ -339,21 +261,12 @@ pub enum Notice {
         user: UserName,
     },
     /// The node ends, and no other member has the user's last message to a group.
-    OnlyHere {
-        /// The group.
-        group: GroupName,
-    },
+    OnlyHere { group: GroupName },
     /// The node ends, and no one has fetched a file that the user has offered in this run.
     #[strum(serialize = "only_here")]
-    FileOnlyHere {
-        /// The file's name.
-        name: String,
-    },
+    FileOnlyHere { name: String },
     /// Messages are not being saved at the moment.
-    StoreTrouble {
-        /// The reason.
-        trouble: StoreTrouble,
-    },
+    StoreTrouble { trouble: StoreTrouble },
     /// Messages are being saved again.
     StoreBack {
         /// The number of messages that were never saved.
@@ -379,7 +292,6 @@ pub enum Notice {
     /// The terminal's bell rings for these messages from now on.
     #[strum(serialize = "notify")]
     Alerts {
-        /// The messages.
         of: Alerts,
         /// The conversation, if the choice is for one alone.
         chat: Option<Chat>,

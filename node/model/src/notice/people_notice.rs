@@ -50,9 +50,7 @@ pub enum PeopleNotice {
     Denied(GroupName, UserName, Option<DisplayName>),
     /// A member is a visitor of another member.
     Visitor {
-        /// The group.
         group: GroupName,
-        /// The visitor.
         user: UserName,
         /// The member on whose computer the visitor's node runs.
         host: UserName,

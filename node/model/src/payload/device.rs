@@ -74,7 +74,6 @@ pub enum DeviceNote {
 /// A conversation as all computers of a user know it. Their handles differ.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SharedChat {
-    /// The one in a group.
     Group(Box<GroupIdentity>),
     /// The one with a person.
     Private(Login, UserKey),
@@ -87,7 +86,6 @@ pub struct GroupChoice {
     pub at: u64,
     /// The group's handle at the sender.
     pub handle: GroupName,
-    /// The group.
     pub conversation: Conversation,
     /// Its order, unless the user has left it.
     pub order: Option<Order>,
@@ -100,7 +98,6 @@ pub struct Welcome {
     pub secret: [u8; 32],
     /// The trackers that other computers can reach.
     pub trackers: List<String, TRACKERS_MAX>,
-    /// Their token.
     pub token: Option<[u8; 16]>,
 }
 

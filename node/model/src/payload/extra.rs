@@ -32,7 +32,6 @@ pub enum Extra {
 }
 
 impl Extra {
-    /// Encodes the content.
     pub fn encode(&self) -> Bytes {
         let (text, id, verb, version): (&[u8], _, _, _) = match self {
             Extra::Reply(to, text) => (text, Some(to), "reply", 0),

@@ -16,12 +16,10 @@ use crate::messages::text::{Announcement, Text};
 const FILE: u8 = 2;
 /// A member's subscription to the group's messages while away, or nothing to end it.
 const SUBSCRIPTION: u8 = 3;
-/// An [`Extra`].
 const EXTRA: u8 = 4;
 
 const _: () = assert!(1 + MessageId::BYTES + MESSAGE_MAX <= PAYLOAD_MAX);
 
-/// Encodes a text.
 pub fn encode(text: &[u8]) -> Bytes {
     chat::text(text).into()
 }

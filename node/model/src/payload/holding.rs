@@ -24,7 +24,6 @@ pub struct Holding {
 }
 
 impl Holding {
-    /// Encodes the datagram.
     pub fn encode(&self) -> Bytes {
         super::encode_kind(HOLDING, self)
     }

@@ -89,7 +89,6 @@ pub enum BadPayload {
 }
 
 impl Payload {
-    /// Decodes a payload.
     pub fn decode(bytes: Bytes) -> Result<Payload, BadPayload> {
         let &first = bytes.first().ok_or(BadPayload::Unknown)?;
         let payload = match first {

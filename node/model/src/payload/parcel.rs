@@ -22,11 +22,9 @@ pub type ParcelId = [u8; 16];
 /// A letter that only its receiver can open.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Parcel {
-    /// The sender.
     pub from: UserKey,
     /// The sender's login name, to which the seal is bound.
     pub name: Login,
-    /// The receiver.
     pub to: UserKey,
     /// The letter, and then the parcel's id.
     pub sealed: Bytes,
@@ -35,13 +33,10 @@ pub struct Parcel {
 /// What the seal of a [`Parcel`] hides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ParcelContent {
-    /// A private message.
     Message {
         /// The unconfirmed message before it.
         after: Option<MessageId>,
-        /// Its id.
         id: MessageId,
-        /// Its text.
         text: Bytes,
     },
     /// The sender has stored this private message.
@@ -71,14 +66,12 @@ impl Parcel {
         self.sealed.last_chunk().copied().unwrap_or_default()
     }
 
-    /// Returns the sealed letter.
     pub fn letter(&self) -> &[u8] {
         &self.sealed[..self.sealed.len().saturating_sub(size_of::<ParcelId>())]
     }
 }
 
 impl ParcelContent {
-    /// Encodes the content.
     pub fn encode(&self) -> Bytes {
         encode_kind(PARCEL, self)
     }

@@ -79,7 +79,6 @@ pub struct GroupContent {
     pub ticket: Ticket,
     /// The last messages before those in the letter.
     pub before: Vec<MessageId>,
-    /// The encoded messages.
     pub messages: Vec<u8>,
 }
 

@@ -14,14 +14,12 @@ const UNATTENDED_FIELD: [u8; 2] = [0, b'u'];
 /// A time in microseconds since 1970, and the user's display name then.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stamp {
-    /// The time.
     pub micros: u64,
     /// The name, if the user has one.
     pub name: Option<DisplayName>,
 }
 
 impl Stamp {
-    /// Encodes the stamp.
     pub fn encode(&self) -> Bytes {
         [&self.micros.to_le_bytes(), self.name.as_ref().map_or("", DisplayName::as_str).as_bytes()]
             .concat()

@@ -119,14 +119,12 @@ pub enum Query {
     Read,
     /// The hashes of a span's parts.
     Parts {
-        /// The span.
         span: Span,
         /// The number of messages in a part.
         size: u32,
     },
     /// The latest messages of a span, without their contents.
     List {
-        /// The span.
         span: Span,
         /// Their number.
         limit: u32,
@@ -142,7 +140,6 @@ pub enum Query {
     },
     /// The messages that the latest withdrawals of a span erase, each with its withdrawal's sort time. No floor limits that.
     Withdrawn {
-        /// The span.
         span: Span,
         /// Their number.
         limit: u32,
@@ -167,7 +164,6 @@ pub enum Answer {
     Later,
     /// The source has nothing for the asker.
     Nothing,
-    /// A roster.
     Roster {
         /// The other users.
         entries: List<(UserKey, RosterEntry), ROSTER_ENTRIES>,
@@ -178,14 +174,11 @@ pub enum Answer {
     Read(u64),
     /// Adjacent parts.
     Parts {
-        /// The parts.
         parts: List<Part, PARTS_MAX>,
         /// Whether the span has earlier messages.
         has_more: bool,
     },
-    /// A list.
     List {
-        /// The messages.
         listed: List<Listed, LISTED_MAX>,
         /// Whether the span has earlier ones.
         has_more: bool,
@@ -232,9 +225,7 @@ pub type PartDigest = [u8; 16];
 /// A message without its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listed {
-    /// Its id.
     pub id: MessageId,
-    /// Its sort time.
     pub sort_time: u64,
     /// Its time of writing.
     pub written: Option<u64>,
@@ -268,7 +259,6 @@ pub struct Run {
     pub proof: Option<AuthorProof>,
     /// Whether the source has them all as proven. Only the user's own nodes believe that.
     pub is_proven: bool,
-    /// The messages.
     pub rows: List<RunRow, RUN_MAX>,
 }
 
@@ -279,9 +269,7 @@ pub struct RunRow {
     pub sort_time: u64,
     /// When its author wrote it, in microseconds since 1970.
     pub written: Option<u64>,
-    /// Its vector clock.
     pub clock: List<(UserName, u64), MEMBERS_MAX>,
-    /// Its content.
     pub payload: Bytes,
 }
 
@@ -348,7 +336,6 @@ impl SyncNote {
 }
 
 impl Answer {
-    /// Encodes the answer.
     pub fn encode(&self) -> Bytes {
         // Encoding into memory cannot fail.
         postcard::to_stdvec(self).unwrap_or_default().into()

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use crate::Login;
 use crate::base::short_text::DisplayName;
 
-/// A decision.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Choice {
     /// The user is in the group with this order and key, or has left it.
@@ -28,7 +27,6 @@ pub enum Choice {
 pub struct DatedChoice {
     /// In microseconds since 1970. It is 0 for what an older release has stored.
     pub at: u64,
-    /// The decision.
     pub choice: Choice,
 }
 

@@ -19,7 +19,6 @@ impl Login {
         self == user.into()
     }
 
-    /// Returns the name as text.
     pub fn as_str(&self) -> &str {
         self.0.as_str()
     }

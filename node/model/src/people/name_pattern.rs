@@ -25,10 +25,8 @@ pub struct Pattern {
 /// The error for a text that is no pattern.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum BadPattern {
-    /// The regular expression is invalid.
     #[error("invalid or unsupported regular expression")]
     Expression,
-    /// The pattern is too long.
     #[error("the pattern is too long")]
     TooLong,
 }

@@ -47,7 +47,6 @@ impl From<Retirement> for PersonFact {
 pub struct KnownUser {
     /// The handle that the key got at its first contact. It has a mark if another key had the name already.
     pub user: UserName,
-    /// The key.
     pub key: UserKey,
     /// Whether both users have compared a code.
     pub is_verified: bool,
@@ -81,11 +80,9 @@ impl KnownUser {
 /// The profile of another user, or of this node's own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Person {
-    /// The user's key.
     pub key: UserKey,
     /// The login name that the user has chosen.
     pub name: Login,
-    /// The display name.
     pub display_name: Option<DisplayName>,
     /// Whether the user is a computer at which no one answers questions.
     pub is_unattended: bool,
@@ -143,7 +140,6 @@ impl Person {
 pub struct Names {
     /// Copies share these until one of them changes, since there may be thousands.
     users: Arc<UserNames>,
-    /// The user's groups.
     pub groups: GroupNames,
 }
 
@@ -214,7 +210,6 @@ impl Names {
         };
     }
 
-    /// Returns the display names.
     pub fn shown(&self) -> &BTreeMap<UserName, DisplayName> {
         &self.users.shown
     }

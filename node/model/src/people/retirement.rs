@@ -41,7 +41,6 @@ impl Retirement {
 /// The user has taken back that two keys are one person's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recantation {
-    /// Their login name.
     pub name: Login,
     /// The key that the user's yes has retired.
     pub old: UserKey,

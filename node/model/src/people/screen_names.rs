@@ -52,7 +52,6 @@ impl ScreenNames {
         self.titles.get(&group).cloned().or_else(|| is_hashed_group(group).then(ScreenNames::untitled))
     }
 
-    /// Returns the names for a reader.
     pub fn for_reader(&self, language: Language) -> ReadersNames<'_> {
         ReadersNames { names: self, language }
     }

@@ -22,7 +22,6 @@ fn signed(at: u64, name: Option<&DisplayName>) -> Vec<u8> {
 }
 
 impl SignedName {
-    /// Makes the statement.
     pub fn signed(user: &UserSecret, at: u64, name: Option<DisplayName>) -> SignedName {
         SignedName { at, signature: user.sign(PURPOSE, &signed(at, name.as_ref())), name }
     }

@@ -77,7 +77,6 @@ impl Page {
 /// A user's statement to be a visitor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Visit {
-    /// The host.
     pub host: HostTag,
     /// Lets members pass the statement on. Without it, anyone could tie other users to a removal. A card has none.
     pub signature: Option<Signature>,

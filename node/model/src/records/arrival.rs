@@ -10,7 +10,6 @@ use crate::messages::origin::Origin;
 /// A message on its way to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Arrival {
-    /// The conversation.
     pub chat: Chat,
     /// The receiver of a private message.
     pub to: Option<UserName>,
@@ -18,7 +17,6 @@ pub struct Arrival {
     pub order: Option<Order>,
     /// The message. If sync has brought it, the amendments that have come before are applied.
     pub message: HistoryEntry,
-    /// Its route.
     pub origin: Origin,
     /// Whether the former run may have shown the message just before its end.
     pub again: bool,

@@ -31,16 +31,13 @@ pub struct FileCopy {
     pub hash: FileHash,
     /// Its true size. An offer may claim another.
     pub bytes: u64,
-    /// Its folder.
     pub shelf: Shelf,
 }
 
 /// A file at a path that the user has chosen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserPath {
-    /// The path.
     pub path: PathBuf,
-    /// The file's size.
     pub bytes: u64,
     /// When it was last changed, in microseconds since 1970. After another change, it has another content.
     pub modified_us: u64,
@@ -87,7 +84,6 @@ pub enum FileQuery {
 pub enum OfferChoice {
     /// The one with this number.
     Number(u32),
-    /// That of a message.
     OfMessage(Chat, MessageId),
     /// The last one from another user, or else the user's last whose file is elsewhere.
     Last,
@@ -98,7 +94,6 @@ pub enum OfferChoice {
 /// The answer to a [`FileQuery`] of the same name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileAnswer {
-    /// The offers.
     Offers(Vec<FileReport>),
     /// What is known about the hash.
     Content(Content),
@@ -122,7 +117,6 @@ pub struct Content {
 /// An offer, as far as serving it is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownOffer {
-    /// The offer.
     pub file: FileReport,
     /// Whether its bytes are known to have come from its conversation or its author.
     ///
@@ -147,7 +141,6 @@ pub type OfferPlace = (u64, u32);
 /// A search for files to fetch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wishes {
-    /// Their class.
     pub class: FileClass,
     /// The offers up to this number are left out.
     pub above: u32,
@@ -186,7 +179,6 @@ impl Company {
 pub struct WantedFile {
     /// Its offer.
     pub file: FileReport,
-    /// The place of that.
     pub place: OfferPlace,
     /// The copy that is there already: for another offer, or on the wrong shelf.
     pub copy: Option<FileCopy>,

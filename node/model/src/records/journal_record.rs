@@ -61,7 +61,6 @@ pub const KNOWN_PEERS_MAX: usize = 32;
 pub enum JournalRecord {
     /// This node is in a group, and returns to it after a restart.
     Joined {
-        /// The group's name.
         group: GroupName,
         /// The group's order. Another order means another group.
         order: Order,
@@ -72,7 +71,6 @@ pub enum JournalRecord {
     Named {
         /// The handle.
         group: GroupName,
-        /// The name.
         name: GroupName,
     },
     /// The history of a group that this node is not in has another handle, which was free.
@@ -101,33 +99,19 @@ pub enum JournalRecord {
     /// The user's own key is retired, and the next session has this one.
     NewKey(Box<(UserSecret, Retirement)>),
     /// A secret group continues under a new key, with its history.
-    Rekeyed {
-        /// The group.
-        group: GroupName,
-        /// The new key.
-        key: GroupKey,
-    },
+    Rekeyed { group: GroupName, key: GroupKey },
     /// What is known about a group that this node is in.
-    Facts {
-        /// The group.
-        group: GroupName,
-        /// The facts.
-        facts: Box<StoredFacts>,
-    },
+    Facts { group: GroupName, facts: Box<StoredFacts> },
     /// What is known about a person.
     Person(Box<Person>),
     /// The user's invitation to a group is pending, or no longer.
     Invited {
-        /// The group.
         group: GroupName,
         /// The inviter's addresses, while no member has answered.
         addresses: Option<Vec<SocketAddr>>,
     },
     /// This node no longer returns to a group.
-    Left {
-        /// The group.
-        group: GroupName,
-    },
+    Left { group: GroupName },
     /// The current group, which typed text goes to, has changed.
     Current {
         /// The new current group, if any.
@@ -139,7 +123,6 @@ pub enum JournalRecord {
     TrackerMet {
         /// The tracker, as the user has named it.
         tracker: HostName,
-        /// Its key.
         key: TrackerKey,
     },
     /// A key has been in contact, or the user has decided about it.
@@ -172,20 +155,15 @@ pub enum JournalRecord {
     /// The part of another store with this hash has nothing that is wanted here.
     Passed(Chat, PartDigest),
     /// This node has all that another member of a group could give.
-    Synced {
-        /// The group.
-        group: GroupName,
-    },
+    Synced { group: GroupName },
     /// The user wants no earlier messages of a conversation from other stores.
     Horizon {
-        /// The conversation.
         chat: Chat,
         /// The lowest sort time that is wanted.
         sort_time: u64,
     },
     /// The user has read a conversation on another computer.
     ReadElsewhere {
-        /// The conversation.
         chat: Chat,
         /// The highest sort time that is read.
         sort_time: u64,
@@ -198,27 +176,22 @@ pub enum JournalRecord {
     ParcelDropped(ParcelId),
     /// What is known about a member of a group.
     Roster {
-        /// The group.
         group: GroupName,
-        /// The user.
         key: UserKey,
         /// The user's entry, or `None` if it is over.
         entry: Option<RosterEntry>,
     },
     /// Something has happened in a group, after its latest message.
     Line {
-        /// The group.
         group: GroupName,
         /// What has happened.
         line: SystemLine,
     },
     /// Messages of this node's user have come further.
     Receipt {
-        /// The conversation.
         chat: Chat,
         /// The receiver.
         user: UserName,
-        /// The messages.
         range: MessageRange,
         /// Their state there.
         receipt: Receipt,
@@ -226,7 +199,6 @@ pub enum JournalRecord {
     /// Messages of a group that count as known although they were not delivered here, and all earlier ones of their
     /// senders. Other members need not send them.
     Known {
-        /// The group.
         group: GroupName,
         /// The last such message of each sender.
         last: Vec<MessageId>,
@@ -243,15 +215,10 @@ pub enum JournalRecord {
     /// These letters must still be removed from a user's mailbox.
     MailRecall(UserName, Option<MailRecall>),
     /// The user knows that a private message has arrived, or that it is given up. It must not be sent again.
-    Settled {
-        /// The message's id.
-        id: MessageId,
-    },
+    Settled { id: MessageId },
     /// A group's messages wait to be stored for a member who is away, or no longer.
     Backlog {
-        /// The group.
         group: GroupName,
-        /// The member.
         user: UserName,
         /// The first message that the member's mailbox may lack.
         first: Option<MessageId>,
@@ -264,19 +231,9 @@ pub enum JournalRecord {
     /// Offers or copies of files have changed.
     File(FileRecord),
     /// The user has read a conversation up to this message.
-    Read {
-        /// The conversation.
-        chat: Chat,
-        /// The message's id.
-        id: MessageId,
-    },
+    Read { chat: Chat, id: MessageId },
     /// The front end has got a message that was delivered here, and all before it in its conversation.
-    Shown {
-        /// The conversation.
-        chat: Chat,
-        /// The message's id.
-        id: MessageId,
-    },
+    Shown { chat: Chat, id: MessageId },
 }
 
 /// Where the user has deleted a conversation.
@@ -293,7 +250,6 @@ pub enum ErasedOn {
 pub struct Misplaced {
     /// The one in whose conversation they stand.
     pub holder: UserName,
-    /// Their author.
     pub author: UserName,
     /// The sort times of that mistake.
     pub during: Range<u64>,
@@ -350,7 +306,6 @@ pub struct HistoryQuery {
 pub struct Lookup {
     /// The conversation. Without one, all are searched, and groups come first.
     pub chat: Option<Chat>,
-    /// The message.
     pub message: MessageRef,
     /// The users whose messages do not count as the latest.
     pub hidden: Vec<UserName>,
@@ -384,9 +339,7 @@ pub enum HistoryPart {
 /// An earlier message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HistoryEntry {
-    /// The message's id.
     pub id: MessageId,
-    /// The author.
     pub from: UserName,
     /// When the message was delivered here, or sent if it is a private message from this node, in microseconds since
     /// 1970.
@@ -398,11 +351,9 @@ pub struct HistoryEntry {
     pub clock: VectorClock,
     /// Whether the sender itself has sent the message to this node, or has signed it.
     pub proven: bool,
-    /// The message's text.
     pub text: Text,
 }
 
-/// The format of an export.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExportFormat {
     /// For people.
@@ -416,11 +367,8 @@ pub enum ExportFormat {
 /// A request to write a conversation's messages to a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportRequest {
-    /// The conversation.
     pub chat: Chat,
-    /// The file's format.
     pub format: ExportFormat,
-    /// The display names of users.
     pub names: BTreeMap<UserName, DisplayName>,
     /// What a file for people calls them.
     pub screen_names: Box<ScreenNames>,
@@ -455,9 +403,7 @@ pub struct SearchQuery {
 /// A message that a search has found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundMessage {
-    /// The conversation.
     pub chat: Chat,
-    /// The message.
     pub message: HistoryEntry,
     /// The line that a screen shows of it, in pieces, each with whether it is marked.
     pub excerpt: Vec<(String, bool)>,
@@ -496,7 +442,6 @@ pub type HistoryResult = Result<Option<(Chat, Vec<HistoryEntry>)>, StoreTrouble>
 /// The reason why the store cannot save records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum StoreTrouble {
-    /// The disk is full.
     #[error("{}", translatable("the disk is full"))]
     Full,
     /// The stored data is damaged.
@@ -595,7 +540,6 @@ pub struct Restored {
     pub retirements: Vec<Retirement>,
     /// The retirements that the user has taken back.
     pub recantations: Vec<Recantation>,
-    /// The user's decisions.
     pub choices: Vec<DatedChoice>,
     /// The parcels that this node carries, the oldest first.
     pub parcels: Vec<Parcel>,
@@ -606,7 +550,6 @@ pub struct Restored {
 /// The messages of one conversation that the former run may not have shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnshownMessages {
-    /// The conversation.
     pub chat: Chat,
     /// The messages, oldest first: the last [`UNSHOWN_MAX`], and one more if there were more.
     pub messages: Vec<(HistoryEntry, Origin)>,
@@ -618,16 +561,13 @@ pub type StoredBacklog = Vec<(MessageId, Option<u64>)>;
 /// A group that this node had not left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StoredGroup {
-    /// The group's name.
     pub group: GroupName,
-    /// The group's order.
     pub order: Order,
     /// The group's key, if the group is secret.
     pub key: Option<GroupKey>,
 }
 
 impl StoredGroup {
-    /// Returns the group's identity.
     pub fn id(&self) -> GroupId {
         self.key.map_or_else(|| GroupId::of(self.group, self.order), |key| key.group(self.order))
     }
@@ -636,7 +576,6 @@ impl StoredGroup {
 /// A user that was in contact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PeerAddress {
-    /// The user.
     pub user: UserName,
     /// The last known address.
     pub address: SocketAddr,
@@ -645,13 +584,11 @@ pub struct PeerAddress {
 /// A message that waits for this node to enter its group, or to find its receiver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsentLine {
-    /// The conversation.
     pub chat: Chat,
     /// A group's order, if it is known.
     pub order: Option<Order>,
     /// The key of a secret group, so that the message never reaches an open one of that name.
     pub key: Option<GroupKey>,
-    /// The encoded message.
     pub payload: Bytes,
 }
 

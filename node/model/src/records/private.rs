@@ -13,11 +13,9 @@ const RECALLED_SENDERS_MAX: usize = 256;
 /// An unsettled private message of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnconfirmedMessage {
-    /// The receiver.
     pub to: UserName,
     /// The key that it was written to, if that is known.
     pub key: Option<UserKey>,
-    /// The message's id.
     pub id: MessageId,
     /// The text as it was typed.
     pub text: Bytes,

@@ -26,7 +26,6 @@ const PREVIEW_CHARS: usize = 160;
 /// The consequences of a new amendment, or of a message that arrives after its amendments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Review {
-    /// The message concerned.
     pub original: Original,
     /// The message before these changes, unless it is withdrawn.
     pub quote: Quote,

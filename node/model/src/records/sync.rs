@@ -18,7 +18,6 @@ pub struct Serving {
     pub node: Incarnation,
     /// The number that the answer repeats.
     pub number: u32,
-    /// The conversation.
     pub chat: Chat,
     /// The lowest sort time that the node may learn of.
     pub floor: u64,
@@ -46,7 +45,6 @@ pub struct KeyFilter {
 pub struct Comparison {
     /// The number that the result repeats.
     pub number: u32,
-    /// The conversation.
     pub chat: Chat,
     /// What the other store has.
     pub theirs: Theirs,
@@ -59,12 +57,10 @@ pub enum Theirs {
     Parts {
         /// The sort time before which the first one ends.
         to: u64,
-        /// The parts.
         parts: Vec<Part>,
     },
     /// Single messages.
     List {
-        /// The messages.
         listed: Vec<Listed>,
         /// The floor of the other store's user.
         floor: u64,
@@ -100,7 +96,6 @@ pub struct Difference {
 /// A span in which two stores differ, and the number of messages that each has there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DifferingPart {
-    /// The span.
     pub span: Span,
     /// Its hash in the other store.
     pub hash: PartDigest,
@@ -113,7 +108,6 @@ pub struct DifferingPart {
 /// How far a sync has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SyncProgress {
-    /// The conversation.
     pub chat: Chat,
     /// The user from whom messages come, unless they come from another computer of this node's user.
     pub source: Option<UserName>,

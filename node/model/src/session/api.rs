@@ -38,14 +38,12 @@ pub enum SessionEvent {
         udp: SocketAddr,
         /// The tracker that this node is signed in at, if any.
         tracker: Option<SocketAddr>,
-        /// The user's key.
         key: UserKey,
     },
     /// This node has joined a group and has its first view.
     Joined {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The group.
         group: GroupName,
         /// The first view.
         view: ViewInfo,
@@ -63,13 +61,9 @@ pub enum SessionEvent {
     },
     /// A group has a new view.
     View {
-        /// The group.
         group: GroupName,
-        /// The new view.
         view: ViewInfo,
-        /// The members that joined.
         joined: Vec<UserName>,
-        /// The members that left.
         left: Vec<UserName>,
         /// The reason for the change.
         cause: Cause,
@@ -78,7 +72,6 @@ pub enum SessionEvent {
     Left {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The group.
         group: GroupName,
     },
     /// The current group has changed.
@@ -101,45 +94,32 @@ pub enum SessionEvent {
     Read {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The conversation.
         chat: Chat,
-        /// The message.
         id: MessageId,
     },
     /// A reaction, an edit or a withdrawal has taken effect.
     Amended {
-        /// The conversation.
         chat: Chat,
-        /// The message concerned.
         id: MessageId,
         /// The user who has made the change.
         from: UserName,
-        /// The change.
         change: Change,
         /// The message before the change, unless it is withdrawn.
         quote: Quote,
     },
     /// A user is shown under another display name from now on, or under the login name.
-    Named {
-        /// The user.
-        user: UserName,
-        /// The display name.
-        name: Option<DisplayName>,
-    },
+    Named { user: UserName, name: Option<DisplayName> },
     /// A group has another title, or none.
     Titled {
-        /// The group.
         group: GroupName,
         /// The user who has just set it, if one has.
         from: Option<UserName>,
-        /// The title.
         title: Option<Title>,
     },
     /// A request for the server of the page, which answers it. No front end gets this.
     Door {
         /// The input line to answer.
         re: Option<u64>,
-        /// The request.
         request: DoorRequest,
     },
     /// A standing notice no longer applies. Screens drop it, and nothing is printed.
@@ -148,7 +128,6 @@ pub enum SessionEvent {
     Upkeep {
         /// The input line to answer.
         re: Option<u64>,
-        /// The task.
         task: Upkeep,
     },
     /// Browsers in the network can come in at an address, or no longer.
@@ -157,16 +136,13 @@ pub enum SessionEvent {
         re: Option<u64>,
         /// The group that visitors may ask to join. `None` means the user's own page.
         group: Option<GroupName>,
-        /// The address.
         url: Option<String>,
     },
     /// This node's message has its id and is being sent.
     Sent {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The group.
         group: GroupName,
-        /// The message's id.
         id: MessageId,
     },
     /// This node's private message has its id and is being sent. [`SessionEvent::Receipt`] follows once it has arrived.
@@ -175,25 +151,13 @@ pub enum SessionEvent {
     PrivateSent {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The receiver.
         to: UserName,
-        /// The message's id.
         id: MessageId,
     },
     /// This node's private message waits for its receiver at the tracker, or with a member. [`SessionEvent::Receipt`] follows.
-    Stored {
-        /// The message's id.
-        id: MessageId,
-        /// The receiver.
-        to: UserName,
-        /// The message's text.
-        text: Text,
-        /// That member.
-        carrier: Option<UserName>,
-    },
+    Stored { id: MessageId, to: UserName, text: Text, carrier: Option<UserName> },
     /// This node's private message has arrived.
     Receipt {
-        /// The message's id.
         id: MessageId,
         /// The receiver, whose node has the message.
         by: UserName,
@@ -206,14 +170,12 @@ pub enum SessionEvent {
     Files {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The files.
         files: Vec<FileReport>,
     },
     /// The state of an offered file.
     File {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The file.
         file: Box<FileReport>,
     },
     /// News of the copies in the data directory. No front end shows it.
@@ -238,7 +200,6 @@ pub enum SessionEvent {
     Members {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The group.
         group: GroupName,
         /// The members by rank. For a group that this node is not in, by name.
         members: Vec<MemberSummary>,
@@ -249,7 +210,6 @@ pub enum SessionEvent {
     Held {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The group.
         group: GroupName,
         /// The messages by sender, each sender's in order.
         waiting: Vec<HeldMessage>,
@@ -260,7 +220,6 @@ pub enum SessionEvent {
     Info {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The message's id.
         id: MessageId,
         /// Its state at the other members. Empty for another user's message from before the current view.
         members: Vec<(UserName, Spread)>,
@@ -269,16 +228,12 @@ pub enum SessionEvent {
     },
     /// A message has come further at a member.
     Progress {
-        /// The group.
         group: GroupName,
-        /// The message's id.
         id: MessageId,
-        /// The member.
         by: UserName,
         /// The message's state there.
         state: Spread,
     },
-    /// A new invitation.
     Invite {
         /// The input line that this answers.
         re: Option<u64>,
@@ -287,11 +242,9 @@ pub enum SessionEvent {
         /// The invitation as text.
         text: String,
     },
-    /// Earlier messages.
     History {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The conversation.
         chat: Chat,
         /// The latest messages, oldest first.
         messages: Vec<HistoryEntry>,
@@ -307,7 +260,6 @@ pub enum SessionEvent {
     Figures {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The statistics.
         figures: Box<Figures>,
         /// The bytes of all datagrams.
         traffic: decury::Traffic,
@@ -319,27 +271,23 @@ pub enum SessionEvent {
         /// The rules, in the order in which they were added.
         rules: Vec<FaultRule>,
     },
-    /// Requested help.
     Help {
         /// The input line that this answers.
         re: Option<u64>,
         /// The command that the help is about.
         topic: Option<&'static str>,
-        /// The help text.
         text: String,
     },
     /// A notice for the user.
     Notice {
         /// The input line that it concerns, if any.
         re: Option<u64>,
-        /// The notice.
         notice: Notice,
     },
     /// A command or another operation has failed.
     Error {
         /// The input line that this answers.
         re: Option<u64>,
-        /// The error's code.
         code: ErrorCode,
         /// The id of the message that is affected, if any.
         id: Option<MessageId>,
@@ -348,7 +296,6 @@ pub enum SessionEvent {
     },
     /// The tracker has refused the sign-in. The session ends.
     Refused {
-        /// The reason's code.
         code: ErrorCode,
         /// The reason as a sentence for the user.
         text: String,
@@ -387,9 +334,7 @@ pub enum Encryption {
 /// A group in a list of groups.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupSummary {
-    /// The group's name.
     pub name: GroupName,
-    /// The group's order.
     pub order: Order,
     /// The number of members, up to the limit.
     pub members: usize,
@@ -413,9 +358,7 @@ impl GroupSummary {
 /// A user in a list of users.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UserSummary {
-    /// The user's name.
     pub name: UserName,
-    /// Whether the user is online.
     pub is_online: bool,
     /// When the tracker last saw an absent user, in microseconds since 1970, if it knows.
     pub seen_us: Option<u64>,
@@ -426,7 +369,6 @@ pub struct UserSummary {
 /// A member in a list of members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MemberSummary {
-    /// The member's name.
     pub name: UserName,
     /// The way in which this node reaches the member.
     pub reached: Reached,

@@ -21,7 +21,6 @@ use crate::notice::upkeep::Upkeep;
 use crate::people::name_pattern::Pattern;
 use crate::records::journal_record::{ExportFormat, HistoryPart};
 
-/// One line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InputLine {
     /// The line's number, starting at 1, which its answers carry. `None` if no user typed it.
@@ -30,19 +29,16 @@ pub struct InputLine {
     pub command: Command,
 }
 
-/// A user's command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Join a group and make it current.
     Join {
-        /// The group.
         group: GroupName,
         /// The order for a new group. `None` means the default.
         order: Option<Order>,
     },
     /// Create a secret group and make it current. Only people with an invitation can join it.
     CreateSecret {
-        /// The group.
         group: GroupName,
         /// The group's order. `None` means the default.
         order: Option<Order>,
@@ -58,12 +54,10 @@ pub enum Command {
     },
     /// Join the group of an invitation through the node that wrote it, and make the group current.
     Accept {
-        /// The invitation.
         invitation: Box<Invitation>,
     },
     /// Make a group current.
     Switch {
-        /// The group.
         group: GroupName,
     },
     /// Make a private conversation current.
@@ -73,9 +67,7 @@ pub enum Command {
     },
     /// Note that the user has read a conversation up to a message.
     Read {
-        /// The conversation.
         chat: Chat,
-        /// The message.
         id: MessageId,
     },
     /// Something about people.
@@ -91,12 +83,10 @@ pub enum Command {
     },
     /// Send text to one user only.
     Private {
-        /// The receiver.
         to: UserName,
         /// The text: UTF-8, sanitised, 1 to 65,536 bytes.
         text: Bytes,
     },
-    /// List all groups.
     Groups,
     /// List a group's members.
     Members {
@@ -110,7 +100,6 @@ pub enum Command {
     },
     /// Show how far a message has come at each member.
     Info {
-        /// The message.
         message: MessageRef,
     },
     /// Report how far each message comes, or stop reporting it.
@@ -129,18 +118,15 @@ pub enum Command {
     },
     /// Ring the terminal's bell for these messages.
     Notify {
-        /// The messages.
         of: Alerts,
         /// The conversation. `None` means all that have no choice of their own.
         chat: Option<Chat>,
     },
     /// List the choices of [`Command::Notify`].
     NotifyChoices,
-    /// Offer a file.
     SendFile {
         /// The conversations that the user may mean: a group that this node is in counts before a user.
         chats: Vec<Chat>,
-        /// The file.
         path: PathBuf,
         /// What goes with it.
         note: FileNote,
@@ -163,25 +149,21 @@ pub enum Command {
     LocateFile(u32),
     /// Stop the transfer of a file, or withdraw an offer.
     CancelFile {
-        /// The file's number.
         number: u32,
     },
     /// Write the messages of a conversation to a file.
     Export {
         /// The conversation. `None` means the current one.
         chat: Option<Chat>,
-        /// The file's format.
         format: ExportFormat,
         /// The file, which must not exist yet.
         path: PathBuf,
     },
-    /// Show earlier messages.
     History {
         /// The conversations to search: the first one with stored messages counts. Empty means the current group.
         chats: Vec<Chat>,
         /// The largest number of messages.
         last: usize,
-        /// The part of the history.
         part: HistoryPart,
     },
     /// Delete a conversation for the user alone, on all of the user's computers.
@@ -195,17 +177,14 @@ pub enum Command {
     },
     /// Let the others store a group's messages for this node's user while away, or no longer.
     Keep {
-        /// The group.
         group: GroupName,
         /// Whether to store them from now on.
         is_on: bool,
     },
-    /// Leave a group.
     Leave {
         /// The group. `None` means the current one.
         group: Option<GroupName>,
     },
-    /// List users.
     Users {
         /// The pattern that names must match. `None` means all users.
         pattern: Option<Pattern>,
@@ -214,14 +193,12 @@ pub enum Command {
     },
     /// Delete the user's account at the tracker.
     DeleteAccount {
-        /// The user's name.
         name: UserName,
         /// Whether the user has confirmed it.
         is_confirmed: bool,
     },
     /// Look for a peer at an address.
     Peer {
-        /// The peer's address.
         host: HostName,
     },
     /// Show the code to compare with another user, or check that user's code.
@@ -244,7 +221,6 @@ pub enum Command {
     },
     /// Say that a user with a marked name is not the known one of that name.
     TellApart {
-        /// The user.
         user: UserName,
         /// The code that this user sees.
         code: Option<String>,
@@ -259,7 +235,6 @@ pub enum Command {
     Figures,
     /// Show the injected faults, after applying a change if there is one.
     Fault {
-        /// The change.
         change: Option<FaultChange>,
     },
     /// Leave all groups and end.
@@ -268,20 +243,17 @@ pub enum Command {
     Help {
         /// The command that the help is about.
         topic: Option<&'static str>,
-        /// The help text.
         text: String,
     },
     /// Report an invalid line. The front end has already produced the error; the event only keeps the answers in
     /// order.
     Refuse {
-        /// The error's code.
         code: ErrorCode,
         /// The error as a sentence for the user.
         text: crate::Sentence,
     },
     /// The same for a line that may be meant to make another group current. No group is current afterwards.
     RefuseJoin {
-        /// The error's code.
         code: ErrorCode,
         /// The error as a sentence for the user.
         text: crate::Sentence,
@@ -302,9 +274,7 @@ pub enum DeviceCommand {
 /// A change of the injected faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultChange {
-    /// Add a rule.
     Add(FaultRule),
-    /// Remove all rules.
     Clear,
 }
 
@@ -321,7 +291,6 @@ pub enum PeopleCommand {
         chat: Option<Chat>,
         /// The message. `None` means the user's own latest one.
         message: Option<MessageRef>,
-        /// The response.
         response: Response,
     },
     /// Manage a group. `None` means the current one.
@@ -339,7 +308,6 @@ pub enum Response {
     Reply(Bytes),
     /// An answer in a group.
     GroupReply {
-        /// The text.
         text: Bytes,
         /// Whether the user has named the group. Otherwise a later private message may be meant.
         names_group: bool,

@@ -13,7 +13,6 @@ use crate::records::journal_record::HistoryEntry;
 /// A stored item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Row {
-    /// A message.
     Message(Box<MessageRow>),
     /// Something that has happened in the conversation.
     Line {
@@ -29,7 +28,6 @@ pub enum Row {
 /// A stored message, with what screens show beside it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageRow {
-    /// The message.
     pub entry: HistoryEntry,
     /// How it has come into the conversation.
     pub placement: Placement,
@@ -89,7 +87,6 @@ pub struct RowAnswer {
 /// A message that the user has not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnreadMessage {
-    /// Its id.
     pub id: MessageId,
     /// Its place among the unread messages on a screen. A late message stands above those that have arrived before it.
     pub rank: usize,

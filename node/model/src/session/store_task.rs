@@ -22,7 +22,6 @@ use crate::records::private::Filed;
 use crate::records::review::Review;
 use crate::records::sync::{Comparison, Difference, Serving};
 
-/// A task for the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StoreTask {
     /// Store a record. [`StoreReply::Stored`] follows later.
@@ -180,7 +179,6 @@ pub struct Swept {
 /// The messages for one letter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Backlog {
-    /// The messages.
     pub messages: Vec<(StoredMessage, Times)>,
     /// Those that were asked for, and are no longer stored.
     pub gone: Vec<MessageId>,

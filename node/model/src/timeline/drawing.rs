@@ -33,11 +33,9 @@ const HELD_RUNS: usize = 3;
 /// A message of the user that is not stored yet.
 #[derive(Clone, Debug)]
 pub struct Pending {
-    /// Its conversation.
     pub chat: Chat,
     /// Its key until it has an id.
     pub key: Key,
-    /// Its text.
     pub text: Text,
 }
 

@@ -48,7 +48,6 @@ pub enum Content {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Message {
-    /// The author.
     #[cfg_attr(test, ts(type = "string"))]
     pub author: UserName,
     /// The text as it was typed, or words for a file or a withdrawal.
@@ -137,9 +136,7 @@ pub struct GroupInvitation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct File {
-    /// Its name.
     pub name: String,
-    /// Its size.
     pub bytes: u64,
     /// Its width, height and duration, as its author claims them.
     pub shape: Option<Shape>,
@@ -175,7 +172,6 @@ pub struct Transfer {
     /// The user, if it is another one.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub by: Option<UserName>,
-    /// The state.
     pub state: FileState,
     /// The bytes that have arrived.
     pub done: u64,

@@ -54,7 +54,6 @@ pub fn by_time<'a>(conversations: impl IntoIterator<Item = &'a Conversation>) ->
 pub struct Group {
     /// The user's part in it.
     pub membership: Membership,
-    /// Its title.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub title: Option<Title>,
     /// Its order, once the user is in it.
@@ -117,7 +116,6 @@ pub enum Membership {
     Removed,
 }
 
-/// A user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Person {
@@ -162,7 +160,6 @@ pub enum Route {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct NearbyGroup {
-    /// The group.
     pub chat: Chat,
     /// The number of its members.
     pub members: usize,
@@ -182,7 +179,6 @@ pub struct Standing {
     pub text: String,
     /// How serious it is.
     pub severity: Severity,
-    /// The group concerned.
     pub chat: Option<Chat>,
     /// The user concerned.
     #[cfg_attr(test, ts(type = "string | null"))]

@@ -16,7 +16,6 @@ use crate::{AlertRules, FileReport, MemberSummary, Names, ScreenNames, Title};
 /// What the session knows at this moment.
 #[derive(Debug)]
 pub struct Present {
-    /// The user.
     pub me: UserName,
     /// A visitor learns nothing about its host's disk or network.
     pub is_visitor: bool,

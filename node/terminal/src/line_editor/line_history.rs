@@ -40,7 +40,6 @@ impl LineHistory {
         (LineHistory { path: PathBuf::new(), file: None }, Vec::new())
     }
 
-    /// Appends a line.
     pub fn add(&mut self, line: &str) {
         if line.len() > LINE_MAX || line.contains('\n') {
             return;

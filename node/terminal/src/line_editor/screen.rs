@@ -22,7 +22,6 @@ const STAND_STILL_WITHIN: Duration = Duration::from_millis(100);
 /// The text that makes the editor draw its prompt again. The editor prints it first: one row up, and down again.
 const CALL: &str = "\x1b[A\n";
 
-/// The terminal.
 #[derive(Debug)]
 pub struct Screen {
     state: Mutex<ScreenState>,

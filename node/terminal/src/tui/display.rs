@@ -36,7 +36,6 @@ pub fn size() -> (u16, u16) {
     size.filter(|&(columns, rows)| columns > 0 && rows > 0).unwrap_or_else(terminal::size)
 }
 
-/// The terminal.
 #[derive(Debug)]
 pub struct Display {
     shown: Mutex<Shown>,

@@ -39,7 +39,6 @@ impl Service for Infallible {
 }
 
 impl<S: Service> PageServer<S> {
-    /// Creates the server of a service.
     pub(crate) fn for_service(service: S, access: Access, site: &'static Site) -> PageServer<S> {
         // Only a host can open a door, so this reception never makes a code from its seed.
         PageServer::with(access, Reception::new(Register::default(), [0; 32]), site, Some(service))

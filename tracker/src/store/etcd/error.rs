@@ -28,7 +28,6 @@ pub enum EtcdError {
     /// The member runs, but has no leader or cannot reach it. The request may still have an effect.
     #[error("{0} is unavailable: {1}")]
     Unavailable(String, String),
-    /// The member refuses.
     #[error("{0} refuses: {1}")]
     Refused(String, String),
     /// The address serves something else than etcd's JSON gateway.

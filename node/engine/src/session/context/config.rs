@@ -12,10 +12,8 @@ use decury_model::{AlertRules, FaultRule, HostName, Program};
 use decury_tracker::protocol::token::TrackerToken;
 use decury_tracker::protocol::tracker_key::TrackerKey;
 
-/// A session's configuration.
 #[derive(Clone, Debug)]
 pub struct SessionConfig {
-    /// The user.
     pub name: UserName,
     /// The program, for advice that names its options.
     pub program: Program,

@@ -108,7 +108,6 @@ pub(crate) enum GroupState {
     Joining {
         /// The request to answer.
         intent: JoinIntent,
-        /// The group's id.
         id: GroupId,
         /// The group's order, according to the tracker.
         order: Order,
@@ -119,9 +118,7 @@ pub(crate) enum GroupState {
     },
     /// The node is a member.
     Member {
-        /// The group's id.
         id: GroupId,
-        /// The group's order.
         order: Order,
         /// The number of records that must be durable before the group accepts commands. They include the record that
         /// makes this node return to the group.

@@ -151,7 +151,6 @@ impl Core {
         self.devices.nodes.values().filter_map(move |own| own.company(id?)).flatten().copied()
     }
 
-    /// Returns their names.
     pub(crate) fn names_elsewhere(&self, group: GroupName) -> BTreeSet<UserName> {
         let name = |key| Some(self.people.name_of(self.rosters.get(group, key)?.name, key));
         self.company_elsewhere(group).filter_map(name).collect()

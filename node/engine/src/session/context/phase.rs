@@ -13,7 +13,6 @@ const FINISH_WITHIN: Duration = Duration::from_millis(2_000);
 /// The further time for a slow reader of the output. The rest is for the last records.
 const SHOW_WITHIN: Duration = Duration::from_millis(700);
 
-/// A session's phase.
 #[derive(Clone, Debug)]
 pub(crate) enum SessionPhase {
     /// The session signs in. It does not accept input yet.
@@ -37,7 +36,6 @@ pub(crate) enum SessionPhase {
     },
     /// The session has ended. Only queued events remain.
     Ended {
-        /// Why.
         ending: Ending,
         /// When to stop waiting for the reader of the output.
         show_until: Instant,

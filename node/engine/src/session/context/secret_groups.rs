@@ -111,7 +111,6 @@ impl SecretGroups {
         self.lineages.get(&group).map_or(&[], |(earlier, _)| earlier)
     }
 
-    /// Returns the present id of a secret group.
     pub(crate) fn present_id(&self, group: GroupName) -> Option<GroupId> {
         self.keys.get(&group).map(|(key, order)| key.group(*order))
     }
@@ -148,7 +147,6 @@ impl SecretGroups {
         self.lineages.remove(&group);
     }
 
-    /// Returns the key of a secret group.
     pub(crate) fn key(&self, group: GroupName) -> Option<GroupKey> {
         self.keys.get(&group).map(|(key, _)| *key)
     }
@@ -158,7 +156,6 @@ impl SecretGroups {
         self.names.contains(&group)
     }
 
-    /// Returns the names of the secret groups.
     pub(crate) fn names(&self) -> impl Iterator<Item = GroupName> + '_ {
         self.keys.keys().copied()
     }

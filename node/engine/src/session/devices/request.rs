@@ -90,7 +90,6 @@ impl KeyRequest {
         Wakeup::earliest(self.endpoint.poll_timeout(), Some(own))
     }
 
-    /// Returns the next step.
     pub fn poll(&mut self, now: Instant) -> Option<KeyRequestStep> {
         use KeyRequestFailure::{Refused, Silent, Unconfirmed};
         while let Some(event) = self.endpoint.poll_event() {

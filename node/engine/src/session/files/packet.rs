@@ -18,16 +18,27 @@ pub(super) const REQUEST_PIECES: u32 = u64::BITS;
 pub(super) enum FilePacket<'a> {
     /// The sender requests pieces.
     Want(PieceRequest),
-    /// A piece.
-    Piece { file: u64, number: u32, bytes: &'a [u8] },
+    Piece {
+        file: u64,
+        number: u32,
+        bytes: &'a [u8],
+    },
     /// The sender does not have this file, or no longer offers it. If a tag follows, its user has offered it on another computer.
-    Lacking { file: u64 },
+    Lacking {
+        file: u64,
+    },
     /// The sender has the whole file.
-    Complete { hash: [u8; 32] },
+    Complete {
+        hash: [u8; 32],
+    },
     /// The sender expects to have the file from `source` in so many milliseconds. Without one, it waits for its turn.
     ///
     /// A node that has the file answers with [`FilePacket::Complete`]. Releases up to 0.7 drop this.
-    Fetching { hash: [u8; 32], source: Option<Incarnation>, millis: u32 },
+    Fetching {
+        hash: [u8; 32],
+        source: Option<Incarnation>,
+        millis: u32,
+    },
 }
 
 /// A request for up to [`REQUEST_PIECES`] pieces.

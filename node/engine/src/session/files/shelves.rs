@@ -22,7 +22,6 @@ pub(super) const SPARE: u64 = 64 << 20;
 pub struct FileFolders {
     /// The folder of uploads, which also has the kept files.
     pub uploads: PathBuf,
-    /// The folder of the cache.
     pub cache: PathBuf,
     /// The size of the cache. Without one, nothing is fetched unasked, and no copy there makes room.
     pub cache_limit: Option<u64>,

@@ -17,26 +17,18 @@ pub struct Asker {
     pub(super) tag: Option<OfferTag>,
 }
 
-/// A task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileTask {
     /// Read the size and the hash of a file that the user wants to offer. [`FileReply::Described`] answers it.
-    Describe {
-        /// The file's number.
-        number: u32,
-        /// The file.
-        path: PathBuf,
-    },
+    Describe { number: u32, path: PathBuf },
     /// Read pieces that a node wants. [`FileReply::Read`] answers it.
     Read {
-        /// The file.
         place: FilePlace,
         /// The node and its request, which determines the range to read.
         asker: Asker,
     },
     /// Begin to write a file, or continue one that an earlier attempt has begun. [`FileReply::Begun`] answers it.
     Begin {
-        /// The file's number.
         number: u32,
         /// Where it goes.
         target: Target,
@@ -46,26 +38,17 @@ pub enum FileTask {
         sources: Vec<FilePlace>,
     },
     /// Look whether a file is at one of these places. [`FileReply::Found`] answers it.
-    Find {
-        /// The file's number.
-        number: u32,
-        /// The places.
-        places: Vec<FilePlace>,
-    },
+    Find { number: u32, places: Vec<FilePlace> },
     /// Write the next part of a file. [`FileReply::Written`] answers it.
     Write {
-        /// The file's number.
         number: u32,
         /// The position of its first byte.
         at: u64,
-        /// The content.
         bytes: Bytes,
     },
     /// Move a file within the data directory to the kept ones, unless it is there. [`FileReply::Kept`] answers it.
     Keep {
-        /// The file's number.
         number: u32,
-        /// Its hash.
         hash: FileHash,
         /// Its present place.
         from: PathBuf,
@@ -75,12 +58,7 @@ pub enum FileTask {
     /// Delete the copy at this place, if there is one. It is damaged, or a kept one has taken its place.
     Remove(PathBuf),
     /// Delete a copy in the data directory. [`FileReply::Deleted`] answers it.
-    Delete {
-        /// The copy.
-        copy: FileCopy,
-        /// Its place.
-        path: PathBuf,
-    },
+    Delete { copy: FileCopy, path: PathBuf },
     /// List the copies, and delete incomplete ones. [`FileReply::Listed`] answers it.
     List {
         /// The folder of each shelf.
@@ -89,13 +67,9 @@ pub enum FileTask {
         running: Vec<FileHash>,
     },
     /// Check the hash of a complete file, and give it its name. [`FileReply::Finished`] answers it.
-    Finish {
-        /// The file's number.
-        number: u32,
-    },
+    Finish { number: u32 },
     /// Delete what has arrived of a file.
     Discard {
-        /// The file's number.
         number: u32,
         /// Where it was to go, and its offer, if an earlier attempt may have left a part.
         part: Option<(Target, FileOffer)>,
@@ -105,9 +79,7 @@ pub enum FileTask {
 /// A place at which a file is expected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilePlace {
-    /// Its path.
     pub path: PathBuf,
-    /// Its size.
     pub bytes: u64,
     /// The time of its last change, in microseconds since 1970. No one edits a copy in the data directory, so that has none.
     pub modified_us: Option<u64>,
@@ -125,7 +97,6 @@ pub enum Target {
     },
     /// A shelf in the data directory.
     Store {
-        /// The shelf.
         shelf: Shelf,
         /// The copy's place there.
         path: PathBuf,
@@ -161,7 +132,6 @@ pub struct FoundFile {
 pub enum FileReply {
     /// The file as it can be offered.
     Described {
-        /// The file's number.
         number: u32,
         /// The file, from the root directory on.
         path: PathBuf,
@@ -170,23 +140,19 @@ pub enum FileReply {
     },
     /// A part of an offered file.
     Read {
-        /// The file.
         place: FilePlace,
         /// The node that wants it.
         asker: Asker,
-        /// The content.
         bytes: Result<Bytes, Unread>,
     },
     /// The places have been looked at.
     Found {
-        /// The file's number.
         number: u32,
         /// Whether the file is at one of them.
         is_there: bool,
     },
     /// The file is among the kept ones.
     Kept {
-        /// The file's number.
         number: u32,
         /// The copy, or the reason why there is none.
         copy: Result<FileCopy, String>,
@@ -197,7 +163,6 @@ pub enum FileReply {
     Listed(Option<Vec<FileCopy>>),
     /// The file can be written.
     Begun {
-        /// The file's number.
         number: u32,
         /// The directory or the new file to write, from the root directory on.
         path: PathBuf,
@@ -206,16 +171,13 @@ pub enum FileReply {
     },
     /// A part of the file is written.
     Written {
-        /// The file's number.
         number: u32,
         /// The bytes that are there now.
         done: u64,
     },
     /// The file is complete and has the expected content.
     Finished {
-        /// The file's number.
         number: u32,
-        /// The file's place.
         path: PathBuf,
         /// When it was last changed, in microseconds since 1970.
         modified_us: u64,
@@ -223,13 +185,9 @@ pub enum FileReply {
         copy: Option<FileCopy>,
     },
     /// The file was complete, but had another content. It is deleted.
-    Spoiled {
-        /// The file's number.
-        number: u32,
-    },
+    Spoiled { number: u32 },
     /// The file cannot be written.
     Failed {
-        /// The file's number.
         number: u32,
         /// The reason, for the user.
         why: String,

@@ -20,7 +20,6 @@ use crate::session::context::Core;
 /// The interval at which a file that no node has is sought at the user's own paths. Its disk may be plugged in again.
 const FIND_EVERY: Duration = Duration::from_secs(5);
 
-/// A download.
 #[derive(Clone, Debug)]
 pub(super) struct Transfer {
     pub(super) file: FileReport,

@@ -45,7 +45,6 @@ impl People {
         self.get(self.me)?.display_name.as_ref()
     }
 
-    /// Returns the blocked users.
     pub(crate) fn blocked(&self) -> Vec<UserName> {
         self.profiles.blocked.iter().copied().collect()
     }

@@ -143,7 +143,6 @@ impl Queue {
     }
 }
 
-/// All queues.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PrivateQueues {
     queues: BTreeMap<UserName, Queue>,

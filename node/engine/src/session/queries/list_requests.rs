@@ -21,7 +21,6 @@ pub(crate) struct ListRequests {
     searches: BTreeMap<u32, UserSearch>,
 }
 
-/// A search for users.
 #[derive(Clone, Debug)]
 pub(crate) struct UserSearch {
     /// The input line behind it.
@@ -35,7 +34,6 @@ pub(crate) struct UserSearch {
 const USERS_LISTED: usize = 200;
 
 impl ListRequests {
-    /// Lists all groups.
     pub(crate) fn list_groups(&mut self, core: &mut Core, re: Option<u64>) {
         if let Some(groups) = groups_by_peers(core) {
             return show_groups(core, re, groups);

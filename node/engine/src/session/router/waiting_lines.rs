@@ -228,7 +228,6 @@ pub(crate) enum WaitingLine {
 }
 
 impl WaitingLine {
-    /// Returns the line's number.
     fn re(&self) -> Option<u64> {
         match self {
             WaitingLine::Task(task) => task.re,

@@ -29,7 +29,6 @@ impl fmt::Debug for PairingSecret {
 pub struct DeviceCode {
     /// The node. Its number is a hash of its key, so no other node can take its place.
     pub node: Incarnation,
-    /// Its user.
     pub name: UserName,
     /// Its addresses, the most useful first.
     pub addresses: List<SocketAddr, ADDRESSES>,

@@ -46,9 +46,7 @@ const WITHOUT_TOKEN: u8 = 2;
 pub struct Invitation {
     /// The node that wrote it. Its number is a hash of its key, so no other node can take its place.
     pub inviter: Incarnation,
-    /// The group.
     pub group: GroupName,
-    /// The group's order.
     pub order: Order,
     /// The group's key, if the group is secret.
     pub key: Option<GroupKey>,

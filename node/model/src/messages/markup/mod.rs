@@ -22,9 +22,7 @@ use crate::Text;
 /// How to show a part of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
-    /// Bold letters.
     Bold,
-    /// Italic letters.
     Italic,
     /// Code inside a line.
     Code,
@@ -36,7 +34,6 @@ pub enum Style {
     Link,
     /// The same without its scheme, as in `www.example.org`.
     Www,
-    /// An email address.
     Email,
     /// A colour as red, green and blue.
     Colour([u8; 3]),
