@@ -77,7 +77,7 @@ pub(crate) struct Exit {
     pub(crate) words: Option<String>,
     /// Whether the node ends now. It closes the socket once its data directory is free.
     pub(crate) ends_node: bool,
-    /// The display name of the node's user. Releases up to 0.4.0 send none.
+    /// The display name of the node's user.
     pub(crate) display_name: Option<DisplayName>,
 }
 

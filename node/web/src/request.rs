@@ -40,7 +40,7 @@ pub(super) struct SocketOptions {
     pub(super) is_lean: bool,
     /// The page reads compressed updates.
     pub(super) takes_gzip: bool,
-    /// A page names it. `Accept-Language` does not count, or older programs in a browser would get other words.
+    /// A page names it. `Accept-Language` does not count, or programs that run in a browser would get other words.
     pub(super) language: Language,
 }
 

@@ -1,6 +1,6 @@
 //! A mention that names a key, as in `@Tom#7f3a91c2`, for a name that would also fit another member.
 //!
-//! Each computer has its own names for two Toms, so only the key means the same on all. Earlier releases see the name alone.
+//! Each computer has its own names for two Toms, so only the key means the same on all.
 //!
 //! Other texts have that form too, such as `@ann see order#20260104`. So it is a mention only if a known key has the mark.
 

@@ -31,15 +31,15 @@ pub struct GroupFacts {
     pub roster: BTreeMap<UserKey, Login>,
     /// The ids that the group had under earlier keys. Signatures name them.
     pub earlier: BTreeSet<GroupId>,
-    /// These are encoded behind all else, where release 0.2.0 does not read.
+    /// These are encoded behind all else. Facts that release 0.2.0 has stored lack them.
     #[serde(skip)]
     pub details: Details,
-    /// The members' display names. They follow the details, where release 0.7.0 does not read.
+    /// The members' display names. They follow the details, and facts that release 0.7.0 has stored lack them.
     #[serde(skip)]
     pub names: BTreeMap<UserKey, SignedName>,
 }
 
-/// The facts that release 0.2.0 neither stores nor passes on.
+/// The facts whose encoding follows that of the others.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Details {
     /// The user who has set the title.

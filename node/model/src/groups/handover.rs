@@ -27,7 +27,7 @@ pub struct Handover {
     pub members: List<(UserKey, RosterEntry), ROSTER_MAX>,
 }
 
-/// What comes with an offer. Release 0.4.0 sends none of it, and takes no handover.
+/// What comes with an offer. One from release 0.4.0 has none of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Terms {
     /// The ids of the group that the founder knows. Each removal makes a new one.

@@ -1,4 +1,4 @@
-//! A message that invites its reader to a group. Screens show it as a question, and older releases as the text that it is.
+//! A message that invites its reader to a group. Screens show it as a question, and a program of the library reads it as the text that it is.
 
 use std::fmt;
 

@@ -20,7 +20,7 @@ pub const RUNS_MAX: usize = KNOWN_SENDERS_MAX;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Erasure {
     runs: BTreeMap<Incarnation, ErasedRun>,
-    /// All of it in the terms of release 0.6.0. That is what such a computer is told, and later tells back.
+    /// All of it as dates. A stored deletion of release 0.6.0 that has these dates only repeats this one.
     pub dates: ErasureDates,
     /// The part that release 0.6.0 has deleted. Nothing else says which messages those were.
     pub by_dates: Option<ErasureDates>,

@@ -1,9 +1,7 @@
 //! The offer of a file: an ordinary message with the file's name, size and hash.
 //!
-//! A caption and the id of an answered message stand before the name, as `\x1e{id} {caption}/{name}`. Releases up to 0.3.0
-//! take that for a directory, which they drop.
-//!
-//! A [`Shape`] follows the slash, as `{width},{height},{millis}\{name}`. To all releases up to 0.5.0, that is a directory of Windows.
+//! A caption and the id of an answered message stand before the name, as `\x1e{id} {caption}/{name}`.
+//! A [`Shape`] follows the slash, as `{width},{height},{millis}\{name}`.
 
 use std::fmt;
 
@@ -224,7 +222,6 @@ mod tests {
             ..Default::default()
         })]
 
-        /// Earlier releases find the name with the same function.
         #[test]
         fn no_note_changes_the_name(caption in "[a-z/\\\\ .\n日]{0,40}", is_reply: bool, numbers: Option<[u32; 3]>, bytes in 0..7_000_usize) {
             let shape = numbers.map(|[width, height, millis]| Shape { width, height, millis });

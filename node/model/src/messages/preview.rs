@@ -1,6 +1,6 @@
 //! The small picture that stands for a video or a large photo until the file is here.
 //!
-//! It travels inside the offer. So it is stored, synced and deleted with its message, and older releases skip it.
+//! It travels inside the offer. So it is stored, synced and deleted with its message.
 
 use std::sync::Arc;
 

@@ -1,7 +1,5 @@
-//! Contents that release 0.1.0 does not know: `{text}\x1d{id} {verb} {version}`.
-//!
-//! No typed text has that separator. In a private message, 0.1.0 shows it all, so the text comes first and the rest is
-//! readable.
+//! Contents other than plain text or a file: `{text}\x1d{id} {verb} {version}`.
+//! No typed text has that separator.
 
 use bytes::Bytes;
 use decury::base::id::MessageId;
@@ -23,7 +21,7 @@ pub enum Extra {
     Amendment(Amendment),
     /// The group's title, or none, with its version.
     Title(u64, Option<Title>),
-    /// The author leaves the group for good. Releases 0.2.0 and 0.3.0 read this as [`Extra::Void`].
+    /// The author leaves the group for good.
     Departure,
     /// What is left of a withdrawn message.
     Withdrawn,

@@ -43,7 +43,7 @@ pub fn subscription(payload: &[u8]) -> Option<Option<Subscription>> {
     }
 }
 
-/// Encodes a content that release 0.1.0 does not know.
+/// Encodes a content other than plain text or a file.
 pub fn encode_extra(extra: &Extra) -> Bytes {
     with_kind(EXTRA, &extra.encode())
 }

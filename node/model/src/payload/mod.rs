@@ -55,7 +55,7 @@ mod kind {
 /// In a letter, a note looks like the messages of a group with this ticket, which no user issues.
 const NO_GROUP: Ticket = Ticket([0; 32]);
 
-/// Returns the letter with an encoded [`Note`] or [`CarrierNote`]. A release that does not know it drops it in silence.
+/// Returns the letter with an encoded [`Note`] or [`CarrierNote`].
 pub fn note_letter(note: &[u8]) -> Vec<u8> {
     private_codec::encode_group_letter(NO_GROUP, &[], note)
 }

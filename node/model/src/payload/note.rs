@@ -1,4 +1,4 @@
-//! Notes: what one node tells another in private, without its user. Release 0.1.0 drops them in silence.
+//! Notes: what one node tells another in private, without its user.
 
 use bytes::Bytes;
 use decury::base::id::{GroupId, MessageId};
@@ -20,7 +20,7 @@ use crate::groups::presence::Presence;
 /// The present id of a group, and its earlier ones. The receiver may not know of the last keys.
 pub type GroupIds = List<GroupId, { EARLIER_MAX + 1 }>;
 
-/// A note. The skipped fields are encoded behind all else, where earlier releases do not read.
+/// A note. The skipped fields are encoded behind all else, and an old letter may lack them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Note {
     /// The sender's display name, for a user who only reads its letters.
@@ -29,14 +29,13 @@ pub enum Note {
     Facts(GroupId, Box<GroupFacts>),
     /// The sender has removed the receiver from the group that had this id.
     Removed(GroupId),
-    /// A user has replaced a key. Earlier releases drop this note, and the next two.
+    /// A user has replaced a key.
     KeyChange(Box<KeyChange>),
     /// The sender has left the group that had these ids, and has written these encoded messages there last.
     Farewell(GroupIds, Bytes, #[serde(skip)] Option<Box<Presence>>),
     /// The sender has moved on from the group that had these ids. A founder says who is invited.
     Moved(GroupIds, Continuation, #[serde(skip)] Option<Invited>),
-    /// The sender has accepted the second key in the place of the first, for a user of this name. Release 0.4.0 drops this note,
-    /// and all that follow.
+    /// The sender has accepted the second key in the place of the first, for a user of this name.
     Accepted(Login, UserKey, UserKey),
     /// The sender wants to follow the receiver to a continuation.
     Handover(Box<Handover>),
@@ -44,12 +43,11 @@ pub enum Note {
     Presence(GroupIds, Box<Presence>),
     /// The sender cannot enter the group with this id, because a member has its name.
     NameTaken(GroupId),
-    /// The sender has stored these group messages of the receiver. A letter has this, since earlier releases report a parcel
-    /// with a receipt as damaged.
+    /// The sender has stored these group messages of the receiver. It travels in a letter.
     Holding(Box<Holding>),
     /// The same for a private message.
     Receipt(MessageId),
-    /// The sender has taken back what [`Note::Accepted`] has said. Release 0.6.0 drops this note.
+    /// The sender has taken back what [`Note::Accepted`] has said.
     Recanted(Login, UserKey, UserKey),
 }
 

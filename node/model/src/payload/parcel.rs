@@ -43,9 +43,9 @@ pub enum ParcelContent {
     Receipt(MessageId),
     /// The sender has removed the receiver from the group that had these ids.
     Removed(List<GroupId, FORMER_IDS>),
-    /// The sender has stored these messages, which the receiver has written in a group. Release 0.3.0 drops this.
+    /// The sender has stored these messages, which the receiver has written in a group.
     Holding(Holding),
-    /// An encoded [`Note`](super::note::Note). Release 0.3.0 drops this.
+    /// An encoded [`Note`](super::note::Note).
     Note(Bytes),
 }
 

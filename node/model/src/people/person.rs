@@ -30,9 +30,9 @@ pub enum PersonFact {
     Retired(Box<Retirement>),
     /// What a key's user has said about themselves.
     Profile(Person),
-    /// A key has come beside the others of its name, and not in the place of one. Release 0.5.0 drops a note that has this.
+    /// A key has come beside the others of its name, and not in the place of one.
     Namesake(UserKey),
-    /// A retirement by the user's word is void. Release 0.6.0 drops a note that has this.
+    /// A retirement by the user's word is void.
     Recanted(Recantation),
 }
 
@@ -88,7 +88,7 @@ pub struct Person {
     pub is_unattended: bool,
     /// When these two were last known to hold, in microseconds since 1970.
     pub named_at: u64,
-    /// Whether the user's node has shown a card, which release 0.1.0 does not.
+    /// Whether the user's node has shown a card, which a program of the library does not.
     pub has_card: bool,
     /// The host, if the user is a visitor.
     pub host: Option<HostTag>,

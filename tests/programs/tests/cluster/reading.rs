@@ -124,14 +124,6 @@ pub(crate) fn format() {
     ann.types("!p bob hello");
     ann.until("a receipt", |said| (receipts(&said.lines, "stored") == 1).then_some(()));
     drop((ann, tracker));
-    // Release 0.1.0 reads and watches this range, and complains about any other key in it.
-    for key in etcdctl("get --keys-only decury/ decury/sealed/").split_whitespace() {
-        assert!(
-            ["decury/account/", "decury/live/", "decury/mail/"].iter().any(|kind| key.starts_with(kind)),
-            "{key}"
-        );
-    }
-
     // Without these two, the keys are those of release 0.1.0.
     assert_eq!([etcdctl("del decury/version"), etcdctl("del decury/sealed/")], ["1", "1"]);
     let tracker = world.run_tracker(&mut command());

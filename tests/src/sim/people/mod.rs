@@ -73,7 +73,7 @@ struct Setup {
 struct Visit {
     visitor: HostId,
     host: HostId,
-    /// Whether the visitor's first node names no host, like one of release 0.2.0. It ends before the first removal.
+    /// Whether the visitor's first node names no host, like one whom release 0.2.0 has admitted. It ends before the first removal.
     ///
     /// Otherwise a removed host goes on to use the visitor's key in an ordinary node.
     is_undeclared: bool,

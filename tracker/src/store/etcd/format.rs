@@ -9,7 +9,7 @@ use crate::store::StoreChange;
 /// The format of the keys and values that this tracker reads and writes in etcd. Keys without a version have format 1.
 pub const ETCD_FORMAT: u32 = 1;
 
-/// The name of the entry, whose value is the format in decimal digits. Release 0.1.0 neither reads nor watches it.
+/// The name of the entry, whose value is the format in decimal digits.
 const NAME: &str = "version";
 
 /// Knows the revision at which the cluster was last seen to have this tracker's format.

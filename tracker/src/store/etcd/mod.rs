@@ -9,7 +9,7 @@
 //!
 //! **Each change has the format of the keys as a condition**, so none is written after a later release has raised it.
 //!
-//! **Each renewal of the lease rewrites the empty key `decury/sealed/`**, just outside of what release 0.1.0 watches. So
+//! **Each renewal of the lease rewrites the empty key `decury/sealed/`**. So
 //! a healthy watch is never silent, and its revision is never compacted. etcd's own progress reports come only every ten
 //! minutes, and a requested one can overtake events before versions 3.4.25 and 3.5.8.
 

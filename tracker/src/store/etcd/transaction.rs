@@ -10,7 +10,7 @@ use crate::store::{ChangeResult, KeyValue, LIVE, SEALED, StoreChange};
 
 /// The beginning of all of Decury's keys in the cluster.
 const ROOT: &str = "decury/";
-/// The name of the entry that keeps watches current. It is the first key behind those that release 0.1.0 watches.
+/// The name of the entry that keeps watches current.
 pub(super) const PULSE: &str = SEALED;
 /// Steps that etcd allows in a transaction and the transactions in it.
 const ALL_STEPS_MAX: usize = 128;

@@ -78,7 +78,7 @@ impl Page {
         let answered =
             |id, row: &RunRow| if wish == Wish::Withdrawals { withdrawn_by(row) } else { Some(id) };
         for (run, exchange) in runs {
-            // Whatever the other person's node gives, that key has. An own computer of an earlier release names no key.
+            // Whatever the other person's node gives, that key has.
             let exchange = match scope {
                 Scope::Private => Some(Exchange { correspondent: Some(source.1), is_unconfirmed: false }),
                 _ => exchange,

@@ -38,7 +38,7 @@ pub const SECRET_NAME_MAX: usize = 40;
 const ADDRESSES: usize = 3;
 /// The version of an invitation with a tracker's token.
 pub const VERSION: u8 = 3;
-/// The version of all others, which release 0.1.0 reads.
+/// The version of all others.
 const WITHOUT_TOKEN: u8 = 2;
 
 /// An invitation to a group.
