@@ -95,6 +95,7 @@ pub(super) enum Stance {
     Candidate,
     Following,
     Leading,
+    Reserved(Reserved),
 }
 
 /// The description of a member's copy.

@@ -13,7 +13,7 @@ use super::error::RunError;
 
 /// The port is the same on all computers, so that a link to a run works on each of them.
 const USUAL_PORT: u16 = 7466;
-/// The largest number of connections. A browser opens one for each file, and one for the socket.
+/// The largest number of connections. A browser opens six for files, and one for the socket.
 const CONNECTIONS_MAX: usize = 64;
 
 /// With `stay`, it opens no browser.

@@ -14,13 +14,9 @@ const AREAS: [(&str, &[&str]); 6] = [
 ];
 
 /// Source files whose enums derive an encoding, and need no fixed bytes.
-const EXEMPT: [&str; 4] = [
+const EXEMPT: [&str; 2] = [
     // Only the simulator writes faults.
     "common/src/fault.rs",
-    // These notes serve only replicas before 0.4.0.
-    "common/src/replica/classic/",
-    // Commands never leave the tracker's process.
-    "tracker/src/directory/command.rs",
     // This format is etcd's.
     "tracker/src/store/etcd/messages.rs",
 ];

@@ -1,20 +1,18 @@
 //! Input and output types of a [`Directory`](super::Directory).
 
-use serde::{Deserialize, Serialize};
-
 use crate::protocol::figures::Figures;
 use crate::protocol::messages::{GroupReport, SignIn, TrackerAnswer, TrackerNotice, TrackerRefusal};
 use decury::base::id::GroupName;
 use decury::order::Order;
 
 /// The server's number for a client's connection. No number is used twice.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SessionId(pub u64);
 
 /// A change of the directory.
 ///
 /// It contains everything that depends on time or chance. So the same commands always lead to the same directory.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DirectoryCommand {
     /// The connection that the change is about.
     pub session: SessionId,
@@ -23,7 +21,7 @@ pub struct DirectoryCommand {
     pub action: DirectoryChange,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DirectoryChange {
     /// A user signs in on a new connection.
     SignIn(Box<SignIn>),

@@ -121,6 +121,8 @@ fn read(path: &Path) -> Result<String, EtcdError> {
         Err(TextError::Encoding(_)) if String::from_utf8_lossy(&bytes).contains("-----BEGIN ") => {
             Ok(String::from_utf8_lossy(&bytes).into_owned())
         }
+        // A file in DER form has zero bytes too, and begins with this byte.
+        Err(error @ TextError::ZeroByte(_)) if bytes.first() != Some(&0x30) => Err(unusable(path, error)),
         Err(_) => Err(unusable(path, "it is not text in PEM form; convert it with `openssl`")),
     }
 }

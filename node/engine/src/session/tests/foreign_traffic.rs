@@ -4,8 +4,9 @@ use decury::base::version::Capabilities;
 use decury::machine::Machine as _;
 use decury::wire::CAPABILITIES;
 
-use super::people::{ANN, BOB, camp, come_back, stop};
-use super::world::{SessionWorld, address};
+use super::people::{ANN, BOB, CID, camp, come_back, stop};
+use super::stories::{run, typed};
+use super::world::{SessionWorld, address, group};
 use super::*;
 
 #[test]
@@ -67,6 +68,37 @@ fn an_outdated_member_is_named_once_and_the_notice_stands_until_he_has_updated_o
             world.pass(40 * SECOND);
         }
         assert!(!stands(&world), "{updates}");
+    }
+}
+
+#[test]
+fn a_member_gives_way_to_an_outdated_one_whom_a_third_admits_and_catches_up_afterwards() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    world.peers = vec![address(ANN)];
+    let cid = world.restart(CID);
+    world.nodes[cid].session.core.endpoint.set_capabilities(CAPABILITIES, Capabilities::NONE);
+    world.pass(10 * SECOND);
+    let bob = downgrade(&mut world, BOB);
+    world.nodes[bob].session.core.endpoint.add_peer(world.now, address(cid));
+    world.pass(30 * SECOND);
+
+    let views = |world: &SessionWorld| {
+        [ANN, bob, cid].map(|node| world.nodes[node].session.core.view(group("camp")).unwrap())
+    };
+    let settled = views(&world);
+    assert_eq!(settled.each_ref().map(|view| view.members.len()), [1, 2, 2]);
+    run(&mut world, bob, "from the old one");
+    run(&mut world, ANN, "from the new one");
+    world.pass(120 * SECOND);
+    assert_eq!(views(&world), settled);
+
+    stop(&mut world, bob);
+    world.pass(20 * SECOND);
+    for node in [ANN, cid] {
+        assert_eq!(world.nodes[node].session.core.view(group("camp")).unwrap().members.len(), 2);
+        assert_eq!(typed(&mut world, node, "#camp").len(), 2);
     }
 }
 
