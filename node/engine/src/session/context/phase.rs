@@ -10,6 +10,8 @@ use decury::machine::Wakeup;
 const END_WITHIN: Duration = Duration::from_millis(3_800);
 /// The part of that time for commands that came before the end.
 const FINISH_WITHIN: Duration = Duration::from_millis(2_000);
+/// The part that is left for leaving the groups if mailboxes need longer.
+const LEAVE_WITHIN: Duration = Duration::from_millis(500);
 /// The further time for a slow reader of the output. The rest is for the last records.
 const SHOW_WITHIN: Duration = Duration::from_millis(700);
 
@@ -83,6 +85,13 @@ impl SessionPhase {
         if matches!(self, SessionPhase::Starting { .. } | SessionPhase::Running) {
             *self = SessionPhase::Finishing { until: now + FINISH_WITHIN, end: now + END_WITHIN };
         }
+    }
+
+    /// Gives the pending commands all the time that leaving can spare. Returns false if they have had it.
+    pub(crate) fn extend_finish(&mut self) -> bool {
+        let SessionPhase::Finishing { until, end } = self else { return false };
+        let latest = *until + end.since(*until).saturating_sub(LEAVE_WITHIN);
+        std::mem::replace(until, latest) < latest
     }
 
     /// Returns when the session must end if it starts to leave now, or `None` if it has started before.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::id::{GroupName, MessageId, UserName, ViewId};
 use decury::base::time::Instant;
 use decury::endpoint::ViewInfo;
 use decury_model::JournalRecord;
@@ -28,7 +28,8 @@ pub(super) struct KeptGroup {
     pub(super) latest: LatestMessages,
     /// This member's rank.
     pub(super) rank: u32,
-    /// The users in the current view.
+    /// The last view that the session has handled, and its users.
+    view: Option<ViewId>,
     here: BTreeSet<UserName>,
     /// The last messages, which a member who has crashed may lack.
     recent: VecDeque<KeptMessage>,
@@ -124,8 +125,31 @@ impl KeptGroup {
                 absent
             });
         }
+        self.view = Some(view.id);
         self.here = view.names().collect();
         self.save_backlogs(core, group);
+    }
+
+    /// Returns the subscribers in the view, unless all its members have confirmed the user's messages.
+    ///
+    /// Such a one may be gone unnoticed. In idle mode, only these messages bring that to light.
+    pub(super) fn in_doubt(&self, core: &Core, group: GroupName) -> Vec<UserName> {
+        if core
+            .endpoint
+            .outstanding(group)
+            .is_none_or(|own| own.unconfirmed == 0 && Some(own.view) == self.view)
+        {
+            return Vec::new();
+        }
+        core.subscribers(group).into_keys().filter(|user| self.here.contains(user)).collect()
+    }
+
+    /// Leaves it to the next run to store the last messages for these users.
+    pub(super) fn save_for_next_run(&self, core: &mut Core, group: GroupName, users: &[UserName]) {
+        let Some(first) = self.recent.front() else { return };
+        for &user in users {
+            core.append(JournalRecord::Backlog { group, user, first: Some(first.id) });
+        }
     }
 
     fn forget_caught_up(&mut self, now: Instant) {

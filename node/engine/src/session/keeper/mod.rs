@@ -380,14 +380,21 @@ impl Part for Keeper {
         }
     }
 
-    /// Whether nothing waits to be stored, nor will once the user's own messages are delivered.
+    /// Whether nothing waits to be stored, nor will once the user's own messages are delivered, or a member is missed.
     fn is_idle(&self, core: &Core) -> bool {
         let is_idle = |(group, kept): (&GroupName, &KeptGroup)| {
             let mut open =
                 kept.absent.values().filter(|absent| !matches!(absent.stage, KeeperStage::Refused));
             open.all(|absent| absent.is_idle(kept.rank) && !core.awaits_delivery(*group))
+                && kept.in_doubt(core, *group).is_empty()
         };
         !core.is_signed_in() || self.groups.iter().all(is_idle)
+    }
+
+    fn give_up(&mut self, core: &mut Core) {
+        for (&group, kept) in &self.groups {
+            kept.save_for_next_run(core, group, &kept.in_doubt(core, group));
+        }
     }
 }
 

@@ -25,7 +25,11 @@ impl Session {
             SessionPhase::Starting { until } if until <= self.core.now => self.start(None),
             _ if self.is_deletion_due() => self.deletion.send(&mut self.core),
             SessionPhase::Finishing { until, end } if until <= self.core.now || self.is_idle() => {
-                self.leave_all(end)
+                // It takes the suspicion time to miss a member, and another second to learn that he needs his mailbox.
+                let waits = !self.keeper.is_idle(&self.core) && self.core.phase.extend_finish();
+                if !waits {
+                    self.leave_all(end);
+                }
             }
             SessionPhase::Leaving { end } if end <= self.core.now || self.has_left() => {
                 self.end(Ending::Asked)

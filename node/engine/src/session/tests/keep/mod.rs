@@ -304,17 +304,36 @@ fn only_someone_who_knows_the_ticket_can_write_a_letter_for_the_group() {
     }
 }
 
+/// In idle mode, Ann notices only when she writes that Bob is gone.
 #[test]
 fn a_member_whose_machine_sleeps_misses_nothing() {
-    let mut world = with_subscription(&["ann", "bob"], "causal");
-    world.nodes[1].asleep = true;
-    world.nodes[1].events.clear();
-    world.pass(3 * SECOND);
-    say(&mut world, 0, &["one"]);
-    quit(&mut world, 0);
-    world.nodes[1].asleep = false;
-    world.pass(10 * SECOND);
-    assert_eq!(world.nodes[1].texts(), ["one"]);
+    for order in ["causal", "total"] {
+        let mut world = with_subscription(&["ann", "bob"], order);
+        world.nodes[1].asleep = true;
+        world.nodes[1].events.clear();
+        world.pass(3 * SECOND);
+        say(&mut world, 0, &["one"]);
+        quit(&mut world, 0);
+        world.nodes[1].asleep = false;
+        world.pass(10 * SECOND);
+        assert_eq!(world.nodes[1].texts(), ["one"], "{order}");
+    }
+}
+
+#[test]
+fn an_author_who_ends_at_once_fills_the_sleepers_mailbox_in_her_next_run() {
+    for order in ["causal", "total"] {
+        let mut world = with_subscription(&["ann", "bob"], order);
+        world.nodes[1].asleep = true;
+        say(&mut world, 0, &["one"]);
+        world.nodes[0].session.quit(world.now);
+        world.wait(0, |event| matches!(event, SessionEvent::Bye { .. }));
+        world.kill(1);
+        let ann = returns(&mut world, 0);
+        quit(&mut world, ann);
+        let bob = returns(&mut world, 1);
+        assert_eq!(world.nodes[bob].texts(), ["one"], "{order}");
+    }
 }
 
 #[test]
