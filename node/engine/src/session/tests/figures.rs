@@ -27,6 +27,8 @@ fn messages_count_in_the_group_that_they_belong_to() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
     world.join(0, "!j lobby");
     world.join(1, "!j lobby");
+    // A newcomer holds messages back until he has the history.
+    world.pass(Duration::from_secs(1));
     for text in ["one", "two", "three"] {
         world.type_line(0, text);
         world.pass(Duration::from_millis(500));

@@ -214,7 +214,7 @@ fn a_search_finds_words_in_groups_and_private_conversations() {
     for line in ["The train leaves at NINE", "Which one?", "!p bob Nine, the slow train"] {
         world.answer(0, line);
     }
-    world.wait(0, |event| matches!(event, SessionEvent::Receipt { .. }));
+    world.pass(SECOND);
     let found = |event: SessionEvent| {
         let SessionEvent::Found { messages, .. } = event else { panic!("{event:?}") };
         messages.iter().map(|found| found.message.text.safe().into_owned()).collect::<BTreeSet<_>>()

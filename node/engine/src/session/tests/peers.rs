@@ -192,7 +192,8 @@ fn users_are_found_among_peers_and_absent_ones_are_reported_after_a_moment() {
     let nobody = world.answer(2, "!p eve hello");
     assert_eq!(code(&nobody), Some(ErrorCode::NoSuchUser));
     world.kill(0);
-    world.pass(20 * SECOND);
+    // In idle mode, a crash takes up to a minute to show.
+    world.pass(65 * SECOND);
     let SessionEvent::Users { users, .. } = world.answer(2, "!u *n*") else { panic!() };
     assert_eq!(
         users,

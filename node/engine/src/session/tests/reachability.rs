@@ -113,7 +113,8 @@ fn relayed_users_return_to_the_direct_way_when_it_works() {
     let mut world = relayed();
     world.pass(10 * SECOND);
     world.blocked.clear();
-    world.pass(2 * SECOND);
+    // The link has a probation to pass.
+    world.pass(15 * SECOND);
     for node in [0, 1] {
         assert_eq!(reached(&mut world, node), [Reached::Direct]);
     }

@@ -44,6 +44,7 @@ fn quitting_leaves_all_groups_and_signs_out() {
     let left =
         world.nodes[0].events.iter().filter(|event| matches!(event, SessionEvent::Left { .. })).count();
     assert_eq!(left, 2);
+    world.pass(SECOND);
     assert_eq!(world.nodes[1].texts(), ["bye"]);
     world.wait(1, |event| matches!(event, SessionEvent::View { cause: Cause::Leave, .. }));
     let again = world.add("ann", true);

@@ -21,7 +21,10 @@ fn place(world: &SessionWorld, node: usize, is_it: impl Fn(&SessionEvent) -> boo
 
 #[test]
 fn the_consequences_of_a_pause_lie_between_two_notices() {
-    let mut world = SessionWorld::with(&["ann", "bob", "cid"]);
+    // In idle mode, the others would not notice a pause of this length.
+    let mut world = SessionWorld::deserted();
+    world.rests = false;
+    let mut world = world.settled_by(&["ann", "bob", "cid"]);
     for node in 0..3 {
         world.join(node, "!j lobby");
     }
