@@ -25,8 +25,8 @@ mod limit_args;
 pub mod limits;
 #[cfg(feature = "io")]
 mod logger;
-#[cfg(feature = "meeting")]
 #[warn(missing_docs)]
+#[cfg(feature = "meeting")]
 pub mod meeting;
 #[cfg(feature = "io")]
 mod metrics;

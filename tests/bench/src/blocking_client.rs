@@ -13,7 +13,7 @@ use decury_tracker::protocol::stream;
 /// A client. Dropping it closes the connection.
 #[derive(Debug)]
 pub(crate) struct BlockingClient {
-    socket: TcpStream,
+    pub(crate) socket: TcpStream,
     frames: FrameStream,
     unread: Vec<u8>,
 }
@@ -27,11 +27,6 @@ impl BlockingClient {
             Some(StreamItem::Open(_)) => Ok(client),
             _ => Err(ErrorKind::ConnectionAborted.into()),
         }
-    }
-
-    /// Returns the socket.
-    pub(crate) fn socket(&self) -> &TcpStream {
-        &self.socket
     }
 
     /// Returns the bytes of the next request, which the caller must send.

@@ -112,7 +112,7 @@ impl Client {
     }
 
     pub(crate) fn socket(&self) -> &TcpStream {
-        self.0.socket()
+        &self.0.socket
     }
 
     /// Returns the bytes of the next request.
