@@ -76,8 +76,9 @@ fn mixed_group(rng: &mut Rng) -> (EndpointNet, Vec<(u64, Release)>) {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
 fn the_views_of_three_releases_settle_and_merge_once_the_outdated_nodes_are_gone() {
-    for seed in 0..std::env::var("SEEDS").map_or(20, |it| it.parse().unwrap()) {
+    for seed in 0..30 {
         let (mut net, mut nodes) = mixed_group(&mut Rng::from_seed(seed));
         net.run_for(Duration::from_secs(40));
         let events = |net: &EndpointNet| Vec::from_iter(nodes.iter().map(|&(n, _)| net.events(n).len()));
