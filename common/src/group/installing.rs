@@ -57,7 +57,7 @@ impl Group {
         self.before.retain(|&member, _| installed.view.contains(member));
         let Some(view) = self.view() else { return };
         let digest_max = self.deliveries.history.settings.bounds.digest;
-        let sources = Sources::new(self.lineage(), &installed, former, me, digest_max);
+        let sources = Sources::new(self.lineage(), &installed, mesh, former, me, digest_max);
         let cause = match () {
             () if installed.merged => Cause::Merge,
             () if !installed.lost.is_empty() => Cause::Suspected,

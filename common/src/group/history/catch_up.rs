@@ -44,8 +44,8 @@ pub(in crate::group) struct Sources {
     pub(in crate::group) view: ViewId,
     /// Whether the requester was in no view before.
     is_new: bool,
-    /// The members of each other side, by rank. Those of one side have delivered the same messages. For a newcomer,
-    /// all members form one side.
+    /// The members of each other side, by rank, and those with a card first. Those of one side have delivered the same
+    /// messages. For a newcomer, all members form one side.
     others: Vec<VecDeque<Incarnation>>,
     /// Members that were in no view, and then those of the requester's own side. They are asked only while a message is
     /// missing.
@@ -63,6 +63,7 @@ impl Sources {
     pub(in crate::group) fn new(
         lineage: Vec<GroupId>,
         installed: &Installed,
+        mesh: &Mesh,
         former: Option<ViewId>,
         me: MemberId,
         digest_max: usize,
@@ -71,7 +72,10 @@ impl Sources {
         let origins: BTreeSet<ViewId> = members().filter_map(|(_, &origin)| origin).collect();
         let side = |is_of: &dyn Fn(Option<ViewId>) -> bool| {
             let here = members().filter(|&(_, &origin)| is_of(origin));
-            here.map(|(member, _)| member.id.incarnation).collect::<VecDeque<Incarnation>>()
+            let mut nodes: Vec<Incarnation> = here.map(|(member, _)| member.id.incarnation).collect();
+            // A program without a card writes no labels, so its messages come without their times of writing.
+            nodes.sort_by_key(|&node| mesh.card(node).is_none());
+            VecDeque::from(nodes)
         };
         let others: Vec<_> = match former {
             None if origins.is_empty() => Vec::new(),

@@ -1,12 +1,13 @@
 //! What a member gives to someone whose joining he has missed, and how deletions reach those whom sync tells nothing else.
 
 use decury::group::HistoryBounds;
+use decury_model::Chat;
 use decury_model::records::journal_record::SENDERS_MAX;
 
 use super::invitation::{accept, invite};
 use super::people::{ANN, BOB, CID, camp, come_back, enter, stop};
 use super::stories::{has_notice, numbers, run, stored, write};
-use super::world::{EPOCH, SessionWorld, address};
+use super::world::{EPOCH, SessionWorld, address, group};
 use super::*;
 
 const YEAR: u64 = 365 * 24 * 3_600 * 1_000_000;
@@ -137,4 +138,24 @@ fn a_private_deletion_during_a_block_takes_effect_after_it() {
     run(&mut world, ANN, "!p bob unwanted");
     run(&mut world, BOB, "!unblock ann");
     assert_eq!(stored(&mut world, BOB, "@ann"), ["(deleted)"]);
+}
+
+#[test]
+fn a_newcomer_learns_the_times_of_writing_although_the_oldest_member_is_a_library_program() {
+    let mut world = camp();
+    world.is_messenger = false;
+    enter(&mut world, "bot", ANN, None);
+    world.is_messenger = true;
+    for node in [ANN, BOB, CID] {
+        stop(&mut world, node);
+    }
+    let ann = come_back(&mut world, ANN, None);
+    write(&mut world, ann, ["an hour ago"]);
+    world.pass(3_600 * SECOND);
+
+    let dan = enter(&mut world, "dan", ann, None);
+    world.pass(10 * SECOND);
+    let listed = |node: usize| world.nodes[node].store.listed(Chat::Group(group("camp")));
+    assert!(listed(ann)[0].written.is_some());
+    assert_eq!(listed(dan), listed(ann));
 }
