@@ -207,7 +207,7 @@ impl HouseholdRun<'_> {
         self.meet(&self.members())?;
         let others = Vec::from_iter(self.people().into_iter().filter(|host| *host != heir));
         if others.len() > 1 {
-            let user = self.pick(&others);
+            let user = self.pick_to_remove(&others);
             self.type_line(heir, format!("!remove {user}"));
             self.wait(|_, diary| {
                 checks::has_removed(diary, heir, user).map_err(|(_, what)| ("succession", what))

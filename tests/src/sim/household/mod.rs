@@ -319,6 +319,12 @@ impl HouseholdRun<'_> {
         hosts[self.rng.below(hosts.len() as u64) as usize]
     }
 
+    /// Picks the user whom an admin removes. A program of the library follows no new key by itself, so it is the first to go.
+    fn pick_to_remove(&mut self, users: &[HostId]) -> HostId {
+        let picked = self.pick(users);
+        self.setup.library.filter(|library| users.contains(library)).unwrap_or(picked)
+    }
+
     fn type_line(&mut self, host: HostId, line: String) {
         self.world.command(host, UserCommand::Send { group: self.setup.group, payloads: vec![line.into()] });
     }

@@ -76,7 +76,7 @@ impl HouseholdRun<'_> {
     }
 
     pub(super) fn remove(&mut self) -> Verdict {
-        let user = self.pick(&self.people()[1..]);
+        let user = self.pick_to_remove(&self.people()[1..]);
         self.morning(&[FOUNDER]);
         self.wait(|run, diary| checks::together(&run.setup, diary, &[FOUNDER]))?;
         self.type_line(FOUNDER, format!("!remove {user}"));
