@@ -33,6 +33,12 @@ impl Endpoint {
         self.foreign.take()
     }
 
+    /// Whether a handshake has recently refused this node for its version.
+    #[doc(hidden)]
+    pub fn is_outdated(&self, now: Instant, node: Incarnation) -> bool {
+        self.mesh.is_outdated(now, node)
+    }
+
     /// Reports the node that the last handshake has refused, and keeps it out of this node's views.
     pub(super) fn note_outdated(&mut self, now: Instant, from: SocketAddr) {
         if let Some(OutdatedNode { node, certificate }) = self.channel.take_outdated() {

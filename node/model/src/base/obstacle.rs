@@ -28,6 +28,8 @@ pub enum Obstacle {
     },
     /// The nodes hear each other, but too badly to be in one view.
     BadLink(Exclusion),
+    /// The other node is of a release that gets no connection.
+    Outdated,
 }
 
 /// The reason why a node is out of reach.
@@ -48,6 +50,7 @@ impl Argument for Obstacle {
                 let (mine, theirs) = if *is_mine_ipv4 { ("IPv4", "IPv6") } else { ("IPv6", "IPv4") };
                 sentence!("you have only {mine}, and they have only {theirs}; use a network or VPN with both")
             }
+            Obstacle::Outdated => sentence!("they must update Decury"),
             Obstacle::Loopback => sentence!(
                 "their node names only a loopback address, which other computers cannot reach; probably their \
                  computer is in no network, or they have started with --bind",

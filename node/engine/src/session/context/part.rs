@@ -1,5 +1,7 @@
 //! The interface between a session and its parts.
 
+use std::net::SocketAddr;
+
 use bytes::Bytes;
 use decury::base::id::{GroupId, GroupName, MessageId, UserName};
 use decury::endpoint::Correspondent;
@@ -94,6 +96,8 @@ pub(crate) enum Effect {
     OwnName(u64, Option<DisplayName>),
     /// A name has come for a user whose key a group may know.
     ShowNames,
+    /// A node at this address has answered, and is refused for its version.
+    Outdated(SocketAddr),
     /// A group has a new key, and this node must join it under that key.
     Follow(GroupName, Order),
     /// A group has a new key, or other users are entitled to it.

@@ -16,7 +16,7 @@ use decury::machine::Wakeup;
 use decury::mesh::REFUSAL_KEPT;
 use decury_model::{Notice, SessionEvent};
 
-use crate::session::context::{Core, Part};
+use crate::session::context::{Core, Effect, Part};
 
 /// Shortest time between two reports of unreadable data.
 const REPORT_EVERY: Duration = Duration::from_secs(60);
@@ -39,10 +39,9 @@ impl ForeignTraffic {
         let Some(ForeignDatagram { from, version, certificate, .. }) = core.endpoint.take_foreign() else {
             return;
         };
-        match certificate {
-            Some(its) => self.report_outdated(core, core.people.name_of(its.name, its.user)),
-            None => self.report(core, from, version),
-        }
+        let Some(its) = certificate else { return self.report(core, from, version) };
+        self.report_outdated(core, core.people.name_of(its.name, its.user));
+        core.push(Effect::Outdated(from));
     }
 
     /// Reports that data from this address cannot be read, perhaps because it is of another version, unless this was

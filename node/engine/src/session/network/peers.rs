@@ -116,6 +116,13 @@ impl Peers {
         }
     }
 
+    /// Notes that an address is not silent, although its node has not become a peer.
+    pub(crate) fn note_answer(&mut self, address: SocketAddr) {
+        for search in self.tried.values_mut().filter(|search| search.addresses.contains(&address)) {
+            search.report_at = None;
+        }
+    }
+
     /// Reports the peers that have answered.
     pub(crate) fn update(&mut self, core: &mut Core) {
         let met = self.tried.keys().filter_map(|&address| Some((address, core.endpoint.user_at(address)?)));

@@ -244,6 +244,10 @@ impl Reachability {
             // Nothing blocks its datagrams. They are only slow, which the group reports with the round trip.
             absent.why = None;
             absent.ask_at = Some(core.now + CHECK_EVERY);
+        } else if core.endpoint.is_outdated(core.now, node) {
+            // The refusal has its own notice.
+            absent.why = Some(AbsenceCause::Unreachable(Obstacle::Outdated));
+            absent.ask_at = Some(core.now + CHECK_EVERY);
         } else if has_just_met {
             // On a slow link, the first proof of contact is still under way.
             absent.ask_at = Some(core.now + core.endpoint.suspect_after());

@@ -165,6 +165,7 @@ impl Session {
                 core.push(Effect::Carry);
             }
             Effect::OwnName(at, name) => self.merge_choice(DatedChoice { at, choice: Choice::Nick(name) }),
+            Effect::Outdated(address) => self.peers.note_answer(address),
             Effect::ShowNames => self.facts.show_names(core),
             Effect::Carry => {
                 self.carrier.look(core, &self.private.queues.stranded());

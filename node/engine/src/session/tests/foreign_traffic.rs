@@ -3,8 +3,9 @@
 use decury::base::version::Capabilities;
 use decury::machine::Machine as _;
 use decury::wire::CAPABILITIES;
+use decury_model::{Notice, Obstacle};
 
-use super::people::{ANN, BOB, CID, camp, come_back, stop};
+use super::people::{ANN, BOB, CID, camp, come_back, start, stop};
 use super::stories::{run, typed};
 use super::world::{SessionWorld, address, group};
 use super::*;
@@ -100,6 +101,33 @@ fn a_member_gives_way_to_an_outdated_one_whom_a_third_admits_and_catches_up_afte
         assert_eq!(world.nodes[node].session.core.view(group("camp")).unwrap().members.len(), 2);
         assert_eq!(typed(&mut world, node, "#camp").len(), 2);
     }
+}
+
+#[test]
+fn the_network_is_not_blamed_for_an_outdated_member() {
+    let mut world = SessionWorld::deserted();
+    world.is_sealed = true;
+    world.start_tracker();
+    let ann = start(&mut world, "ann", None);
+    let older = CAPABILITIES.without(Capabilities::numbered(18));
+    world.nodes[ann].session.core.endpoint.set_capabilities(older, Capabilities::NONE);
+    world.pass(SECOND);
+    run(&mut world, ann, "!j camp");
+    world.peers = vec![address(ann)];
+    let bob = start(&mut world, "bob", None);
+    world.pass(SECOND);
+    run(&mut world, bob, "!j camp");
+    world.pass(30 * SECOND);
+
+    let blames_network = |event: &SessionEvent| {
+        matches!(
+            event,
+            SessionEvent::Notice { notice: Notice::Unreachable { .. } | Notice::PeerSilent { .. }, .. }
+        )
+    };
+    assert_eq!(world.nodes[bob].events.iter().find(|event| blames_network(event)), None);
+    let SessionEvent::Members { members, .. } = world.answer(bob, "!lm") else { panic!() };
+    assert_eq!(Vec::from_iter(members.iter().filter_map(|member| member.obstacle)), [Obstacle::Outdated]);
 }
 
 #[test]
