@@ -87,10 +87,11 @@ fn a_slow_reader_is_not_named_and_shows_progress_until_it_stops() {
 #[ignore = "slow: .ci/run"]
 fn withheld_room_slows_the_others_but_not_the_member_itself() {
     let mut net = three(Order::Total);
-    let (now, most) = (net.now, UNDELIVERED_MAX + DELIVERIES_MAX + QUEUE_MESSAGES);
+    // The limits count fragments, and `Endpoint::send` packs four short messages into one.
+    let (now, most) = (net.now, 4 * (UNDELIVERED_MAX + DELIVERIES_MAX) + QUEUE_MESSAGES);
     net.node(3).withhold(now, lobby(), usize::MAX);
     let sent = |net: &mut EndpointNet, n| (0..10).map(|_| flood(net, n, 10)).sum::<usize>();
-    assert_eq!(sent(&mut net, 1), UNDELIVERED_MAX + QUEUE_MESSAGES);
+    assert_eq!(sent(&mut net, 1), 4 * UNDELIVERED_MAX + QUEUE_MESSAGES);
     assert!(sent(&mut net, 3) > most);
     let now = net.now;
     net.node(3).withhold(now, lobby(), 0);

@@ -129,10 +129,10 @@ fn replicas_get_directories_as_they_are_updated() {
     for map in &maps {
         ask_map(map, "answer=42");
     }
-    for n in 0..3 {
-        maps[n].kill();
-        maps[n] = start(Current, n, true);
-        assert_eq!(ask_map(&maps[n], "answer"), "is 42");
+    for (n, map) in maps.iter_mut().enumerate() {
+        map.kill();
+        *map = start(Current, n, true);
+        assert_eq!(ask_map(map, "answer"), "is 42");
     }
     for map in &mut maps {
         map.kill();
