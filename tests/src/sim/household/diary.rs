@@ -111,6 +111,8 @@ pub(super) struct User {
     read_here: BTreeSet<MessageId>,
     /// The highest sort time that the user has read in each conversation on this computer.
     read_up_to: BTreeMap<Chat, u64>,
+    /// The messages up to those times. They stay read if an answer about a key moves them to another conversation.
+    read_stored: BTreeSet<MessageId>,
     /// The photos of albums that the user has sent here, since the data was last restored.
     pub(super) album: BTreeSet<u64>,
     /// The messages that the inviter had when the user joined, in the order of reading.
@@ -163,8 +165,9 @@ impl User {
 
     /// Notes that the user has read a conversation up to the message that has arrived with this id.
     pub(super) fn note_read(&mut self, chat: Chat, id: MessageId) {
-        let listed = self.disk.iter().flat_map(|disk| disk.listed(chat));
-        let highest = listed.map(|listed| listed.sort_time).max().unwrap_or(0);
+        let listed = Vec::from_iter(self.disk.iter().flat_map(|disk| disk.listed(chat)));
+        self.read_stored.extend(listed.iter().map(|listed| listed.id));
+        let highest = listed.iter().map(|listed| listed.sort_time).max().unwrap_or(0);
         let read_up_to = self.read_up_to.entry(chat).or_default();
         *read_up_to = highest.max(*read_up_to);
         // The user's own private messages have no event.
@@ -315,7 +318,9 @@ impl Diary {
         let mut listed = user.disk.iter().flat_map(|disk| disk.listed(chat));
         let is_read_elsewhere =
             own.len() > 1 && listed.any(|it| it.id == id && Some(&it.sort_time) <= read_up_to);
-        user.read_here.contains(&id) || is_read_elsewhere
+        let is_moved =
+            own.iter().any(|other| *other != host && self.users[other.0].read_stored.contains(&id));
+        user.read_here.contains(&id) || is_read_elsewhere || is_moved
     }
 
     pub(super) fn begin_run(&mut self, setup: &Setup, host: HostId, disk: NodeDisk, is_new: bool) {
