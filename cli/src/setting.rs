@@ -49,7 +49,10 @@ impl Setting<'_> {
 
     /// Returns the arguments that give the option this value.
     pub(crate) fn arguments(&self, program: &Command) -> Result<Vec<OsString>, clap::Error> {
-        let Some(matches) = self.parse(program)?.filter(|_| !self.is_off()) else { return Ok(Vec::new()) };
+        let Some(matches) = self.parse(program)? else { return Ok(Vec::new()) };
+        if self.is_off() {
+            return Ok(Vec::new());
+        }
         if !self.option.get_action().takes_values() {
             return Ok(vec![format!("--{}", self.key()).into()]);
         }

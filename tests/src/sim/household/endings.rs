@@ -239,7 +239,9 @@ impl HouseholdRun<'_> {
         let unattended = unattended.map(|place| people.remove(place));
         let founder = people[0];
         self.meet(&[founder])?;
-        self.setup.library.into_iter().for_each(|host| self.count_out(host));
+        if let Some(library) = self.setup.library {
+            self.count_out(library);
+        }
         // A laptop that has just been opened, or that rests, still believes that the founder is there.
         self.world.run_for(Duration::from_secs(10));
         self.wait(|_, diary| checks::is_without(diary, founder, FOUNDER))?;

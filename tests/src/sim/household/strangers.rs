@@ -42,7 +42,8 @@ impl HouseholdRun<'_> {
     /// The stranger joins while the member is away. Then the member is either in, or told why not.
     fn share_a_group(&mut self, stranger: HostId) -> Verdict {
         let name = format!("n{}", self.serial);
-        let library = self.setup.library.filter(|_| self.has_library_member() && self.rng.chance(1, 2));
+        let invites_library = self.has_library_member() && self.rng.chance(1, 2);
+        let library = if invites_library { self.setup.library } else { None };
         self.run_line(FOUNDER, format!("!j {name} --secret"));
         self.run_line(FOUNDER, "!invite".to_owned());
         let join = format!("!j {}", self.diary.borrow().users[FOUNDER.0].asked_invitation);
