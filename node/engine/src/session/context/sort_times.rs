@@ -179,9 +179,14 @@ impl SortTimes {
     /// No node can find a time below that of writing.
     fn note_doubt(&mut self, chat: Chat, written: Option<u64>, time: u64) {
         if written != Some(time) {
-            let from = self.unsure.entry(chat).or_insert(time);
-            *from = written.unwrap_or(0).min(*from);
+            self.note_unsure(chat, written.unwrap_or(0).min(time));
         }
+    }
+
+    /// Notes that other nodes may have lower times, from this one on.
+    pub(crate) fn note_unsure(&mut self, chat: Chat, time: u64) {
+        let from = self.unsure.entry(chat).or_insert(time);
+        *from = time.min(*from);
     }
 
     /// Returns a conversation whose times may differ at other nodes, and the lowest one concerned.

@@ -136,6 +136,8 @@ impl Page {
         let moved = self.moved.iter().map(|moved| moved.sort_time);
         if let Some((lowest, highest)) = moved.clone().min().zip(moved.max()) {
             core.sort_times.note_past(chat, highest);
+            // The source may have taken the former times meanwhile, and then has lower ones.
+            core.sort_times.note_unsure(chat, lowest);
             core.append(JournalRecord::Moved(chat, self.moved));
             return Some(lowest);
         }
