@@ -16,6 +16,8 @@ pub mod protocol_counts;
 pub(crate) mod rank_set;
 pub mod recent;
 pub mod rng;
+#[doc(hidden)]
+pub mod stamp;
 pub mod time;
 pub mod user_name;
 pub mod version;

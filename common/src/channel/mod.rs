@@ -265,6 +265,14 @@ impl Channel {
         Some(sessions.capabilities(node)?.has(PEOPLE) && self.admits_namesakes)
     }
 
+    /// Whether a handshake has shown that a node is a messenger.
+    pub fn is_messenger(&self, node: Incarnation) -> bool {
+        self.sessions
+            .as_ref()
+            .and_then(|sessions| sessions.capabilities(node))
+            .is_some_and(|it| it.has(PEOPLE))
+    }
+
     /// Returns a datagram that this node has just sealed as it would be without protection.
     pub fn reveal(&self, datagram: &[u8]) -> Option<Vec<u8>> {
         self.sessions.as_ref()?.reveal(datagram)

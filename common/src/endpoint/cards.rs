@@ -7,10 +7,14 @@ use bytes::Bytes;
 use super::Endpoint;
 use crate::base::id::Incarnation;
 use crate::base::limits::{LABEL_MAX, PEERS_MAX};
+use crate::base::stamp;
 use crate::base::time::Instant;
 use crate::identity::UserKey;
 use crate::wire::application::AppDatagram;
 use crate::wire::{Frame, Packer};
+
+/// The change of the time of day, in microseconds, from which a library program shows a new card.
+const CLOCK_STEP: u64 = 1_000_000;
 
 /// This node's card, and the changes that are not passed on yet. The mesh has the cards of the peers.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +30,11 @@ pub(super) struct Cards {
 }
 
 impl Cards {
+    /// Returns this node's card, if that tells nothing but its clock.
+    pub(super) fn clock(&self) -> Option<&Bytes> {
+        self.own.as_ref().filter(|card| stamp::is_clock(card))
+    }
+
     pub(super) fn watched(&self) -> impl Iterator<Item = UserKey> {
         self.user.iter().chain(&self.others).copied()
     }
@@ -43,6 +52,15 @@ impl Endpoint {
         self.mesh.renew_profile();
         self.cards.due = self.groups.values().flat_map(|group| group.peers()).collect();
         self.schedule.handle_command(now);
+    }
+
+    /// Shows a card with only the time of day at [`Instant::ZERO`], and lets history pass on when each message was written.
+    #[doc(hidden)]
+    pub fn show_clock(&mut self, now: Instant, epoch: u64) {
+        let shown = self.cards.clock().and_then(|card| stamp::micros(card));
+        if shown.is_none_or(|shown| shown.abs_diff(epoch) >= CLOCK_STEP) {
+            self.set_card(now, stamp::clock(epoch));
+        }
     }
 
     /// Exchanges heartbeats, and so cards, with the other nodes of this user for as long as they are peers.
@@ -70,9 +88,15 @@ impl Endpoint {
         }
     }
 
-    /// Returns the card of a peer, or this node's own.
+    /// Returns the card of a node, unless that one or this one shows only its clock.
     #[doc(hidden)]
     pub fn card(&self, node: Incarnation) -> Option<&Bytes> {
+        self.stamp(node).filter(|card| !stamp::is_clock(card) && self.cards.clock().is_none())
+    }
+
+    /// Returns any card of a peer, or this node's own.
+    #[doc(hidden)]
+    pub fn stamp(&self, node: Incarnation) -> Option<&Bytes> {
         if node == self.me { self.cards.own.as_ref() } else { self.mesh.card(node) }
     }
 
@@ -86,7 +110,7 @@ impl Endpoint {
         // An application without a card reads none.
         let is_wanted =
             self.cards.own.is_some() && card.len() <= LABEL_MAX && self.cards.news.len() < PEERS_MAX;
-        if is_wanted && self.mesh.set_card(node, card) {
+        if is_wanted && self.mesh.set_card(node, card) && self.card(node).is_some() {
             self.cards.news.insert(node);
         }
     }

@@ -69,6 +69,9 @@ impl Endpoint {
     fn poll_of(&mut self, id: GroupId, is_whole: bool) -> Option<Delivery> {
         let group = self.groups.quietly().get_mut(&id)?;
         let mut item = group.poll(is_whole)?;
+        if let Some(own) = self.cards.clock() {
+            group.date(&item, |node| if node == self.me { Some(own) } else { self.mesh.card(node) });
+        }
         match item {
             Delivery::Batch(_) => self.names.quietly().translate_item(&mut item),
             _ => self.names.translate_item(&mut item),

@@ -51,16 +51,11 @@ impl Endpoint {
 
     /// Passes on messages that the application has fetched itself, if they are among the group's last ones.
     ///
-    /// They come with their labels, the oldest first. `time_of` reads from a label where its message belongs.
+    /// They come with their labels, the oldest first.
     #[doc(hidden)]
-    pub fn insert_history(
-        &mut self,
-        group: GroupName,
-        messages: Vec<(StoredMessage, Option<Bytes>)>,
-        time_of: fn(&[u8]) -> Option<u64>,
-    ) {
+    pub fn insert_history(&mut self, group: GroupName, messages: Vec<(StoredMessage, Option<Bytes>)>) {
         if let Some(group) = self.group_mut(group) {
-            group.insert_stored(messages, time_of);
+            group.insert_stored(messages);
         }
     }
 

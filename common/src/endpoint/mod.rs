@@ -252,8 +252,8 @@ impl Endpoint {
         let former = Remembered::of(self.former.take(join.name), join.id);
         let mut group = Group::new(now, join.name, join.id, me, join.order, former, settings);
         group.set_proposal_rule(self.proposal_rule);
-        // Labels are made from cards, so only an application with a card writes them.
-        if self.card(self.me).is_some() {
+        // Labels are made from cards, so only a node with a card writes them.
+        if self.stamp(self.me).is_some() {
             group.expect_labels();
         }
         if let Protection::Sealed(keys) = &self.config.protection {

@@ -65,4 +65,10 @@ impl Endpoint {
     pub fn admits_namesakes(&self, node: Incarnation) -> Option<bool> {
         self.channel.admits_namesakes(node)
     }
+
+    /// Whether a private message is a note from one messenger to another, which no program is meant to read.
+    #[doc(hidden)]
+    pub fn is_note(&self, from: Incarnation, payload: &[u8]) -> bool {
+        self.channel.is_messenger(from) && payload.first() != Some(&crate::chat::PRIVATE_TEXT)
+    }
 }

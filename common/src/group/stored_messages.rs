@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use super::{Group, HistoryBounds, StoredMessage};
-use crate::base::id::{GroupId, MessageId};
+use super::{Delivery, Event, Group, HistoryBounds, StoredMessage};
+use crate::base::id::{GroupId, Incarnation, MessageId};
 
 impl Group {
     /// Returns the label of a stored message.
@@ -27,6 +27,24 @@ impl Group {
         self.deliveries.history.labels.insert(id, label);
     }
 
+    /// Labels a delivery for an application that writes no labels. `card_of` returns the card of a node.
+    pub(crate) fn date<'a>(
+        &mut self,
+        item: &Delivery,
+        card_of: impl FnOnce(Incarnation) -> Option<&'a Bytes>,
+    ) {
+        let (first, count, sent_at, caught_up) = match item {
+            Delivery::Batch(it) => (it.id(), it.payloads().len() as u64, it.sent_at, it.caught_up),
+            Delivery::Event(Event::Message(it)) => (it.id, 1, it.sent_at, it.caught_up),
+            _ => return,
+        };
+        let labels = &mut self.deliveries.history.labels;
+        if caught_up || sent_at.is_some() {
+            labels.begin_burst(first, card_of(first.sender.incarnation).zip(sent_at));
+        }
+        labels.count_in_burst(count);
+    }
+
     /// Passes on another content in the place of a stored message.
     pub fn replace_stored(&mut self, id: MessageId, payload: &Bytes) {
         self.deliveries.history.replace(id, payload);
@@ -38,12 +56,8 @@ impl Group {
     }
 
     /// Passes on messages that the application has fetched itself.
-    pub(crate) fn insert_stored(
-        &mut self,
-        messages: Vec<(StoredMessage, Option<Bytes>)>,
-        time_of: fn(&[u8]) -> Option<u64>,
-    ) {
-        self.deliveries.history.insert(messages, time_of);
+    pub(crate) fn insert_stored(&mut self, messages: Vec<(StoredMessage, Option<Bytes>)>) {
+        self.deliveries.history.insert(messages);
     }
 
     /// Whether the application has read all events, and no history is on its way.

@@ -119,6 +119,7 @@ impl Background {
         }
         if self.check_at <= now {
             self.check_at = now + CHECK_EVERY;
+            node.endpoint.show_clock(now, self.driver.clock().unix_micros(Instant::ZERO));
             node.endpoint.set_addresses(dialable(self.bound, &self.advertised));
             while let Some(link) = node.endpoint.poll_bad_link() {
                 logging::warn!("{link}");

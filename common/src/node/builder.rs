@@ -16,6 +16,7 @@ use crate::base::address::canonical;
 use crate::base::id::UserName;
 use crate::base::limits::{ADDRESSES_MAX, PeerLimits};
 use crate::base::logging;
+use crate::base::time::Instant;
 use crate::endpoint::{Config, Endpoint};
 use crate::identity::UserSecret;
 use crate::io::{Driver, LookUp, Resolver, ask_system, dialable, random_bytes};
@@ -148,6 +149,7 @@ impl NodeBuilder {
         config.deliveries -= INBOX_FRAGMENTS;
         let now = driver.now();
         let mut endpoint = Endpoint::new(config, now);
+        endpoint.show_clock(now, driver.clock().unix_micros(Instant::ZERO));
         endpoint.set_receive_buffer(driver.usable_receive_buffer());
         if self.multicast {
             match driver.open_multicast() {

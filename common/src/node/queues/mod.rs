@@ -190,6 +190,7 @@ impl Queues {
         }
         let place = match group {
             Some(_) => stay.and_then(|stay| stay.handle_direct(now, &self.endpoint, from, id, &payload)),
+            None if self.endpoint.is_note(id.sender.incarnation, &payload) => None,
             None => {
                 let number = self.inbox.lock().push_private(Content::Node(event, None), payload.len());
                 Some((self.inbox.clone(), number))

@@ -43,11 +43,18 @@ impl<T> OrPending<T> for Poll<T> {
 
 impl Net {
     fn new(members: usize, order: Order) -> Net {
+        Net::with_messenger(members, order, None)
+    }
+
+    fn with_messenger(members: usize, order: Order, messenger: Option<usize>) -> Net {
         let start = |n: usize| {
             let now = Instant::ZERO;
             let mut config = Config::new(format!("user{n}").parse().unwrap(), [n as u8; 32]);
             config.addresses.push(address(n));
             let mut node = Queues::new(Endpoint::new(config, now));
+            if messenger == Some(n) {
+                node.endpoint.admit_namesakes();
+            }
             node.endpoint.add_peer(now, address(0));
             let (outbox, _) = node.open(now, lobby(), Opening::new(order), None).unwrap();
             (node, &*Box::leak(Box::new(outbox)))
@@ -249,4 +256,21 @@ fn leaving_needs_no_reader_and_says_whether_messages_were_given_up() {
         let last = std::iter::from_fn(|| net.next_event(0)).last();
         assert_eq!(last, Some(Event::Left { group: lobby(), clean: is_read }));
     }
+}
+
+#[test]
+fn a_program_gets_the_private_texts_of_a_messenger_and_none_of_its_notes() {
+    let mut net = Net::with_messenger(2, Order::Causal, Some(0));
+    let to = net.nodes[0].endpoint.find("user1".parse().unwrap()).unwrap();
+    for payload in [&b"\x04a note"[..], b"\x01a text"] {
+        net.nodes[0].endpoint.send_private(net.now, &to, payload.into()).unwrap();
+    }
+    let mut read = Vec::new();
+    while net.nodes[0].endpoint.has_unconfirmed() {
+        net.step();
+        if let Some(Event::Private { payload, .. }) = net.next_event(1) {
+            read.push(payload);
+        }
+    }
+    assert_eq!(read, [&b"\x01a text"[..]]);
 }

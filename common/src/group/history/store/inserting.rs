@@ -7,14 +7,11 @@ use bytes::Bytes;
 use super::{History, StoredBatch, StoredMessage};
 use crate::base::id::MessageId;
 use crate::base::limits::INSERTED_WITHIN;
+use crate::base::stamp::sort_time;
 
 impl History {
     /// Stores those of these messages that belong among the last ones. They come with their labels, the oldest first.
-    pub(in crate::group) fn insert(
-        &mut self,
-        messages: Vec<(StoredMessage, Option<Bytes>)>,
-        time_of: fn(&[u8]) -> Option<u64>,
-    ) {
+    pub(in crate::group) fn insert(&mut self, messages: Vec<(StoredMessage, Option<Bytes>)>) {
         let mut new: BTreeSet<MessageId> = messages.iter().map(|(message, _)| message.id).collect();
         for id in self.entries.iter().flat_map(StoredBatch::ids) {
             new.remove(&id);
@@ -22,10 +19,10 @@ impl History {
         // The next message goes before this batch, which has so many messages behind it, its own included.
         let (mut place, mut later) = (self.entries.len(), 0);
         for (message, label) in messages.into_iter().rev().filter(|(message, _)| new.contains(&message.id)) {
-            let time = label.as_deref().and_then(time_of);
+            let time = label.as_deref().and_then(sort_time);
             while later < INSERTED_WITHIN
                 && let Some(before) = place.checked_sub(1).map(|place| &self.entries[place])
-                && self.labels.get(before.id).and_then(|label| time_of(label)) > time
+                && self.labels.get(before.id).and_then(|label| sort_time(label)) > time
             {
                 place -= 1;
                 later += before.payloads.len();

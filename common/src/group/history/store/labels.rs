@@ -1,6 +1,8 @@
 //! A few bytes that the application keeps beside a message, such as the time of writing. History passes them on.
 //!
 //! A label travels as a second message with the same id, right behind the first. The author's signature does not cover a label.
+//!
+//! A library program labels only the first message of each burst, and works out the other labels when it passes them on.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
@@ -11,6 +13,7 @@ use bytes::Bytes;
 use super::StoredMessage;
 use crate::base::id::{MessageId, ViewId};
 use crate::base::limits::{LABEL_MAX, STORE_MESSAGES};
+use crate::base::stamp;
 use crate::base::time::Instant;
 
 /// How long the answers about a view wait for an application that does not read.
@@ -41,6 +44,8 @@ pub(in crate::group) struct Labels {
     pub(in crate::group) are_expected: bool,
     /// The last view whose history was requested while messages were unread, and when.
     awaited: Option<(ViewId, Instant)>,
+    /// The highest sort time so far, if the labels stand for whole bursts.
+    highest: Option<u64>,
 }
 
 impl Labels {
@@ -74,9 +79,36 @@ impl Labels {
         }
     }
 
+    /// Labels the first message of a burst, from its sender's card and its sending time. Without those, the burst has no label.
+    pub(in crate::group) fn begin_burst(&mut self, first: MessageId, sent: Option<(&Bytes, Instant)>) {
+        let next = self.highest.unwrap_or(0).saturating_add(1);
+        let label = sent.and_then(|(card, at)| {
+            let written = stamp::micros(card)?.saturating_add(at.as_micros());
+            Some(stamp::label(card, written, written.max(next)))
+        });
+        self.insert(first, label.unwrap_or_default());
+        let sort_time = self.get(first).and_then(|label| stamp::sort_time(label)).unwrap_or(0);
+        self.highest = Some(sort_time.max(next) - 1);
+    }
+
+    /// Counts messages of a burst, each of which takes a microsecond of sort time.
+    pub(in crate::group) fn count_in_burst(&mut self, count: u64) {
+        self.highest = self.highest.map(|highest| highest.saturating_add(count));
+    }
+
+    fn of_burst(&self, id: MessageId) -> Option<Bytes> {
+        let (first, label) = self.labels.range(..=id).next_back().filter(|it| it.0.sender == id.sender)?;
+        let sort_time = stamp::sort_time(label)?.saturating_add(id.count - first.count);
+        Some(stamp::label(label, stamp::micros(label)?, sort_time))
+    }
+
     /// Returns a message, and its label if it has one.
     pub(super) fn attach(&self, message: StoredMessage) -> impl Iterator<Item = StoredMessage> + use<> {
-        let label = self.get(message.id).map(|label| message.label(label.clone()));
+        let label = match self.highest {
+            Some(_) => self.of_burst(message.id),
+            None => self.get(message.id).cloned(),
+        };
+        let label = label.map(|label| message.label(label));
         std::iter::once(message).chain(label)
     }
 }

@@ -449,14 +449,13 @@ mod tests {
                 "ann".parse().unwrap(),
                 "x".into(),
             );
-            (message, Some(Bytes::from(vec![count as u8])))
+            (message, Some(crate::base::stamp::label(&[], count, count)))
         };
-        let time_of = |label: &[u8]| label.first().copied().map(u64::from);
         let mut history = store(3, 100);
-        history.insert([2, 5].map(message).into(), time_of);
+        history.insert([2, 5].map(message).into());
         history.mark_before(NOW, &view());
         history.mark_after(NOW, view().id);
-        history.insert([1, 2, 4, 6].map(message).into(), time_of);
+        history.insert([1, 2, 4, 6].map(message).into());
         let stored = history.entries.iter().flat_map(StoredBatch::ids).map(|id| id.count);
         assert_eq!(Vec::from_iter(stored), [1, 2, 4, 5, 6]);
         let (mut told, _) = ask(&mut history, HistoryScope::Latest, 0);

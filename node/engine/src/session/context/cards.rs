@@ -61,7 +61,7 @@ impl Core {
     pub(crate) fn show_card(&mut self) {
         self.cards.says_unattended = self.is_unattended();
         if !self.config.is_messenger {
-            return;
+            return self.endpoint.show_clock(self.now, self.config.epoch);
         }
         let stamp = Stamp { micros: self.config.epoch, name: self.people.own_name().cloned() }.encode();
         let mut card = match self.config.host {

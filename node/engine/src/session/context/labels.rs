@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use decury::base::id::{GroupName, MemberId, UserName};
 use decury::base::limits::{GROUPS_MAX, INSERTED_WITHIN, MEMBERS_MAX};
+use decury::base::stamp;
 use decury::base::time::Instant;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
@@ -65,8 +66,8 @@ impl Core {
         let &StoredMessage { id, from, .. } = message;
         let written = self.time_of_writing(id.sender, delivery.sent_at);
         let sort_time = self.sort_times.of_live(group, message, delivery.position.is_some(), written, today);
-        if let Some((card, written)) = self.endpoint.card(id.sender.incarnation).zip(written) {
-            let label = Stamp::label(card, written, sort_time);
+        if let Some((card, written)) = self.endpoint.stamp(id.sender.incarnation).zip(written) {
+            let label = stamp::label(card, written, sort_time);
             self.endpoint.set_label(group, id, label);
         }
         let ahead = Duration::from_micros(written.unwrap_or(0).saturating_sub(today));
@@ -78,12 +79,12 @@ impl Core {
     }
 
     fn time_of_writing(&mut self, sender: MemberId, sent_at: Option<Instant>) -> Option<u64> {
-        let (card, times) = (self.endpoint.card(sender.incarnation)?, &mut self.sending_times.last);
+        let (card, times) = (self.endpoint.stamp(sender.incarnation)?, &mut self.sending_times.last);
         if times.len() > GROUPS_MAX * MEMBERS_MAX {
             times.clear();
         }
         times.extend(sent_at.map(|at| (sender, at)));
-        Some(Stamp::micros(card)?.saturating_add(times.get(&sender)?.as_micros()))
+        Some(stamp::micros(card)?.saturating_add(times.get(&sender)?.as_micros()))
     }
 
     fn read_label(&mut self, group: GroupName, message: &StoredMessage, today: u64) -> Times {
@@ -97,7 +98,7 @@ impl Core {
                 None => self.keep_waiting_label(message.from, stamp),
             }
         }
-        let sort_time = match label.as_deref().and_then(Stamp::sort_time) {
+        let sort_time = match label.as_deref().and_then(stamp::sort_time) {
             Some(named) => times::believed(named, written),
             None => self.sort_times.of_last(Chat::Group(group), written, today),
         };
@@ -133,7 +134,7 @@ impl Core {
         let key = self.author(message).or_else(|| self.people.profile_key(message.from));
         let author = key.and_then(|key| self.people.get(key));
         let name = author.filter(|it| !it.is_blocked).and_then(|it| it.display_name.clone());
-        Some(Stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
+        Some(stamp::label(&Stamp { micros: 0, name }.encode(), times.written?, times.sort_time?))
     }
 
     /// Encodes a stored message and its label, for a letter.
@@ -151,7 +152,7 @@ impl Core {
         let last = &messages[messages.len().saturating_sub(INSERTED_WITHIN)..];
         let labelled =
             last.iter().map(|(message, times)| (message.clone(), self.label(message, *times))).collect();
-        self.endpoint.insert_history(group, labelled, Stamp::sort_time);
+        self.endpoint.insert_history(group, labelled);
     }
 
     /// Puts the labels of a former run behind their messages.

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName, ViewId};
+use decury::base::stamp;
 use decury::base::time::Instant;
 use decury::endpoint::{Endpoint, ViewInfo};
 use decury::identity::UserKey;
 use decury::order::Order;
 use decury_model::groups::roster::{AwayMember, ROSTER_ENTRIES, Roster, RosterEntry};
-use decury_model::payload::stamp::Stamp;
 use decury_model::people::retirement::Retirement;
 use decury_model::records::journal_record::StoredGroup;
 use decury_model::{AccountNotice, Chat, JournalRecord, Login, Notice, Restored, Ticket};
@@ -479,7 +479,7 @@ impl Core {
     /// That takes them from one member, who has not heard of those that follow a gap here. So sync must bring these.
     fn newcomers_floor(&self, group: GroupName) -> u64 {
         let labels = self.endpoint.labels_after_gaps(group);
-        let times = labels.into_iter().filter_map(|label| Stamp::sort_time(label));
+        let times = labels.into_iter().filter_map(|label| stamp::sort_time(label));
         // An old letter makes its messages the last to arrive, but no recent ones.
         let recent_from = self.sort_times.recent_from(group);
         times.filter(|time| *time >= recent_from).fold(self.sort_times.above_past(group), u64::min)

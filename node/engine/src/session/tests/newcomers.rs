@@ -159,3 +159,27 @@ fn a_newcomer_learns_the_times_of_writing_although_the_oldest_member_is_a_librar
     assert!(listed(ann)[0].written.is_some());
     assert_eq!(listed(dan), listed(ann));
 }
+
+#[test]
+fn whoever_catches_up_from_a_library_program_learns_when_its_lines_and_those_of_others_were_written() {
+    let mut world = camp();
+    world.is_messenger = false;
+    let bot = enter(&mut world, "bot", ANN, None);
+    world.is_messenger = true;
+    stop(&mut world, BOB);
+    stop(&mut world, CID);
+    write(&mut world, bot, ["smoke", "in the kitchen"]);
+    write(&mut world, ANN, ["coming"]);
+    world.pass(SECOND);
+    let listed = |world: &super::world::SessionWorld, node: usize| {
+        world.nodes[node].store.listed(Chat::Group(group("camp")))
+    };
+    let seen = listed(&world, ANN);
+    assert_eq!(seen.iter().filter(|it| it.written.is_some()).count(), 3);
+    stop(&mut world, ANN);
+    world.pass(3_600 * SECOND);
+
+    let bob = come_back(&mut world, BOB, None);
+    world.pass(10 * SECOND);
+    assert_eq!(listed(&world, bob), seen);
+}
