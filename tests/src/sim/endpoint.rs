@@ -337,6 +337,7 @@ impl HostProgram for EndpointHost {
                 self.endpoint.close_conversations();
             }
             UserCommand::List => {}
+            UserCommand::OpenFile { .. } | UserCommand::FillDisk { .. } => {}
             UserCommand::Say { to, payload } => {
                 let Some(node) = self.endpoint.find(to).filter(|_| !self.quitting) else { return };
                 if let Ok(id) = self.endpoint.send_private(context.now, &node, payload.clone()) {

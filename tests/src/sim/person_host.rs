@@ -13,7 +13,7 @@ use decury::endpoint::Endpoint;
 use decury::machine::{Machine, Wakeup};
 use decury_engine::rig::{NodeDisk, Rig};
 use decury_engine::session::Session;
-use decury_model::{Notification, SessionEvent, StoreReply, StoreTask};
+use decury_model::{Command, Notification, SessionEvent, StoreReply, StoreTask};
 use decury_tracker::stream_machine::StreamMachine;
 
 use super::limits::COMMIT_WITHIN;
@@ -49,6 +49,9 @@ pub(super) trait Person: Clone + 'static {
 
     /// Sees the disk after a commit, and may forge its replies.
     fn after_commit(&mut self, _: &NodeDisk, _: &mut [StoreReply]) {}
+
+    /// Notes that the program has reported an event, done a task with a file, or committed.
+    fn on_step(&mut self) {}
 
     /// Notes that the program has ended, in whichever way.
     fn on_end(&self, _: &Session) {}
@@ -121,6 +124,7 @@ impl<P: Person> PersonHost<P> {
         {
             trace(context, "REPORTS", &event);
             self.person.on_event(event, &self.rig.session, context);
+            self.person.on_step();
             has_read = true;
         }
         self.rig.show();
@@ -177,6 +181,17 @@ impl<P: Person> PersonHost<P> {
         let mut replies = self.rig.write(context.now + self.epoch, count);
         self.person.after_commit(&self.rig.store, &mut replies);
         self.rig.reply(context.now, replies);
+        self.person.on_step();
+    }
+
+    /// Returns whether there was a task.
+    fn work_on_files(&mut self, now: Instant) -> bool {
+        let mut has_worked = false;
+        while self.is_alive() && self.rig.work_on_file(now) {
+            self.person.on_step();
+            has_worked = true;
+        }
+        has_worked
     }
 }
 
@@ -203,6 +218,10 @@ impl<P: Person> HostProgram for PersonHost<P> {
         match command {
             UserCommand::Send { payloads, .. } => self.typed.extend(payloads),
             UserCommand::List => self.screens.compare_soon(),
+            UserCommand::OpenFile { number } => {
+                self.rig.submit(context.now, Command::OpenFile { number: Some(number) });
+            }
+            UserCommand::FillDisk { is_full } => self.rig.fill_disk(is_full),
             UserCommand::Quit => self.rig.session.quit(context.now),
             _ => {}
         }
@@ -214,7 +233,7 @@ impl<P: Person> HostProgram for PersonHost<P> {
         if self.is_alive() && self.person.is_looking() {
             self.screens.attend(&mut self.rig, context);
         }
-        let has_used_files = self.is_alive() && self.rig.work_on_files(context.now);
+        let has_used_files = self.work_on_files(context.now);
         self.store(context) || has_read || has_typed || has_used_files
     }
 

@@ -52,6 +52,16 @@ pub enum UserCommand {
         /// The message's content.
         payload: Bytes,
     },
+    /// Opens a file as a page does.
+    OpenFile {
+        /// The number of its offer.
+        number: u32,
+    },
+    /// Lets another program take all room for files, or give it back.
+    FillDisk {
+        /// Which of the two.
+        is_full: bool,
+    },
 }
 
 /// A program's surroundings: the time, the directory of groups, and the history.

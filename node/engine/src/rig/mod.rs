@@ -119,15 +119,21 @@ impl Rig {
         true
     }
 
-    /// Reads and writes real files for the session. Returns whether it had a task.
-    pub fn work_on_files(&mut self, now: Instant) -> bool {
-        let mut has_worked = false;
-        while let Some(task) = self.session.poll_file_task() {
-            has_worked = true;
-            if let Some(reply) = self.files.handle(task) {
-                self.session.handle_file_reply(now, reply);
-            }
+    /// Reads or writes a real file for the session. Returns whether it had a task.
+    pub fn work_on_file(&mut self, now: Instant) -> bool {
+        let Some(task) = self.session.poll_file_task() else { return false };
+        if let Some(reply) = self.files.handle(task) {
+            self.session.handle_file_reply(now, reply);
         }
+        true
+    }
+
+    /// Does all such tasks. Returns whether there was any.
+    pub fn work_on_files(&mut self, now: Instant) -> bool {
+        let has_worked = self.work_on_file(now);
+        while self.work_on_file(now) {}
         has_worked
     }
+
+    pub fn fill_disk(&mut self, _is_full: bool) {}
 }

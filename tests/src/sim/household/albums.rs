@@ -7,8 +7,8 @@ use decury::base::id::MessageId;
 use decury_model::Chat;
 
 use super::folders::Folder;
-use super::texts::{marker, serial};
-use super::{HouseholdRun, Verdict, require};
+use super::texts::serial;
+use super::{HouseholdRun, Verdict};
 use crate::sim::HostId;
 
 impl HouseholdRun<'_> {
@@ -38,7 +38,8 @@ impl HouseholdRun<'_> {
             && self.setup.always_on != Some(writer)
         {
             self.meet(&[writer, laptop])?;
-            self.wait(|run, _| standing.iter().try_for_each(|&photo| run.has_own_file(laptop, photo)))?;
+            let has = |run: &Self, photo| run.has_copy(laptop, Folder::Kept, photo, "own files stay");
+            self.wait(|run, _| standing.iter().try_for_each(|&photo| has(run, photo)))?;
             self.count("albums on another computer");
             self.night();
             computer = laptop;
@@ -54,14 +55,6 @@ impl HouseholdRun<'_> {
         Ok(())
     }
 
-    /// Checks that a computer has a file of its user: at her own path, or among the kept ones.
-    pub(super) fn has_own_file(&self, host: HostId, photo: u64) -> Verdict {
-        let has_it = [Folder::Photos, Folder::Kept, Folder::Downloads]
-            .into_iter()
-            .any(|it| self.folders.has(host, it, photo));
-        require(has_it, "own files stay", || format!("{host} lacks its user's {}", marker(photo)))
-    }
-
     /// Returns the numbers of the photos.
     fn send_album(&mut self, host: HostId) -> Vec<u64> {
         let mut photos = Vec::new();
@@ -74,13 +67,7 @@ impl HouseholdRun<'_> {
                 self.serial
             };
             photos.push(photo);
-            self.diary.borrow_mut().users[host.0].album.insert(photo);
-            let is_from_page = self.rng.chance(1, 2);
-            let path = match is_from_page {
-                true => self.folders.upload(host, photo, photos.len()),
-                false => self.folders.take_photo(host, photo),
-            };
-            self.type_line(host, format!("!send {} {}", self.setup.group, path.display()));
+            self.send_photo(host, photo);
             self.world.run_for(Duration::from_millis(300));
         }
         self.world.run_for(Duration::from_secs(4));

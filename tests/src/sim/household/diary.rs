@@ -113,8 +113,8 @@ pub(super) struct User {
     read_up_to: BTreeMap<Chat, u64>,
     /// The messages up to those times. They stay read if an answer about a key moves them to another conversation.
     read_stored: BTreeSet<MessageId>,
-    /// The photos of albums that the user has sent here, since the data was last restored.
-    pub(super) album: BTreeSet<u64>,
+    /// The number of steps after which the program is killed.
+    pub(super) steps_left: Option<u64>,
     /// The messages that the inviter had when the user joined, in the order of reading.
     pub(super) past: Vec<MessageId>,
     /// How many of them were recent ones.
@@ -242,7 +242,6 @@ impl Diary {
         user.texts.extend(texts);
         user.got.clear();
         user.handles.clear();
-        user.album.clear();
     }
 
     /// Notes that these computers are in step.

@@ -5,21 +5,15 @@ use std::time::Duration;
 use decury_model::{Chat, FileReport, FileState};
 
 use super::diary::Diary;
-use super::folders::{Folder, Folders};
+use super::folders::Folder;
 use super::texts::{marker, number_in, serial};
 use super::{HouseholdRun, Verdict, require};
 use crate::sim::HostId;
 
 /// Returns the files that a computer has stored as known, each with its number in the run.
-fn known(diary: &Diary, host: HostId) -> Vec<(u64, FileReport)> {
+pub(super) fn known(diary: &Diary, host: HostId) -> Vec<(u64, FileReport)> {
     let files = diary.users[host.0].disk.iter().flat_map(|disk| disk.restored().files);
     files.filter_map(|file| Some((number_in(&file.offer.name)?, file))).collect()
-}
-
-fn has(folders: &Folders, host: HostId, folder: Folder, serial: u64) -> Verdict {
-    require(folders.has(host, folder, serial), "files arrive", || {
-        format!("{host} lacks {} in {folder:?}", marker(serial))
-    })
 }
 
 impl HouseholdRun<'_> {
@@ -69,7 +63,7 @@ impl HouseholdRun<'_> {
             self.world.start(host);
             self.count("interrupted downloads");
         }
-        self.wait(|run, _| has(&run.folders, host, Folder::Downloads, serial))
+        self.wait(|run, _| run.has_copy(host, Folder::Downloads, serial, "files arrive"))
     }
 
     /// A photo reaches a member through a third one. Its sender then sends another one in private, and deletes the first.
@@ -79,7 +73,7 @@ impl HouseholdRun<'_> {
         self.night();
         self.meet(&[writer, carrier])?;
         let photo = self.send_file(writer, Chat::Group(self.setup.group));
-        self.wait(|run, _| has(&run.folders, carrier, Folder::Cache, photo))?;
+        self.wait(|run, _| run.has_copy(carrier, Folder::Cache, photo, "files arrive"))?;
         self.world.run_for(Duration::from_secs(1));
         self.night();
 
@@ -144,14 +138,23 @@ impl HouseholdRun<'_> {
     }
 
     /// Checks that a computer has each file that its user has sent there, as long as it has the message.
+    ///
+    /// Promised: "Your messages and your own files stay until someone deletes them."
     fn keeps_own_files(&self, diary: &Diary, host: HostId) -> Verdict {
         let Some(disk) = &diary.users[host.0].disk else { return Ok(()) };
-        let lines = disk.messages(Chat::Group(self.setup.group));
-        let photos =
-            lines.iter().filter(|line| line.text.offer().is_some()).filter_map(|line| serial(&line.text));
-        photos
-            .filter(|photo| diary.users[host.0].album.contains(photo))
-            .try_for_each(|photo| self.has_own_file(host, photo))
+        let private = self.setup.hosts().map(|other| Chat::User(self.setup.name(other)));
+        for chat in private.chain([Chat::Group(self.setup.group)]) {
+            for line in disk.messages(chat).into_iter().filter(|line| line.text.offer().is_some()) {
+                let Some(photo) = serial(&line.text) else { continue };
+                // An older store can have a message that was deleted since.
+                let is_deleted = diary.deleted.contains(&photo)
+                    || diary.deletions.may_take(&self.setup, host, chat, line.id);
+                if diary.writers.get(&photo) == Some(&host) && !is_deleted {
+                    self.has_copy(host, Folder::Kept, photo, "own files stay")?;
+                }
+            }
+        }
+        Ok(())
     }
 
     fn keeps_no_deleted_file(&self, diary: &Diary, host: HostId) -> Verdict {

@@ -63,7 +63,27 @@ impl Folders {
 
     /// Writes the file with this number as a page's upload with this count.
     pub(super) fn upload(&self, host: HostId, serial: u64, count: usize) -> PathBuf {
-        self.get(host, Folder::Uploads).put(&format!("page/{count}/{}", marker(serial)), &content(serial))
+        self.get(host, Folder::Uploads)
+            .put(&format!("incoming-page/{count}/{}", marker(serial)), &content(serial))
+    }
+
+    /// Deletes all files of a folder.
+    pub(super) fn clear(&self, host: HostId, folder: Folder) {
+        let folder = self.get(host, folder);
+        folder.contents().keys().for_each(|path| folder.remove(&path.to_string_lossy()));
+    }
+
+    /// Cuts the copy of the file with this number short, or flips a bit in it.
+    pub(super) fn spoil(&self, host: HostId, folder: Folder, serial: u64, is_cut: bool) {
+        for (path, mut bytes) in self.contents(host, folder).into_iter().filter(|it| it.1 == content(serial))
+        {
+            match is_cut {
+                true => _ = bytes.pop(),
+                false => bytes[40] ^= 1,
+            }
+            let parent = if folder == Folder::Kept { Folder::Uploads } else { folder };
+            self.get(host, parent).put(&path.to_string_lossy(), &bytes);
+        }
     }
 
     /// Returns the files in a folder, with their contents.

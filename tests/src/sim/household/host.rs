@@ -160,6 +160,16 @@ impl Person for Member {
         self.diary.borrow_mut().users[self.host.0].disk = Some(disk.clone());
     }
 
+    fn on_step(&mut self) {
+        if let Some(steps) = &mut self.diary.borrow_mut().users[self.host.0].steps_left {
+            *steps = steps.saturating_sub(1);
+        }
+    }
+
+    fn has_killed(&self) -> bool {
+        self.diary.borrow().users[self.host.0].steps_left == Some(0)
+    }
+
     fn on_end(&self, _: &Session) {
         self.diary.borrow_mut().users[self.host.0].view = None;
     }

@@ -1,7 +1,7 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club` and other `endings`.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `mishaps`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club` and other `endings`.
 //! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
@@ -19,6 +19,7 @@ mod folders;
 mod host;
 mod lost_keys;
 mod meetings;
+mod mishaps;
 mod notifications;
 mod regrets;
 mod setup;
@@ -66,7 +67,7 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 500;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 35] = [
+const STORIES: [&str; 40] = [
     "a Pi that joined first",
     "accomplices",
     "albums",
@@ -74,6 +75,8 @@ const STORIES: [&str; 35] = [
     "computers of a user who has left",
     "continuations",
     "corrections with a computer off",
+    "crashes alone",
+    "crashes while sending",
     "deleted lines that no one has",
     "deletions after a wrong clock",
     "departures",
@@ -82,6 +85,7 @@ const STORIES: [&str; 35] = [
     "errands",
     "founders' new keys",
     "fresh starts",
+    "full disks",
     "interrupted downloads",
     "invitations from a second computer",
     "mail",
@@ -91,12 +95,14 @@ const STORIES: [&str; 35] = [
     "namesakes who start afresh",
     "namesakes' new keys",
     "old backups",
+    "older stores beside newer files",
     "photos sent twice",
     "photos through a third member",
     "recalled letters",
     "removals",
     "restored backups",
     "second computers",
+    "spoiled copies",
     "strangers with a known name",
     "successors",
     "trips",
@@ -158,6 +164,8 @@ struct HouseholdRun<'a> {
     folders: Rc<Folders>,
     /// The number of texts and files so far.
     serial: u64,
+    /// The number of files that pages have uploaded.
+    uploads: usize,
 }
 
 impl HouseholdRun<'_> {
@@ -175,7 +183,7 @@ impl HouseholdRun<'_> {
             world.add_host(Habits::default(), Rc::new(starter));
         }
         world.add_rule(NetworkRule::everywhere(Fault::Loss(Ratio(setup.loss, 100))));
-        HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, folders, serial: 0 }
+        HouseholdRun { world, rng: Rng::from_seed(0), setup, diary, folders, serial: 0, uploads: 0 }
     }
 
     fn found(&mut self) {
@@ -210,7 +218,7 @@ impl HouseholdRun<'_> {
         let twin = self.setup.twin().filter(|twin| !self.has_joined(*twin));
         let twin = twin.filter(|twin| self.members().contains(&self.setup.owner(*twin)));
         let laptop = self.setup.twin().filter(|twin| self.members().contains(twin));
-        match (rng.below(25), stranger, twin) {
+        match (rng.below(28), stranger, twin) {
             (0 | 1, Some(newcomer), _) => Story::Invitation(newcomer),
             (2, ..) if self.people().len() > 3 => Story::Removal,
             (3 | 4, ..) if self.setup.has_backups => Story::BackupOrRestore,
@@ -226,6 +234,7 @@ impl HouseholdRun<'_> {
             (19, ..) => Story::LateEdit,
             (20, ..) => Story::SecondThoughts,
             (21 | 22, ..) => Story::Album,
+            (23..26, ..) => Story::Mishap,
             _ => Story::Evening,
         }
     }
@@ -254,6 +263,7 @@ impl HouseholdRun<'_> {
             Story::OldBackup => self.old_backup(),
             Story::Photos => self.photos(),
             Story::Album => self.album(),
+            Story::Mishap => self.mishap(),
             Story::Club => self.club(),
             Story::WrongClock(laptop) => self.wrong_clock(laptop),
             Story::LateEdit => self.late_edit(),

@@ -38,6 +38,7 @@ pub(super) enum Story {
     LateEdit,
     SecondThoughts,
     Correction(HostId),
+    Mishap,
 }
 
 /// All that decides a run.

@@ -376,6 +376,7 @@ impl HostProgram for SessionHost {
                     payloads.into_iter().for_each(|payload| self.type_line(TypedLine::Say(payload)));
                 }
             }
+            UserCommand::OpenFile { .. } | UserCommand::FillDisk { .. } => {}
             UserCommand::Say { to, payload } => self.type_line(TypedLine::Write(to, payload)),
             UserCommand::List => self.type_line(TypedLine::List),
             UserCommand::Quit => {
