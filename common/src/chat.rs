@@ -18,10 +18,6 @@ use crate::base::id::MessageId;
 const TEXT: u8 = 0;
 const REPLY: u8 = 1;
 
-/// The kind of a private message with a text. Messengers use the other kinds among themselves.
-#[doc(hidden)]
-pub const PRIVATE_TEXT: u8 = 1;
-
 /// A text that a member has written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

@@ -1,7 +1,8 @@
 // Files arrive and look right, for a member and for a visitor.
 
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { attach, host, visitor } from './phone.js';
 import { box, landscape } from './samples.js';
@@ -185,4 +186,27 @@ test('a download shows no speed once the node has gone', async () => {
   await rowOf(page, 'film.bin').getByText(/B\/s/).waitFor();
   await bob.kill();
   await rowOf(page, 'film.bin').getByText(/^\d+ %$/).waitFor();
+});
+
+test('Storage deletes files without a message and replaced data, and Quit names a file that no one has', async (t) => {
+  const [stray, replaced] = [`ann/uploads/kept/${'ab'.repeat(32)}`, 'ann/replaced-a1B2c3/node.db'].map((name) => world.path(name));
+  for (const path of [stray, replaced]) {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, Buffer.alloc(2000));
+  }
+  const { page } = await host(t, '--join', 'lobby');
+  await attach(page, { name: 'notes.txt', buffer: Buffer.from('only here') });
+  await rowOf(page, 'notes.txt').waitFor();
+  for (const words of ['Delete the files without a message', 'Delete the data from before a restore']) {
+    await button(page, 'Settings').click();
+    await page.getByRole('button', { name: /^Storage/ }).click();
+    await button(page, words).waitFor();
+    await isAccessible(page);
+    await button(page, words).click();
+    await button(page, 'Delete').click();
+  }
+  while (existsSync(stray) || existsSync(replaced)) await page.waitForTimeout(50);
+  await button(page, 'Settings').click();
+  await button(page, 'Quit').click();
+  await page.getByText(/No one else has these files yet.*notes\.txt/).waitFor();
 });

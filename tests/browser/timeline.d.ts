@@ -44,6 +44,10 @@ alerts: Alerts,
  */
 file_room: FileRoom,
 /**
+ * The names of the user's last few files that no other computer is known to have, the latest first.
+ */
+only_here: Array<string>,
+/**
  * The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
  */
 people: Array<Person>,
@@ -63,7 +67,7 @@ window: Window | null,
  * Its items, the oldest first.
  */
 items: Array<Item>, };
-export type Update = { conversations: Array<Diff<Conversation>>, former: Array<Diff<Conversation>>, listed: Array<Diff<Chat>>, alerts: Alerts, file_room?: FileRoom, people: Array<Diff<Person>>, nearby: Array<Diff<NearbyGroup>>, notices: Array<Diff<Standing>>, window: Window | null, items: Array<Diff<Item>>,
+export type Update = { conversations: Array<Diff<Conversation>>, former: Array<Diff<Conversation>>, listed: Array<Diff<Chat>>, alerts: Alerts, file_room?: FileRoom, only_here?: Array<string>, people: Array<Diff<Person>>, nearby: Array<Diff<NearbyGroup>>, notices: Array<Diff<Standing>>, window: Window | null, items: Array<Diff<Item>>,
 /**
  * The previews that the screen has asked for, as JPEG in base64url.
  */
@@ -280,9 +284,13 @@ own: number,
  */
 opened: number,
 /**
- * The rest.
+ * Other people's that the user has not opened.
  */
-unopened: number, };
+unopened: number,
+/**
+ * Kept files whose messages this store does not know, because it is older than they are.
+ */
+stray: number, };
 export type Severity = "quiet" | "plain" | "warning";
 export type Item = {
 /**
@@ -405,6 +413,10 @@ is_in_store: boolean,
  * When it was written to the user's place. A file that is saved again differs in this, however quickly that went.
  */
 modified_us: number | null,
+/**
+ * Whether it is the user's own, and no other computer is known to have it.
+ */
+is_only_here: boolean,
 /**
  * Its state here, and then at each user who gets it from here.
  */

@@ -7,6 +7,7 @@ pub mod owner;
 pub mod pipe;
 pub mod platform;
 pub mod private_file;
+pub mod room;
 pub mod small_text;
 pub mod typed_path;
 

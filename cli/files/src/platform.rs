@@ -52,7 +52,7 @@ mod system {
     };
     use std::path::{Path, PathBuf};
 
-    use rustix::fs::{CWD, RenameFlags, fstatvfs, fsync, renameat_with};
+    use rustix::fs::{CWD, RenameFlags, fsync, renameat_with};
     use rustix::io::Errno;
 
     /// The permissions of the group and of all others.
@@ -138,12 +138,6 @@ mod system {
         (one.dev(), one.ino()) == (other.dev(), other.ino())
     }
 
-    /// Returns the free bytes on a file's disk. Some network and virtual file systems report no size.
-    pub fn free_bytes(file: &File) -> Option<u64> {
-        let disk = fstatvfs(file).ok().filter(|disk| disk.f_blocks > 0)?;
-        Some(disk.f_bavail.saturating_mul(disk.f_frsize))
-    }
-
     /// Renames a file, unless the new name is taken.
     pub fn rename_to_new(from: &Path, to: &Path) -> io::Result<()> {
         match renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
@@ -206,10 +200,6 @@ mod system {
 
     pub fn is_same_file(one: &Metadata, other: &Metadata) -> bool {
         one.created().ok() == other.created().ok()
-    }
-
-    pub fn free_bytes(_: &File) -> Option<u64> {
-        None
     }
 
     pub fn rename_to_new(from: &Path, to: &Path) -> io::Result<()> {

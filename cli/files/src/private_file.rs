@@ -61,6 +61,11 @@ pub fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     longer.into()
 }
 
+/// Whether a running command holds the lock of this file.
+pub fn is_locked(file: &Path) -> bool {
+    File::open(file).is_ok_and(|file| matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)))
+}
+
 /// Removes a file, if there is one.
 pub fn remove_if_there(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {

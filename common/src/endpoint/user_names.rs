@@ -192,6 +192,12 @@ impl Endpoint {
         held
     }
 
+    /// Whether a group's view has other members.
+    #[doc(hidden)]
+    pub fn has_company(&self, group: GroupName) -> bool {
+        self.group(group).is_some_and(|group| group.view_size() > 1)
+    }
+
     /// Returns the current view of a group, or `None` while joining.
     pub fn view(&self, group: GroupName) -> Option<ViewInfo> {
         let mut view = self.group(group)?.view()?;

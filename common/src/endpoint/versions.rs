@@ -28,6 +28,10 @@ impl ForeignDatagram {
 }
 
 impl Endpoint {
+    /// The kind of a private message with a text. Messengers use the other kinds among themselves.
+    #[doc(hidden)]
+    pub const PRIVATE_TEXT: u8 = 1;
+
     /// Returns the newest dropped datagram that is not Decury's or has another version, once.
     pub fn take_foreign(&mut self) -> Option<ForeignDatagram> {
         self.foreign.take()
@@ -69,6 +73,6 @@ impl Endpoint {
     /// Whether a private message is a note from one messenger to another, which no program is meant to read.
     #[doc(hidden)]
     pub fn is_note(&self, from: Incarnation, payload: &[u8]) -> bool {
-        self.channel.is_messenger(from) && payload.first() != Some(&crate::chat::PRIVATE_TEXT)
+        self.channel.is_messenger(from) && payload.first() != Some(&Endpoint::PRIVATE_TEXT)
     }
 }

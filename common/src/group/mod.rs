@@ -508,6 +508,10 @@ impl Group {
         self.membership.may_take_part(node)
     }
 
+    pub(crate) fn view_size(&self) -> usize {
+        self.membership.view().map_or(0, |view| view.members.len())
+    }
+
     /// Returns the nodes that are relevant to this group.
     pub fn peers(&self) -> impl Iterator<Item = Incarnation> + '_ {
         self.membership.peers()

@@ -43,7 +43,7 @@ pub use language::Language;
 pub use messages::alerts::{AlertRules, Alerts, BadAlerts};
 pub use messages::amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
 pub use messages::file_offer::{
-    CAPTION_MAX, FileHash, FileNote, FileOffer, KEPT, Shape, UPLOADS, file_name, size,
+    CAPTION_MAX, FileHash, FileNote, FileOffer, INCOMING, KEPT, Shape, UPLOADS, file_name, size,
 };
 pub use messages::file_report::{FileReport, FileState};
 pub use messages::message_ref::MessageRef;
@@ -51,11 +51,13 @@ pub use messages::notification::Notification;
 pub use messages::origin::{Accepted, LiveDelivery, Origin};
 pub use messages::text::Text;
 pub use notice::account_notice::AccountNotice;
-pub use notice::device_notice::DeviceNotice;
+pub use notice::device_notice::{Copied, DeviceNotice};
 pub use notice::key_notice::{Claim, Doubt, KeyNotice, Replaced};
 pub use notice::membership_notice::MembershipNotice;
 pub use notice::people_notice::PeopleNotice;
-pub use notice::upkeep::{BACKUP_MAX, PassPhrase, RESTORE_BY_COMMAND, Upkeep, UpkeepNotice};
+pub use notice::upkeep::{
+    BACKUP_MAX, PassPhrase, RESTORE_BY_COMMAND, Upkeep, UpkeepNotice, left_out_of_backup,
+};
 pub use notice::{Lifetime, Notice, NoticeChoice, Severity};
 pub use people::login::Login;
 pub use people::name_pattern::{BadPattern, Pattern};

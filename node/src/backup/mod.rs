@@ -1,11 +1,12 @@
 //! `decury backup` and `decury restore`: all data of a user in one file.
 //!
 //! The file is a tar archive in gzip (`archive`), which a pass phrase may encrypt (`sealed`). `source` opens it again,
-//! `extract` reads it, and `unpacked` puts it in place. `on_screen` has the same tasks for a user who gives no command.
+//! `extract` reads it, and `unpacked` and `leftovers` put it in place. `on_screen` has the same tasks for a user who gives no command.
 
 mod archive;
 mod extract;
 mod interruption;
+pub(crate) mod leftovers;
 pub(crate) mod on_screen;
 mod sealed;
 mod source;
@@ -20,14 +21,14 @@ use decury::base::id::UserName;
 use decury::io::{NoEntropy, random_bytes};
 use decury_engine::store::STORE_FILE;
 use decury_engine::store::data_dir::lasting_path;
+use decury_engine::store::scratch::unfinished_file;
 use decury_engine::store::snapshot::SnapshotError;
 use decury_files::data_dir::{self, DataDir, DataError};
 use decury_files::owner;
 use decury_files::pipe;
 use decury_files::platform::{rename_to_new, sync_content, sync_name};
-use decury_model::{Argument, BACKUP_MAX, RESTORE_BY_COMMAND, Sentence, sentence};
+use decury_model::{Argument, BACKUP_MAX, RESTORE_BY_COMMAND, Sentence, left_out_of_backup, sentence};
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
-use tempfile::NamedTempFile;
 use thiserror::Error;
 
 use crate::identity::file::cipher;
@@ -193,18 +194,20 @@ pub(crate) fn write(
     let pack = |out: &mut dyn Write| {
         let mut out = BufWriter::new(interruption.guard(out));
         let packed = pack(&directory, name, phrase.as_deref(), &mut out, &shown);
-        interruption.overrule(packed.and_then(|()| out.flush().map_err(unwritable)))
+        interruption.overrule(packed.and_then(|left_out| out.flush().map(|()| left_out).map_err(unwritable)))
     };
-    if let Some(mut pipe) = pipe {
-        pack(&mut pipe)?;
-    } else {
-        write_new(file, &beside, pack)?;
-    }
+    let left_out = match pipe {
+        Some(mut pipe) => pack(&mut pipe)?,
+        None => write_new(file, &beside, pack)?,
+    };
     let advice = match phrase {
         Some(_) => "only the pass phrase opens it",
         None => "it has your secret key and no pass phrase, so keep it to yourself",
     };
     let mut words = format!("wrote the data of {name} to {}; {advice}", shown.display());
+    if !left_out.is_empty() {
+        words += &format!(". Note that {}", left_out_of_backup(&left_out));
+    }
     if is_too_large_for_screens(&directory) {
         words += &format!(". {RESTORE_BY_COMMAND}");
     }
@@ -217,34 +220,36 @@ pub(crate) fn is_too_large_for_screens(directory: &Path) -> bool {
 }
 
 /// Fills a temporary file in the directory `beside`, and gives it its name once it is whole.
-fn write_new(
+fn write_new<T>(
     file: &Path,
     beside: &Path,
-    fill: impl FnOnce(&mut dyn Write) -> Result<(), BackupError>,
-) -> Result<(), BackupError> {
+    fill: impl FnOnce(&mut dyn Write) -> Result<T, BackupError>,
+) -> Result<T, BackupError> {
     let unwritable = |error| BackupError::Write(file.to_owned(), error);
-    let mut part =
-        NamedTempFile::with_prefix_in(".decury-", beside).map_err(|it| unwritable(it.kind().into()))?;
-    fill(&mut part)?;
+    let mut part = unfinished_file(beside).map_err(|it| unwritable(it.kind().into()))?;
+    let filled = fill(&mut part)?;
     sync_content(part.as_file()).map_err(unwritable)?;
     let part = part.into_temp_path();
-    rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)
+    rename_to_new(&part, file).and_then(|()| sync_name(file)).map_err(unwritable)?;
+    Ok(filled)
 }
 
-/// Writes a user's data to `out`, which goes to the file `shown`.
+/// Writes a user's data to `out`, which goes to the file `shown`. Returns the paths that it has left out.
 fn pack(
     directory: &Path,
     name: UserName,
     phrase: Option<&str>,
     mut out: impl Write,
     shown: &Path,
-) -> Result<(), BackupError> {
-    let Some(phrase) = phrase else { return archive::pack(directory, name, out, shown).map(drop) };
+) -> Result<Vec<PathBuf>, BackupError> {
+    let Some(phrase) = phrase else { return Ok(archive::pack(directory, name, out, shown)?.1) };
     let unwritable = |error| BackupError::Write(shown.to_owned(), error);
     let salt: [u8; sealed::SALT] = random_bytes()?;
     out.write_all(&[sealed::HEAD, &salt].concat()).map_err(unwritable)?;
     let sealer = Sealer::new(out, cipher(phrase, &salt));
-    archive::pack(directory, name, sealer, shown)?.finish().map_err(unwritable)
+    let (sealer, left_out) = archive::pack(directory, name, sealer, shown)?;
+    sealer.finish().map_err(unwritable)?;
+    Ok(left_out)
 }
 
 /// Restores a backup, which must be one of the user `given` if there is one. Returns its user, and the words for them.
@@ -268,6 +273,7 @@ pub(crate) fn restore(
     let handover = owner::handover(&directory);
     let _lock = DataDir::open(&directory)?;
     let unwritable = |error| BackupError::Write(directory.clone(), error);
+    leftovers::tidy(&directory).map_err(unwritable)?;
     let former = archive::profile(&directory).map_err(unwritable)?;
     if !former.is_empty() && !args.replace {
         return Err(BackupError::Occupied(name, directory));

@@ -3,7 +3,7 @@
 //! These functions take long, so they belong on a thread of their own.
 
 use std::io::{BufWriter, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use decury_model::{BACKUP_MAX, PassPhrase};
@@ -12,23 +12,22 @@ use super::source::Source;
 use super::{BackupError, Unpacked, directory, pack, write_new};
 use crate::identity::pass_phrase::spellings;
 
-/// Writes the data in a directory to a new file.
+/// Writes the data in a directory to a new file. Returns the paths that it has left out.
 pub(crate) fn write(
     file: &Path,
     name: UserName,
     directory: &Path,
     PassPhrase(phrase): &PassPhrase,
-) -> Result<(), BackupError> {
+) -> Result<Vec<PathBuf>, BackupError> {
     if file.symlink_metadata().is_ok() {
         return Err(BackupError::Exists(file.to_owned()));
     }
-    // A page fetches its file from among the uploads, where the growing backup would become a part of itself.
-    let beside = if file.starts_with(directory) { directory.to_owned() } else { file.with_file_name("") };
     let phrase = if phrase.is_empty() { None } else { Some(phrase.as_str()) };
-    write_new(file, &beside, |out| {
+    write_new(file, &file.with_file_name(""), |out| {
         let mut out = BufWriter::new(out);
-        pack(directory, name, phrase, &mut out, file)?;
-        out.flush().map_err(|error| BackupError::Write(file.to_owned(), error))
+        let left_out = pack(directory, name, phrase, &mut out, file)?;
+        out.flush().map_err(|error| BackupError::Write(file.to_owned(), error))?;
+        Ok(left_out)
     })
 }
 

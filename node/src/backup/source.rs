@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use decury::base::id::UserName;
 use decury_files::pipe;
-use decury_files::platform::free_bytes;
+use decury_files::room::Room;
 use ring::aead::LessSafeKey;
 
 use super::extract::{self, ExtractError};
@@ -62,7 +62,7 @@ impl Source {
 
     /// Reads all of the backup. Its files may have `limit` bytes together, and must fit into a data directory.
     pub(super) fn check(&self, directory: &Path, limit: u64) -> Result<(), BackupError> {
-        let free = free_bytes_at(directory).unwrap_or(u64::MAX);
+        let free = Room::at(directory).map_or(u64::MAX, |room| room.free);
         match extract::all(self.content()?, free.min(limit), None) {
             Ok(_) => Ok(()),
             Err(ExtractError::TooLarge) if limit < free => Err(BackupError::TooLarge(self.name.clone())),
@@ -81,13 +81,6 @@ impl Source {
             None => Box::new(file),
         })
     }
-}
-
-/// Returns the free bytes on the disk of a directory that may not exist yet.
-fn free_bytes_at(directory: &Path) -> Option<u64> {
-    let directory = std::path::absolute(directory).ok()?;
-    let nearest = directory.ancestors().find(|place| place.is_dir())?;
-    free_bytes(&File::open(nearest).ok()?)
 }
 
 /// Copies a pipe to a file without a name, which ends with this process.

@@ -50,8 +50,8 @@ Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colour
 const HELP: [(&str, &str); 13] = [
     (
         "history",
-        "Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G. The oldest \
-         messages are deleted first [default: that of the last start, or 64M]",
+        "Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G. Beyond it, the \
+         oldest messages are deleted with their files, your own too [default: that of the last start, or no limit]",
     ),
     (
         "notify",

@@ -41,9 +41,6 @@ use values::{
 /// A history below this size cannot hold one long message.
 const HISTORY_SMALL: u64 = 64 * 1024;
 
-/// The room for the messages of one conversation, unless an option names it.
-const HISTORY: u64 = 64 << 20;
-
 /// The size of the file cache of `decury`, unless an option names one.
 const FILE_CACHE: u64 = 256 << 20;
 
@@ -202,12 +199,12 @@ pub struct NodeArgs {
     pub data: Option<PathBuf>,
 
     /// Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G.
-    /// The oldest messages are deleted first [default: 64M]
+    /// Beyond it, the oldest messages are deleted with their files, your own too [default: no limit]
     #[arg(long, env = "DECURY_HISTORY", value_name = "SIZE", value_parser = history)]
     pub history: Option<u64>,
 
     /// Room for members' files, which are fetched unasked so that they are there after their authors have quit. Those
-    /// above 8 MB come only if that is quick, so a fast metered link pays for them. 0 turns it off [default: 0]
+    /// above 8 MB come only if that is quick, so a fast metered link pays for them. 0 turns it off and empties it [default: fetch none, and delete none]
     #[arg(long, env = "DECURY_FILE_CACHE", value_name = "SIZE", value_parser = values::file_cache)]
     pub file_cache: Option<u64>,
 
@@ -396,29 +393,22 @@ impl NodeArgs {
         NodeArgs { device, given, ..args }
     }
 
-    /// Returns the room for the messages of one conversation.
-    pub(crate) fn history(&self) -> u64 {
-        self.history.unwrap_or(HISTORY)
-    }
-
     /// Whether the node runs only for commands that send or read.
     pub(crate) fn is_transient(&self) -> bool {
         self.background == Some(Background::Transient)
     }
 
-    /// Returns the size of the file cache.
-    pub(crate) fn file_cache(&self) -> u64 {
-        self.file_cache.unwrap_or(if self.program == Program::Decury { FILE_CACHE } else { 0 })
+    /// Returns the size of the file cache, if this run uses that.
+    pub(crate) fn file_cache(&self) -> Option<u64> {
+        self.file_cache.or((self.program == Program::Decury).then_some(FILE_CACHE))
     }
 
     /// Returns a warning about an option that is valid, but probably not meant.
     pub fn warning(&self) -> Option<String> {
-        (self.command.is_none() && self.history() < HISTORY_SMALL).then(|| {
-            format!(
-                "--history is only {} bytes, so few or no messages are kept; the default is 64M",
-                self.history()
-            )
-        })
+        let bytes = self.history.filter(|bytes| self.command.is_none() && *bytes < HISTORY_SMALL)?;
+        Some(format!(
+            "--history is only {bytes} bytes, so few or no messages are kept; by default there is no limit"
+        ))
     }
 
     /// Returns the only tracker key to accept, if an option or the invitation names one.
@@ -630,7 +620,10 @@ mod tests {
     #[test]
     fn keywords_ignore_case() {
         let args = parse(&["--ui", "JSON", "--join", "Ops:Total", "--history", "2g"]).unwrap();
-        assert_eq!((args.ui, args.join[0].order, args.history()), (Ui::Json, Some(Order::Total), 2 << 30));
+        assert_eq!(
+            (args.ui, args.join[0].order, args.history),
+            (Ui::Json, Some(Order::Total), Some(2 << 30))
+        );
     }
 
     #[test]

@@ -22,7 +22,7 @@ use decury_model::{Alerts, UPLOADS};
 use decury_model::{
     Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
 };
-use decury_web::{Connector, Guest, VISITOR_FILES, VISITOR_HISTORY};
+use decury_web::{Connector, Guest, VISITOR_FILES};
 
 use super::config::session_config;
 use super::error::RunError;
@@ -87,8 +87,8 @@ pub(super) fn run(
     let (name, fresh) = (guest.name, UserSecret::from_bytes(&random_bytes()?));
     private_file::create_dir_all(&guest.home)?;
     let file = is_kept.then(|| guest.home.join(STORE_FILE));
-    let limit = HistoryLimit::Enforced(VISITOR_HISTORY);
-    let (store, mut restored) = Store::open(file.as_deref(), name, limit, &fresh, wake(&driver))?;
+    let (store, mut restored) =
+        Store::open(file.as_deref(), name, HistoryLimit::None, &fresh, wake(&driver))?;
     let args = options(host, &guest.invitations);
     let network = MachineNetwork::open(&mut driver, &args, restored.port)?;
     let mut config = session_config(&driver, &args, name, is_kept, &restored, &network, &[])?;
@@ -97,7 +97,7 @@ pub(super) fn run(
     let folders = FileFolders {
         uploads: guest.home.join(UPLOADS),
         cache: guest.home.join(FILE_CACHE),
-        cache_limit: Some(host.file_cache().min(CACHE_MAX)),
+        cache_limit: host.file_cache().map(|limit| limit.min(CACHE_MAX)),
         quota: Some(VISITOR_FILES),
     };
     clear_uploads(&folders.uploads);

@@ -34,6 +34,7 @@ use super::slow_start::SlowStartWatch;
 use super::upkeep::{Caretaker, Restart};
 use super::wake;
 use super::{browser, guest, new_device};
+use crate::backup::{BackupError, leftovers};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{Background, JoinArg, NodeArgs, Ui};
 use crate::local::{LocalServer, Socket};
@@ -53,7 +54,10 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         }
         data => data?,
     };
-    data.path().map(check_parts).transpose()?;
+    if let Some(directory) = data.path() {
+        leftovers::tidy(directory).map_err(|error| BackupError::Write(directory.to_owned(), error))?;
+        check_parts(directory)?;
+    }
     let socket = data.path().map(Socket::open).transpose().unwrap_or_else(|error| {
         print_status(&format!("other decury commands cannot reach this node: {error}"));
         None
@@ -70,10 +74,13 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let streams = Streams::new(&driver)?;
     let fresh = UserSecret::from_bytes(&random_bytes()?);
     let file = data.path().map(|path| path.join(STORE_FILE));
-    let limit = if args.is_transient() { HistoryLimit::Suspended } else { HistoryLimit::Enforced };
+    let limit = match args.history {
+        None => HistoryLimit::None,
+        Some(bytes) if args.is_transient() => HistoryLimit::Suspended(bytes),
+        Some(bytes) => HistoryLimit::Enforced(bytes),
+    };
     let watch = SlowStartWatch::start()?;
-    let (mut store, mut restored) =
-        Store::open(file.as_deref(), name, limit(args.history()), &fresh, wake(&driver))?;
+    let (mut store, mut restored) = Store::open(file.as_deref(), name, limit, &fresh, wake(&driver))?;
     data.note_store();
     // People who begin on the page expect what other messengers do. No one else's default may change.
     let is_new_user = restored.user.key() == fresh.key() && settings.notify == AlertRules::default();
@@ -109,7 +116,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     let mut folders = data.file_folders();
     clear_uploads(&folders.uploads);
     restored.locate_files(&folders.uploads);
-    let mut unopened_cache = data.path().map(|_| (folders.clone(), args.file_cache()));
+    let mut unopened_cache = data.path().and(args.file_cache()).map(|limit| (folders.clone(), limit));
     // A cache deletes files to make room, and a command that only sends or reads must not.
     if let Some(cache) = unopened_cache.take_if(|_| !args.is_transient()) {
         folders = with_cache(cache);

@@ -27,7 +27,7 @@ use thiserror::Error;
 
 use super::error::RunError;
 use super::new_device;
-use crate::backup::{BackupError, Unpacked, is_too_large_for_screens, on_screen};
+use crate::backup::{BackupError, Unpacked, is_too_large_for_screens, leftovers, on_screen};
 use crate::cli::repeated::{LaterStart, NotRepeatable, names_other_data};
 use crate::cli::{NodeArgs, remembered};
 
@@ -57,7 +57,7 @@ struct Job {
 enum Progress {
     /// The answer follows.
     Interim(UpkeepNotice),
-    BackedUp(PathBuf),
+    Done(UpkeepNotice),
     Ready(Replacement),
     Failed(Refusal),
 }
@@ -114,14 +114,25 @@ impl Caretaker {
         let outcome = match task {
             Upkeep::StartAtLogin(choice) => self.start_at_login(choice).map(Some),
             Upkeep::Backup(file, phrase) => self.work_on_disk(re, move |directory, report| {
-                on_screen::write(&file, name, directory, &phrase)?;
+                let left_out = on_screen::write(&file, name, directory, &phrase)?;
+                if !left_out.is_empty() {
+                    report(Progress::Interim(UpkeepNotice::LeftOut(left_out)));
+                }
                 if is_too_large_for_screens(directory) {
                     report(Progress::Interim(UpkeepNotice::BackupTooLarge));
                 }
-                Ok(Progress::BackedUp(file))
+                Ok(Progress::Done(UpkeepNotice::BackedUp(file)))
             }),
             Upkeep::Restore(file, phrase) => self.restore(re, file, phrase),
             Upkeep::Pair(code) => self.pair(re, code),
+            Upkeep::MeasureReplaced => Ok(Some(UpkeepNotice::Replaced(
+                self.directory.as_deref().map_or(0, leftovers::replaced_size),
+            ))),
+            Upkeep::DeleteReplaced => self.work_on_disk(re, |directory, _| {
+                leftovers::delete_replaced(directory)
+                    .map_err(|error| BackupError::Write(directory.to_owned(), error))?;
+                Ok(Progress::Done(UpkeepNotice::Replaced(0)))
+            }),
         };
         outcome.transpose().map(|outcome| answer(re, outcome))
     }
@@ -215,7 +226,7 @@ impl Caretaker {
     pub(super) fn poll(&mut self) -> Option<SessionEvent> {
         let outcome = match self.job.as_ref()?.progress.try_recv().ok()? {
             Progress::Interim(notice) => return Some(answer(None, Ok(notice))),
-            Progress::BackedUp(file) => Ok(UpkeepNotice::BackedUp(file)),
+            Progress::Done(notice) => Ok(notice),
             Progress::Ready(replacement) => Ok(match self.replacement.insert(replacement) {
                 Replacement::Backup(_) => UpkeepNotice::Restoring,
                 Replacement::Key(..) => UpkeepNotice::Paired,

@@ -62,7 +62,7 @@ use listener::Listener;
 pub use public_url::PublicUrl;
 use reception::Reception;
 use server::PageServer;
-pub use server::{VISITOR_FILES, VISITOR_HISTORY};
+pub use server::VISITOR_FILES;
 use snapshot::Snapshot;
 use thread::PageThread;
 use tls::Secured;

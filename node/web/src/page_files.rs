@@ -9,7 +9,7 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use decury_files::explain;
-use decury_files::private_file;
+use decury_files::{private_file, room};
 use decury_model::{file_name, translatable};
 use serde::Deserialize;
 use serde_json::json;
@@ -221,6 +221,7 @@ fn append(path: &Path, at: u64, bytes: &[u8]) -> io::Result<u64> {
     if file.metadata()?.len() != at {
         return Err(io::Error::other(translatable("a part of the file is missing")));
     }
+    room::require(path, bytes.len() as u64)?;
     file.write_all(bytes)?;
     Ok(at + bytes.len() as u64)
 }

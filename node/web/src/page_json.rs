@@ -168,6 +168,7 @@ fn about_notice(snapshot: &Snapshot, notice: &Notice, language: Language) -> Pag
         Notice::Upkeep(UpkeepNotice::Digits(code)) | Notice::VerifyCode { code, .. } => {
             fields.insert("code".to_owned(), json!(code))
         }
+        Notice::Upkeep(UpkeepNotice::Replaced(bytes)) => fields.insert("bytes".to_owned(), json!(bytes)),
         _ => None,
     };
     if let Notice::People(PeopleNotice::KnockAgain(.., seat)) = notice {

@@ -81,6 +81,9 @@ enum PageUpkeep {
     Restore { upload: PathBuf, pass_phrase: PassPhrase },
     Device(String),
     StartAtLogin(Option<bool>),
+    MeasureReplaced,
+    DeleteReplaced,
+    DeleteStrayFiles,
 }
 
 /// What a message in JSON says to the server itself.
@@ -157,6 +160,9 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
             PageUpkeep::Restore { upload, pass_phrase } => Upkeep::Restore(upload, pass_phrase),
             PageUpkeep::Device(code) => Upkeep::Pair(Box::new(code.parse().map_err(|_| DeviceCode::ADVICE)?)),
             PageUpkeep::StartAtLogin(is_on) => Upkeep::StartAtLogin(is_on),
+            PageUpkeep::MeasureReplaced => Upkeep::MeasureReplaced,
+            PageUpkeep::DeleteReplaced => Upkeep::DeleteReplaced,
+            PageUpkeep::DeleteStrayFiles => return Ok((Command::DeleteStrayFiles, None)),
         };
         return Ok((Command::Upkeep(task), None));
     }

@@ -46,7 +46,6 @@ use super::snapshot::Snapshot;
 use http::Browser;
 pub use quota::VISITOR_FILES;
 use seat::Seat;
-pub use seat::VISITOR_HISTORY;
 pub(crate) use seat::{HOST, PageDirectories, SeatId};
 pub(crate) use service::Service;
 

@@ -213,7 +213,12 @@ impl Snapshot {
 
     fn note_copies(&mut self, news: &CopyNews) {
         match news {
-            CopyNews::Place(number, Some(path)) => self.places.insert(*number, path.clone()),
+            CopyNews::Place(number, Some(path)) => {
+                self.places.insert(*number, path.clone());
+                if let Some((_, file)) = self.files.get_mut(number).and_then(|states| states.get_mut(&None)) {
+                    file.path = Some(path.clone());
+                }
+            }
             CopyNews::Gone(hash) => {
                 let here = self.files.values_mut().filter_map(|states| states.get_mut(&None));
                 here.filter(|(_, file)| file.offer.hash == *hash).for_each(|(_, file)| file.lose_copy());

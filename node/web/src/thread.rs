@@ -38,7 +38,7 @@ pub(super) struct PageThread {
     pub(super) guests: Guests,
     /// The directory for the files of the host's pages.
     pub(super) uploads: PathBuf,
-    /// Sets this run's uploads apart from those of former ones, which may still be on offer.
+    /// Sets this run's uploads apart from those of former ones.
     pub(super) run: u64,
     pub(super) waker: Arc<LoopWaker>,
     pub(super) certificate: Option<Certificate>,
@@ -153,7 +153,7 @@ impl PageThread {
                         Some(name) => self.guests.home(name).join(decury_model::UPLOADS),
                         HOST => self.uploads.clone(),
                     };
-                    let uploads = directory.join(format!("{:x}-", self.run));
+                    let uploads = directory.join(format!("{}{:x}-", decury_model::INCOMING, self.run));
                     let directories = PageDirectories { uploads, downloads: download_dir };
                     self.server.inner.seat(now, seat, *snapshot, directories);
                 }

@@ -37,6 +37,7 @@ pub(super) fn command(own: &[GroupName], command: Command) -> Command {
         | Command::Erase(_)
         | Command::Files
         | Command::CancelFile { .. }
+        | Command::DeleteStrayFiles
         | Command::Help { .. }
         | Command::Refuse { .. }
         | Command::People(
@@ -111,6 +112,8 @@ fn is_for_visitors(own: &[GroupName], notice: &Notice) -> bool {
         | Notice::Exported { .. }
         | Notice::StoreTrouble { .. }
         | Notice::StoreBack { .. }
+        | Notice::FileDamaged { .. }
+        | Notice::StrayFilesDeleted
         | Notice::Account(AccountNotice::MessageWaits { .. }) => true,
         _ => false,
     }

@@ -6,12 +6,13 @@
 mod disk;
 
 use decury::base::time::Instant;
+use decury_files::room::Room;
 use decury_model::input::line_reader::InputText;
 use decury_model::input::{self, naming};
 use decury_model::{Command, InputLine, Names, Restored, SessionEvent, StoreReply, StoreTask};
 
 use crate::session::{Session, SessionConfig};
-use crate::user_files::UserFileDisk;
+use crate::user_files::{Gauge, UserFileDisk};
 pub use disk::NodeDisk;
 
 /// One run of the program. Dropping it is a crash, after which only a clone of [`Rig::store`] remains.
@@ -23,6 +24,7 @@ pub struct Rig {
     /// The tasks that have left the session, and are not committed yet.
     pub writing: Vec<StoreTask>,
     files: UserFileDisk,
+    gauge: Gauge,
     /// The names that the parser knows.
     names: Names,
     lines: u64,
@@ -37,6 +39,7 @@ impl Clone for Rig {
             store: self.store.clone(),
             writing: self.writing.clone(),
             files: UserFileDisk::default(),
+            gauge: self.gauge,
             names: self.names.clone(),
             lines: self.lines,
             reported: self.reported,
@@ -59,6 +62,7 @@ impl Rig {
             store,
             writing: Vec::new(),
             files: UserFileDisk::default(),
+            gauge: Room::at,
             lines: 0,
             reported: 0,
         }
@@ -122,7 +126,7 @@ impl Rig {
     /// Reads or writes a real file for the session. Returns whether it had a task.
     pub fn work_on_file(&mut self, now: Instant) -> bool {
         let Some(task) = self.session.poll_file_task() else { return false };
-        if let Some(reply) = self.files.handle(task) {
+        if let Some(reply) = self.files.handle(task, self.gauge) {
             self.session.handle_file_reply(now, reply);
         }
         true
@@ -135,5 +139,8 @@ impl Rig {
         has_worked
     }
 
-    pub fn fill_disk(&mut self, _is_full: bool) {}
+    /// Leaves no room for files, or gives the room of the real disk back.
+    pub fn fill_disk(&mut self, is_full: bool) {
+        self.gauge = if is_full { |_| Some(Room { free: 0, spare: 1 << 30 }) } else { Room::at };
+    }
 }

@@ -78,7 +78,7 @@ use devices::{Devices, Introductions, Pairing};
 pub use devices::{KeyRequest, KeyRequestFailure, KeyRequestStep};
 use facts::Facts;
 use files::Files;
-pub use files::{Asker, FileFolders, FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
+pub use files::{Asker, FileFolders, FilePlace, FileReply, FileTask, FoundFile, Job, Margin, Target, Unread};
 use groups::Groups;
 use groups::departures::Departures;
 use keeper::Keeper;

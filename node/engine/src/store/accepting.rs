@@ -184,7 +184,7 @@ impl Batch<'_> {
 
     /// Adds the offer of a message that has this row and this sort time, if it makes one.
     fn add_offer(
-        &self,
+        &mut self,
         accepted: &Accepted,
         message: &StoredMessage,
         (row, sort_time): (i64, i64),
@@ -194,8 +194,17 @@ impl Batch<'_> {
         };
         let chat = accepted.chat;
         let Some(offer) = payload::offer(chat, &message.payload) else { return Ok(()) };
-        let message = OfferMessage { row, chat, from: message.from, sort_time, is_proven: message.proven };
-        self.offers().add(number, &offer, message)
+        let (offers, from) = (self.offers(), message.from);
+        let is_new = matches!(accepted.origin, Origin::Live(_) | Origin::Direct(_) | Origin::Written);
+        let time = if is_new { self.at } else { sort_time.min(self.at) };
+        let is_genuine =
+            offers.add(number, &offer, OfferMessage { row, chat, from, time, is_proven: message.proven })?;
+        // For any other offer, the answer would tell who has a private file.
+        if is_genuine && from != self.me && !accepted.origin.is_synced() && offers.has_file(offer.hash)? {
+            let held = offers.of_message(row)?.map(Box::new);
+            self.answers.extend(held.map(|file| StoreReply::FileHeld(message.id.sender.incarnation, file)));
+        }
+        Ok(())
     }
 
     /// Moves the mark from the message that has arrived first in a view to one that is read before it.
@@ -280,7 +289,8 @@ impl Batch<'_> {
             "SELECT number, text, sort_time FROM messages WHERE {BY_ID} AND sender = ? AND NOT proven"
         );
         let row = params![talk.number, incarnation, joined, count, message.from.as_str()];
-        let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, bytes(row, 1)?, row.get(2)?));
+        let read =
+            |row: &rusqlite::Row<'_>| Ok((row.get::<_, i64>(0)?, bytes(row, 1)?, row.get::<_, i64>(2)?));
         let Some((number, text, sort_time)) =
             talk.db.prepare_cached(&sql)?.query_row(row, read).optional()?
         else {
@@ -301,8 +311,13 @@ impl Batch<'_> {
         match self.offers().of_message(number)? {
             // The offer keeps its number, and may now count as the user's own.
             Some(file) if text == message.payload => {
-                let message =
-                    OfferMessage { row: number, chat, from: message.from, sort_time, is_proven: true };
+                let message = OfferMessage {
+                    row: number,
+                    chat,
+                    from: message.from,
+                    time: sort_time.min(self.at),
+                    is_proven: true,
+                };
                 self.offers().add(file.number, &file.offer, message)?;
             }
             _ => {

@@ -68,7 +68,29 @@ fn no_copy_of_a_withdrawn_text_stays_in_a_page_that_the_row_has_left() {
                 withdrawn.push(format!("text{target}end"));
             }
         }
+        database.wipe_withdrawn();
         let image = String::from_utf8_lossy(&database.image().unwrap()).into_owned();
         assert_eq!(withdrawn.iter().find(|text| image.contains(*text)), None, "seed {seed}");
     }
+}
+
+#[test]
+fn the_rebuild_after_a_withdrawal_waits_for_the_end_of_its_burst_and_outlasts_a_crash() {
+    let scratch = StoreDir::new();
+    let is_due = |database: &Database| {
+        database
+            .connection
+            .prepare("SELECT 1 FROM facts WHERE name = 'withdrawn'")
+            .unwrap()
+            .exists([])
+            .unwrap()
+    };
+    let mut database = scratch.open(PLENTY);
+    write(
+        &mut database,
+        [delivered("b", id(1, 1, 1), "regretted"), super::search_tests::amended(1, Change::Unsend)],
+    );
+    assert!(is_due(&database) && database.has_withdrawn);
+    drop(database);
+    assert!(!is_due(&scratch.open(PLENTY)));
 }

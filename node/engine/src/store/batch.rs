@@ -11,17 +11,17 @@ use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{Quote, SystemLine};
 use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::{Recantation, Retirement};
+use decury_model::records::files::FileRecord;
 use decury_model::records::journal_record::{ErasedOn, KNOWN_PEERS_MAX, PeerAddress, UnsentLine};
 use decury_model::{Chat, JournalRecord, Person, StoreReply, StoreTask};
 use rusqlite::{CachedStatement, Error, Params, ToSql, Transaction, params};
 
-use super::limit::PRIVATE_CHATS_MAX;
 use super::offers::Offers;
 use super::reading::{self, Talk};
-use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, parsed, time_column};
+use super::row::{COUNT_BITS, chat_key, encoded_column, id_columns, number, time_column};
 use super::search::Search;
-use super::sweeping::{Sweep, TRACES};
-use super::{comparing, receipts, restoring, rows, serving};
+use super::sweeping::{Sweep, TRACES, WITHDRAWN};
+use super::{comparing, limit, receipts, restoring, rows, serving};
 
 /// The number of conversations whose rows are cached.
 const CACHED_MAX: usize = 256;
@@ -126,7 +126,7 @@ impl<'a> Batch<'a> {
                     continue;
                 }
                 // An export follows the commit, since its file cannot be rolled back.
-                StoreTask::Export(_) => continue,
+                StoreTask::Export(_) | StoreTask::Commit => continue,
                 // The news of deleted offers overtakes all answers, so no answer may still have them.
                 StoreTask::Files(query) => {
                     file_queries.push((self.answers.len(), query));
@@ -180,6 +180,9 @@ impl<'a> Batch<'a> {
         for (place, query) in file_queries.into_iter().rev() {
             let answer = self.offers().answer(query)?;
             self.answers.insert(place, StoreReply::Files(query.clone(), Ok(answer)));
+        }
+        if self.answers.iter().any(withdraws) {
+            self.set_fact(WITHDRAWN, Some(true))?;
         }
         Ok(Outcome { answers: self.answers, swept })
     }
@@ -329,7 +332,13 @@ impl<'a> Batch<'a> {
                 self.execute(sql, id_columns(*id))
             }
             JournalRecord::Backlog { group, user, first } => self.backlog(*group, *user, *first),
-            JournalRecord::File(record) => self.offers().append(record, self.at),
+            JournalRecord::File(record) => {
+                // On a full disk, a deletion and the removal of its file are saved together, and must keep their order.
+                if matches!(record, FileRecord::Removed(_)) {
+                    self.settle()?;
+                }
+                self.offers().append(record, self.at)
+            }
             JournalRecord::Read { chat, id } => {
                 let (kind, name) = chat_key(chat);
                 let sql = "UPDATE talks SET read = ? WHERE kind = ? AND name = ?";
@@ -582,12 +591,12 @@ impl<'a> Batch<'a> {
             "INSERT INTO known VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE \
              SET count = excluded.count, at = excluded.at WHERE excluded.count > count",
         )?;
-        let mut has_private = false;
+        let mut trimmed = None;
         for (chat, stored) in self.cache.rows.iter_mut().filter(|(_, stored)| stored.is_changed) {
-            has_private |= matches!(chat, Chat::User(_));
             if stored.bytes > self.history {
                 let talk = Talk { db: self.transaction, chat: *chat, number: stored.number };
                 stored.bytes = talk.trim(stored.bytes, self.history)?;
+                trimmed = Some(*chat);
             }
             update.execute(params![stored.last, stored.bytes.cast_signed(), stored.number])?;
             for &(sender, count) in std::mem::take(&mut stored.known).by_age().iter() {
@@ -599,8 +608,10 @@ impl<'a> Batch<'a> {
         }
         drop((update, know));
         self.cache.recency = Some(at);
-        if has_private {
-            self.trim_private()?;
+        if let Some(chat) = trimmed
+            && limit::note_loss(self.transaction, self.history)?
+        {
+            self.answers.push(StoreReply::Trimmed(chat, self.history));
         }
         let gone = self.offers().take_gone()?;
         if !gone.is_empty() {
@@ -608,20 +619,9 @@ impl<'a> Batch<'a> {
         }
         Ok(())
     }
+}
 
-    /// Deletes the older half of the largest private conversation until there is room for all.
-    fn trim_private(&mut self) -> Result<(), Error> {
-        let room = self.history.saturating_mul(PRIVATE_CHATS_MAX);
-        let total = "SELECT total(bytes) FROM talks WHERE kind = 1";
-        while self.transaction.query_row(total, [], |row| row.get::<_, f64>(0))? > room as f64 {
-            let largest = "SELECT name FROM talks WHERE kind = 1 ORDER BY bytes DESC LIMIT 1";
-            let user = self.transaction.query_row(largest, [], |row| parsed(row, 0))?;
-            let talk = self.created(Chat::User(user))?;
-            let stored = self.stored(talk.chat)?;
-            stored.bytes = talk.trim(stored.bytes, stored.bytes / 2)?;
-            let sql = "UPDATE talks SET bytes = ? WHERE number = ?";
-            talk.db.execute(sql, params![stored.bytes.cast_signed(), talk.number])?;
-        }
-        Ok(())
-    }
+/// Whether an answer says that a message was withdrawn.
+pub(super) fn withdraws(answer: &StoreReply) -> bool {
+    matches!(answer, StoreReply::Reviewed(review) if review.erased.iter().any(|(id, _)| *id == review.original.id))
 }

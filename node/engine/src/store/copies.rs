@@ -1,70 +1,71 @@
 //! The copies of files: where the bytes of each hash are, and what they are worth.
 //!
-//! A copy's worth follows from its offers. So each change of an offer reviews it, and a copy goes with its last offer.
+//! A copy's worth follows from its offers, so each change of an offer reviews it. A kept copy without an offer stays, because the
+//! store may be older than the folder. Only a row in `deleted_files` lets it go.
 
-use decury_model::records::files::{Content, FileClass, FileCopy, SMALL_MAX, Shelf, UserPath};
-use decury_model::{FileHash, FileOffer};
+use decury_model::FileHash;
+use decury_model::records::files::{Content, FileClass, FileCopy, SMALL_MAX, Shelf};
 use rusqlite::{Error, OptionalExtension as _, Row, params};
 
 use super::offers::{Offers, STANDING, class_column};
 use super::row::{number, time_column};
 
-/// The number of a user's paths that are remembered for one hash.
-const PATHS_MAX: i64 = 4;
-
 /// What a copy is worth. The table has these numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Worth {
-    /// It has no offer.
+    /// It is in the cache, and has no offer.
     Nothing = 0,
     Large = 1,
     Small = 2,
     Opened = 3,
     Own = 4,
+    /// It is kept, and has no offer.
+    Stray = 5,
 }
 
-/// Reads the columns `hash`, `bytes` and `kept`, from this one on.
-pub(super) fn copy(row: &Row<'_>, column: usize) -> Result<FileCopy, Error> {
-    let shelf = if row.get(column + 2)? { Shelf::Kept } else { Shelf::Cache };
-    Ok(FileCopy { hash: FileHash(row.get(column)?), bytes: number(row, column + 1)?, shelf })
+/// Reads the columns `hash`, `bytes` and `kept`.
+fn copy(row: &Row<'_>) -> Result<FileCopy, Error> {
+    let shelf = if row.get(2)? { Shelf::Kept } else { Shelf::Cache };
+    Ok(FileCopy { hash: FileHash(row.get(0)?), bytes: number(row, 1)?, shelf })
 }
 
 impl Offers<'_> {
     pub(super) fn content(self, hash: FileHash) -> Result<Content, Error> {
-        let sql = "SELECT path, bytes, modified FROM paths WHERE hash = ? ORDER BY number DESC";
-        let path = |row: &Row<'_>| {
-            let path = row.get::<_, String>(0)?.into();
-            Ok(UserPath { path, bytes: number(row, 1)?, modified_us: number(row, 2)? })
-        };
-        let paths = self.db.prepare_cached(sql)?.query_map([hash.0], path)?.collect::<Result<_, _>>()?;
-        Ok(Content { offers: self.of_hash(hash)?, copy: self.copy_of(hash)?, paths })
+        let sql = "SELECT 1 FROM copies WHERE hash = ? AND damaged";
+        let is_damaged = self.db.prepare_cached(sql)?.exists([hash.0])?;
+        Ok(Content { offers: self.of_hash(hash)?, copy: self.copy_of(hash)?, is_damaged })
     }
 
     pub(super) fn copy_of(self, hash: FileHash) -> Result<Option<FileCopy>, Error> {
         let sql = "SELECT hash, bytes, kept FROM copies WHERE hash = ?";
-        self.db.prepare_cached(sql)?.query_row([hash.0], |row| copy(row, 0)).optional()
+        self.db.prepare_cached(sql)?.query_row([hash.0], copy).optional()
     }
 
-    pub(super) fn add_path(self, offer: &FileOffer, path: &str, modified: i64) -> Result<(), Error> {
-        let sql = "INSERT OR REPLACE INTO paths (hash, path, bytes, modified) VALUES (?, ?, ?, ?)";
-        self.execute(sql, params![offer.hash.0, path, time_column(offer.bytes), modified])?;
-        let sql = "DELETE FROM paths WHERE number IN
-                   (SELECT number FROM paths WHERE hash = ? ORDER BY number DESC LIMIT -1 OFFSET ?)";
-        self.execute(sql, params![offer.hash.0, PATHS_MAX])
-    }
-
-    pub(super) fn remove_path(self, hash: FileHash, path: Option<&str>) -> Result<(), Error> {
-        self.execute("DELETE FROM paths WHERE hash = ? AND path = ?", params![hash.0, path])
-    }
-
-    /// Adds a copy, or makes it the one that was used last.
-    pub(super) fn use_copy(self, copy: FileCopy) -> Result<(), Error> {
+    /// Adds a sound copy, as the one that was used last.
+    pub(super) fn use_copy(self, FileCopy { hash, bytes, shelf }: FileCopy) -> Result<(), Error> {
         // A count orders the uses, since the clock may be wrong.
         let sql = "SELECT coalesce(max(rank), 0) + 1 FROM copies WHERE worth = ?";
         let rank: i64 = self.db.prepare_cached(sql)?.query_row([Worth::Opened as i64], |row| row.get(0))?;
-        self.delete_copy(copy.hash)?;
-        self.insert_copy(copy, Worth::Opened, rank)?;
-        self.review_content(copy.hash)
+        let was_kept = self.copy_of(hash)?.is_some_and(|copy| copy.shelf == Shelf::Kept);
+        self.delete_copy(hash)?;
+        let row = params![hash.0, time_column(bytes), shelf == Shelf::Kept, Worth::Opened as i64, rank];
+        self.execute("INSERT INTO copies VALUES (?, ?, ?, ?, ?, 0)", row)?;
+        self.count_room(hash, 1)?;
+        if shelf == Shelf::Kept && !was_kept {
+            // An earlier release has known the user's file only by its path.
+            let sql = format!(
+                "UPDATE files SET in_store = 1, path = NULL, modified = 0
+                 WHERE hash = ? AND class = ? AND {STANDING} AND state = 0 AND path IS NOT NULL"
+            );
+            self.execute(&sql, params![hash.0, class_column(FileClass::Own)])?;
+        }
+        self.review_content(hash)
+    }
+
+    /// Makes an opened copy the one that was used last.
+    pub(super) fn note_read(self, hash: FileHash) -> Result<(), Error> {
+        let sql = "UPDATE copies SET rank = (SELECT max(rank) + 1 FROM copies WHERE worth = ?1) WHERE hash = ?2 AND worth = ?1";
+        self.execute(sql, params![Worth::Opened as i64, hash.0])
     }
 
     /// Notes that a copy has left this shelf. Its offers can be fetched again.
@@ -72,83 +73,109 @@ impl Offers<'_> {
         if self.copy_of(hash)?.is_some_and(|copy| copy.shelf == shelf) {
             self.delete_copy(hash)?;
         }
-        if shelf == Shelf::Kept {
-            let sql = "UPDATE files SET state = 0, in_store = 0, modified = NULL
-                       WHERE hash = ? AND in_store AND state IN (0, 2)";
-            self.execute(sql, [hash.0])?;
-        }
-        Ok(())
+        if shelf == Shelf::Kept { self.reopen_offers(hash) } else { Ok(()) }
+    }
+
+    /// Notes that the disk has no copy of a hash any more. A deletion is then carried out.
+    pub(super) fn note_removed(self, hash: FileHash) -> Result<(), Error> {
+        self.delete_copy(hash)?;
+        self.reopen_offers(hash)?;
+        self.execute("DELETE FROM deleted_files WHERE hash = ?", [hash.0])
+    }
+
+    pub(super) fn note_damaged(self, hash: FileHash) -> Result<(), Error> {
+        self.execute("UPDATE copies SET damaged = 1 WHERE hash = ?", [hash.0])?;
+        self.reopen_offers(hash)
+    }
+
+    fn reopen_offers(self, hash: FileHash) -> Result<(), Error> {
+        let sql = "UPDATE files SET state = 0, in_store = 0, modified = NULL
+                   WHERE hash = ? AND in_store AND state IN (0, 2)";
+        self.execute(sql, [hash.0])
     }
 
     /// Makes the table agree with the folders, which a crash, a restored backup or the user may have changed.
     pub(super) fn set_copies(self, found: &[FileCopy]) -> Result<(), Error> {
         let mut select = self.db.prepare("SELECT hash, bytes, kept FROM copies ORDER BY hash")?;
         let (mut lost, mut is_known) = (Vec::new(), vec![false; found.len()]);
-        for known in select.query_map([], |row| copy(row, 0))? {
+        for known in select.query_map([], copy)? {
             let known = known?;
             match found.binary_search_by_key(&known.hash, |copy| copy.hash) {
-                Ok(place) if found[place] == known => is_known[place] = true,
-                // A crash has come between a move to the other shelf and its record.
-                Ok(place) if found[place].shelf == Shelf::Kept => {}
-                _ => lost.push(known),
+                Ok(place) => is_known[place] = found[place] == known,
+                Err(_) => lost.push(known),
             }
         }
         for FileCopy { hash, shelf, .. } in lost {
             self.remove_copy(hash, shelf)?;
         }
         for (&copy, _) in found.iter().zip(is_known).filter(|(_, is_known)| !is_known) {
+            let sql = "SELECT bytes FROM files WHERE hash = ? AND genuine";
+            let offered =
+                self.db.prepare_cached(sql)?.query_row([copy.hash.0], |row| number(row, 0)).optional()?;
             self.use_copy(copy)?;
+            if copy.shelf == Shelf::Cache {
+                self.reopen_offers(copy.hash)?;
+            }
+            if offered.is_some_and(|bytes| bytes != copy.bytes) {
+                self.note_damaged(copy.hash)?;
+            }
         }
         Ok(())
     }
 
-    /// Brings all that is known about a hash in line with its offers.
+    /// Notes that someone has deleted an offer of this hash. The file goes too, unless another offer needs it.
+    pub(super) fn note_deleted(self, hash: FileHash) -> Result<(), Error> {
+        self.execute("INSERT OR IGNORE INTO deleted_files VALUES (?)", [hash.0])?;
+        self.review_content(hash)
+    }
+
+    pub(super) fn delete_strays(self) -> Result<(), Error> {
+        let sql = "INSERT OR IGNORE INTO deleted_files SELECT hash FROM copies WHERE worth = ?";
+        self.execute(sql, [Worth::Stray as i64])
+    }
+
+    /// Brings all that is known about a hash in line with its offers. It reads no more than one of each class.
     pub(super) fn review_content(self, hash: FileHash) -> Result<(), Error> {
-        let Some(copy) = self.copy_of(hash)? else { return self.review_paths(hash) };
-        let sql = format!("SELECT max(time), max(class = ?) FROM files WHERE hash = ? AND {STANDING}");
-        let (latest, is_own): (Option<i64>, Option<bool>) = self
-            .db
-            .prepare_cached(&sql)?
-            .query_row(params![class_column(FileClass::Own), hash.0], |row| row.try_into())?;
-        let (worth, rank) = match (latest, copy.shelf) {
-            (None, _) => (Worth::Nothing, 0),
-            (Some(_), Shelf::Kept) if is_own == Some(true) => (Worth::Own, 0),
-            (Some(_), Shelf::Kept) => {
-                let sql = "SELECT rank FROM copies WHERE hash = ?";
-                (Worth::Opened, self.db.prepare_cached(sql)?.query_row([hash.0], |row| row.get(0))?)
-            }
-            (Some(time), Shelf::Cache) if copy.bytes > SMALL_MAX => (Worth::Large, time),
-            (Some(time), Shelf::Cache) => (Worth::Small, time),
+        let own = self.latest_offer(hash, FileClass::Own)?;
+        let others =
+            self.latest_offer(hash, FileClass::Small)?.max(self.latest_offer(hash, FileClass::Large)?);
+        let latest = own.max(others);
+        if latest.is_some() {
+            self.execute("DELETE FROM deleted_files WHERE hash = ?", [hash.0])?;
+        }
+        let Some(copy) = self.copy_of(hash)? else { return Ok(()) };
+        // A kept copy keeps its rank, which says when it was used.
+        let (worth, rank) = match (copy.shelf, latest) {
+            (Shelf::Kept, None) => (Worth::Stray, None),
+            (Shelf::Kept, Some(_)) if own.is_some() => (Worth::Own, None),
+            (Shelf::Kept, Some(_)) => (Worth::Opened, None),
+            (Shelf::Cache, None) => (Worth::Nothing, None),
+            (Shelf::Cache, Some(_)) if copy.bytes > SMALL_MAX => (Worth::Large, latest),
+            (Shelf::Cache, Some(_)) => (Worth::Small, latest),
         };
-        self.delete_copy(hash)?;
-        self.insert_copy(copy, worth, rank)?;
-        self.review_paths(hash)
+        self.count_room(hash, -1)?;
+        let sql = "UPDATE copies SET worth = ?, rank = coalesce(?, rank) WHERE hash = ?";
+        self.execute(sql, params![worth as i64, rank, hash.0])?;
+        self.count_room(hash, 1)
     }
 
-    fn review_paths(self, hash: FileHash) -> Result<(), Error> {
+    /// Returns the time of a hash's latest standing offer of one class.
+    fn latest_offer(self, hash: FileHash, class: FileClass) -> Result<Option<i64>, Error> {
         let sql = format!(
-            "DELETE FROM paths WHERE hash = ?1 AND NOT EXISTS (SELECT 1 FROM files WHERE hash = ?1 AND {STANDING})"
+            "SELECT max(time) FROM files INDEXED BY standing_files WHERE hash = ? AND class = ? AND {STANDING}"
         );
-        self.execute(&sql, [hash.0])
+        self.db.prepare_cached(&sql)?.query_row(params![hash.0, class_column(class)], |row| row.get(0))
     }
 
-    fn insert_copy(
-        self,
-        FileCopy { hash, bytes, shelf }: FileCopy,
-        worth: Worth,
-        rank: i64,
-    ) -> Result<(), Error> {
-        let (bytes, worth) = (time_column(bytes), worth as i64);
-        let row = params![hash.0, bytes, shelf == Shelf::Kept, worth, rank];
-        self.execute("INSERT INTO copies VALUES (?, ?, ?, ?, ?)", row)?;
-        let sql = "INSERT INTO room VALUES (?, ?) ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes";
-        self.execute(sql, [worth, bytes])
+    /// Adds a copy's bytes to the room of its worth. With a `sign` of -1, it takes them away.
+    fn count_room(self, hash: FileHash, sign: i64) -> Result<(), Error> {
+        let sql = "INSERT INTO room SELECT worth, ? * bytes FROM copies WHERE hash = ?
+                   ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes";
+        self.execute(sql, params![sign, hash.0])
     }
 
     fn delete_copy(self, hash: FileHash) -> Result<(), Error> {
-        let sql = "UPDATE room SET bytes = room.bytes - copies.bytes FROM copies
-                   WHERE hash = ? AND copies.worth = room.worth";
-        self.execute(sql, [hash.0])?;
+        self.count_room(hash, -1)?;
         self.execute("DELETE FROM copies WHERE hash = ?", [hash.0])
     }
 }

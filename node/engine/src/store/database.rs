@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserSecret;
 use decury_files::database::{DatabaseError, FilePlace, explain};
-use decury_model::payload::sync::Listed;
+use decury_files::room::{self, Room};
+use decury_model::payload::{self, sync::Listed};
 use decury_model::records::journal_record::{ExportFormat, ExportRequest, StoreTrouble};
 use decury_model::session::store_task::Swept;
 use decury_model::{Chat, JournalRecord, Restored, StoreReply, StoreTask};
@@ -22,21 +23,38 @@ use super::export::{Exportable, export};
 use super::format::FORMAT;
 use super::former_files::{Conversion, ConversionError};
 use super::limit;
+use super::offers::Offers;
 use super::place::{PLACE, Place, Stretch};
 use super::reading::Talk;
 use super::restoring::{restored, start, tidy};
 use super::row::{list, message_id, number, optional_number};
 use super::sweeping::{SLICES, Sweep};
-use super::trouble::trouble;
+use super::trouble::{failure, trouble};
 
 /// The most bytes of one conversation's messages in memory, which is what one answer to `!h` can have.
 const MEMORY_HISTORY: u64 = 8 << 20;
 /// The most pages of 4 KiB in memory. Beyond that, the database behaves like a full disk.
 const MEMORY_PAGES: u32 = 1 << 18;
 /// Room for all statements that are prepared once.
-const STATEMENTS: usize = 160;
+const STATEMENTS: usize = 176;
 /// With this, only a commit needs room on the disk, so a preview works without any.
 pub(super) const NO_SPILLING: &str = "PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY";
+/// The bytes that other people's files give up for messages when the disk is full.
+const ROOM_TO_GO_ON: u64 = 8 << 20;
+
+/// Whether tasks add messages, and withdraw none.
+fn only_adds<'a>(tasks: impl Iterator<Item = &'a StoreTask>) -> bool {
+    let mut adds = false;
+    for task in tasks {
+        let StoreTask::Append(JournalRecord::Accepted(accepted)) = task else { continue };
+        let mut payloads = accepted.messages.iter().map(|(message, _)| &message.payload);
+        if payloads.any(|payload| payload::withdrawn_by(accepted.chat, payload).is_some()) {
+            return false;
+        }
+        adds = true;
+    }
+    adds
+}
 
 /// An open database. Each task comes with its time of day, in microseconds since 1970.
 #[derive(Debug)]
@@ -46,12 +64,14 @@ pub struct Database {
     pub(super) place: Option<FilePlace>,
     pub(super) me: UserName,
     /// The size limit in bytes of one conversation's messages.
-    history: u64,
+    pub(super) history: u64,
     cache: StoredChats,
     /// The number of this session's records that are committed or given up.
     pub(super) records: u64,
     /// While deleted messages may still be stored: the conversations that have lost one so far.
     swept: Option<BTreeSet<Chat>>,
+    /// Whether a batch has withdrawn a message since this was last taken.
+    pub(super) has_withdrawn: bool,
 }
 
 impl Database {
@@ -77,6 +97,7 @@ impl Database {
             restored = Restored { excess, ..database.restored().map_err(|error| explain(path, &error))? };
         }
         database.make_shrinkable();
+        database.wipe_withdrawn();
         Ok((database, restored))
     }
 
@@ -128,18 +149,13 @@ impl Database {
             cache: StoredChats::default(),
             records: 0,
             swept: None,
+            has_withdrawn: false,
         })
     }
 
     /// Whether each batch still has deleted messages to remove.
     pub(super) fn is_sweeping(&self) -> bool {
         self.swept.is_some()
-    }
-
-    /// Raises the limit of this run above all that is stored.
-    pub(super) fn keep_all(&mut self) -> Result<(), Error> {
-        self.history = limit::keeping_all(&self.connection, self.history)?;
-        Ok(())
     }
 
     /// Begins another session, as if the database were closed and opened again.
@@ -210,6 +226,9 @@ impl Database {
         while self.is_sweeping() {
             replies.append(&mut self.commit(&[])?);
         }
+        if std::mem::take(&mut self.has_withdrawn) {
+            self.wipe_withdrawn();
+        }
         for (_, task) in tasks {
             if let StoreTask::Export(request) = task {
                 replies.push(self.export(request, &AtomicBool::new(false))?);
@@ -263,11 +282,25 @@ impl Database {
         let deletes = self.is_sweeping() || tasks.clone().any(erases);
         if let Some(place) = &self.place {
             place.check(&self.connection)?;
+            // The spare room is there for deletions.
+            if !deletes && only_adds(tasks.clone().map(|(_, task)| task)) {
+                room::require(place.path(), 0).map_err(|error| failure(&error))?;
+            }
         }
         let answers =
             if deletes { self.write_with_slice(tasks)? } else { self.transact(tasks, SLICES[0])?.answers };
         self.wipe_amended(&answers);
         Ok(answers)
+    }
+
+    /// Returns what the session needs to know about a full disk.
+    pub(super) fn cramped(&self) -> StoreReply {
+        let room = self.place.as_ref().and_then(|place| Room::at(place.path()));
+        let largest = Offers { db: &self.connection, me: self.me }.largest_conversation();
+        StoreReply::Cramped {
+            lacking: room.map_or(0, |room| room.lacking(ROOM_TO_GO_ON)),
+            largest: largest.unwrap_or_default(),
+        }
     }
 
     /// Writes a batch that removes deleted messages. It takes as many as the disk has room for.

@@ -7,10 +7,11 @@ use std::io::{self, BufWriter, ErrorKind};
 use std::path::Path;
 
 use decury_files::platform::{rename_to_new, sync_content};
-use decury_files::{private_file, typed_path};
+use decury_files::typed_path;
 use decury_model::StoreReply;
 use decury_model::records::journal_record::{ExportFormat, ExportRequest, Exported, HistoryEntry};
 
+use super::scratch::unfinished_file;
 use super::shiviz::ShivizLog;
 use super::transcript::Transcript;
 
@@ -52,8 +53,7 @@ fn write(
         return Err(ErrorKind::AlreadyExists.into());
     }
     let directory = path.parent().unwrap_or(path);
-    let draft =
-        tempfile::Builder::new().prefix(".decury-export-").make_in(directory, private_file::create_new)?;
+    let draft = unfinished_file(directory)?;
     let (file, draft) = draft.into_parts();
     let (output, count) = if request.format == ExportFormat::Shiviz {
         let mut log = ShivizLog::new(BufWriter::new(file))?;

@@ -2,12 +2,13 @@
 //!
 //! Both go by the times of the messages. The cache has the latest files that fit it, in whichever order they have come.
 
-use decury_model::records::files::{FileClass, FileCopy, FileRoom, RoomLimits, WantedFile, Wishes};
-use rusqlite::{Error, OptionalExtension as _, params};
+use decury_model::records::files::{FileClass, FileRoom, Removal, RoomLimits, Surplus, WantedFile, Wishes};
+use decury_model::{Chat, FileHash};
+use rusqlite::{Error, OptionalExtension as _, Row, params};
 
-use super::copies::{Worth, copy};
+use super::copies::Worth;
 use super::offers::{COLUMNS, Offers, WITH_MESSAGES, class_column};
-use super::row::{number, time_column};
+use super::row::{chat, number, time_column};
 
 /// The number of files in one answer.
 const WANTED_MAX: usize = 32;
@@ -23,17 +24,17 @@ impl Offers<'_> {
         let index = if above > 0 { "NOT INDEXED" } else { "INDEXED BY file_times" };
         // A copy that has come for another conversation must come once more, before this one gets it from here.
         let sql = format!(
-            "SELECT {COLUMNS}, time FROM files {index} {WITH_MESSAGES}
+            "SELECT {COLUMNS}, time, genuine FROM files {index} {WITH_MESSAGES}
              WHERE class = ?1 AND files.number > ?2 AND (time, files.number) < (?3, ?4) AND state IN (0, 2, 4)
-             AND message IS NOT NULL AND files.bytes BETWEEN 1 AND ?5 AND NOT (genuine AND (
-                 EXISTS (SELECT 1 FROM copies WHERE copies.hash = files.hash AND kept >= ?6)
-                 OR EXISTS (SELECT 1 FROM paths WHERE paths.hash = files.hash)))
+             AND message IS NOT NULL AND files.bytes BETWEEN 1 - ?6 AND ?5 AND NOT ((genuine OR ?6) AND (
+                 EXISTS (SELECT 1 FROM copies WHERE copies.hash = files.hash AND kept >= ?6 AND NOT damaged)
+                 OR NOT ?6 AND EXISTS (SELECT 1 FROM files AS saved WHERE saved.hash = files.hash AND state = 2 AND modified > 0)))
              ORDER BY time DESC, files.number DESC"
         );
         let largest = match class {
             FileClass::Small => limit,
             FileClass::Own => u64::MAX,
-            FileClass::Large => limit / 4,
+            FileClass::Large => limit / 2,
         };
         let (time, last) = before.unwrap_or((u64::MAX, u32::MAX));
         let is_own = class == FileClass::Own;
@@ -51,7 +52,12 @@ impl Offers<'_> {
             && let Some(row) = rows.next()?
         {
             let (file, time) = (self.report(row)?, number(row, 11)?);
-            if !is_own && !company.has(&file) {
+            // A stranger could invent the user's private offers.
+            let is_trusted = match file.to {
+                Chat::User(to) if is_own => row.get(12)? || company.users.contains(&to),
+                _ => is_own || company.has(&file),
+            };
+            if !is_trusted {
                 continue;
             }
             bytes = file.offer.bytes.saturating_add(bytes);
@@ -102,16 +108,32 @@ impl Offers<'_> {
             own: self.bytes_of(&[Worth::Own])?,
             opened: self.bytes_of(&[Worth::Opened])?,
             unopened: self.bytes_of(&UNOPENED)?,
+            stray: self.bytes_of(&[Worth::Stray])?,
         })
     }
 
-    /// Returns the next copies that must go, by the first rule that names any. The user's own files never go.
-    pub(super) fn surplus(self, limits: RoomLimits) -> Result<Vec<FileCopy>, Error> {
+    /// Returns the conversation that takes most room, with the bytes of its messages and its files.
+    pub(super) fn largest_conversation(self) -> Result<Option<(Chat, u64)>, Error> {
+        let sql = "SELECT kind, name, bytes + (SELECT coalesce(sum(bytes), 0) FROM copies WHERE hash IN
+                   (SELECT hash FROM files WHERE message BETWEEN talks.number << 40 AND (talks.number + 1) << 40)) AS total
+                   FROM talks WHERE total > 0 ORDER BY total DESC";
+        self.db.query_row(sql, [], |row| Ok((chat(row, 0)?, number(row, 2)?))).optional()
+    }
+
+    /// Returns the next copies that must go: deleted ones, or else by the first rule that names any. No rule takes the user's own.
+    pub(super) fn surplus(self, limits: RoomLimits) -> Result<Vec<Surplus>, Error> {
+        let sql = "SELECT hash, coalesce(bytes, 0) FROM deleted_files LEFT JOIN copies USING (hash) LIMIT ?";
+        let mut select = self.db.prepare_cached(sql)?;
+        let deleted = select.query_map([SURPLUS_MAX as i64], |row| surplus(row, Removal::Deleted))?;
+        let deleted: Vec<Surplus> = deleted.collect::<Result<_, _>>()?;
+        if !deleted.is_empty() {
+            return Ok(deleted);
+        }
         let excess = |worths: &[Worth], limit: Option<u64>| {
             Ok::<_, Error>(self.bytes_of(worths)?.saturating_sub(limit.unwrap_or(u64::MAX)))
         };
         let rules: [(&[Worth], u64); 6] = [
-            // 1. A copy goes with its last offer.
+            // 1. The cache has no use for a copy without an offer.
             (&[Worth::Nothing], u64::MAX),
             // 2. Unopened ones go beyond the size of the cache.
             (&[Worth::Large], excess(&[Worth::Large], limits.cache.map(|limit| limit / 2))?),
@@ -132,14 +154,14 @@ impl Offers<'_> {
     }
 
     /// Returns the copies of these worths with the lowest ranks, until they have so many bytes.
-    fn lowest(self, worths: &[Worth], mut bytes: u64) -> Result<Vec<FileCopy>, Error> {
-        let sql = "SELECT hash, bytes, kept, rank FROM copies WHERE worth = ? ORDER BY rank LIMIT ?";
+    fn lowest(self, worths: &[Worth], mut bytes: u64) -> Result<Vec<Surplus>, Error> {
+        let sql = "SELECT hash, bytes, rank FROM copies WHERE worth = ? ORDER BY rank LIMIT ?";
         let mut select = self.db.prepare_cached(sql)?;
         let mut ranked = Vec::new();
         for &worth in worths {
-            for row in select
-                .query_map([worth as i64, SURPLUS_MAX as i64], |row| Ok((number(row, 3)?, copy(row, 0)?)))?
-            {
+            for row in select.query_map([worth as i64, SURPLUS_MAX as i64], |row| {
+                Ok((number(row, 2)?, surplus(row, Removal::Room)?))
+            })? {
                 ranked.push(row?);
             }
         }
@@ -154,4 +176,9 @@ impl Offers<'_> {
         }
         Ok(copies)
     }
+}
+
+/// Reads the columns `hash` and `bytes`.
+fn surplus(row: &Row<'_>, why: Removal) -> Result<Surplus, Error> {
+    Ok(Surplus { hash: FileHash(row.get(0)?), bytes: number(row, 1)?, why })
 }

@@ -12,10 +12,16 @@ impl Offers<'_> {
             FileRecord::Offered(file) => self.add_own(file, at),
             FileRecord::State(file) => self.set_state(file),
             &FileRecord::Fetched(number) => self.set_fetched(number),
+            FileRecord::Shared(number) => {
+                self.execute("UPDATE files SET only_here = 0 WHERE number = ?", [number])
+            }
             &FileRecord::Copy(copy) => self.use_copy(copy),
-            &FileRecord::Read(hash) => self.copy_of(hash)?.map_or(Ok(()), |copy| self.use_copy(copy)),
+            &FileRecord::Read(hash) => self.note_read(hash),
             &FileRecord::CopyGone(hash, shelf) => self.remove_copy(hash, shelf),
-            FileRecord::PathGone(hash, path) => self.remove_path(*hash, path.to_str()),
+            &FileRecord::Damaged(hash) => self.note_damaged(hash),
+            &FileRecord::Removed(hash) => self.note_removed(hash),
+            &FileRecord::Refused(hash) => self.note_deleted(hash),
+            FileRecord::StraysDeleted => self.delete_strays(),
             FileRecord::Found(copies) => self.set_copies(copies),
             FileRecord::OwnFilesCopied => self.execute("DELETE FROM facts WHERE name = 'awaits_files'", []),
         }

@@ -17,7 +17,14 @@ use rusqlite::{Connection, params};
 use super::database::Database;
 use super::format::FORMAT;
 use super::former_files::Conversion;
-use super::tests::{PLENTY, StoreDir, id, name, write};
+use super::tests::{PLENTY, StoreDir, id, name};
+
+/// Stores records at a time after all their messages were written.
+fn write(database: &mut Database, records: impl IntoIterator<Item = JournalRecord>) {
+    database
+        .run(&Vec::from_iter(records.into_iter().map(|record| (9_999, StoreTask::Append(record)))))
+        .unwrap();
+}
 
 fn offer(number: u32) -> FileOffer {
     let mut hash = [0; 32];
@@ -55,9 +62,9 @@ fn numbered(database: &mut Database, number: u32) -> Option<FileReport> {
     files.pop()
 }
 
-fn surplus(database: &mut Database, limits: RoomLimits) -> Vec<FileCopy> {
+fn surplus(database: &mut Database, limits: RoomLimits) -> Vec<FileHash> {
     let FileAnswer::Surplus(copies, _) = ask(database, FileQuery::Surplus(limits)) else { panic!() };
-    copies
+    copies.into_iter().map(|copy| copy.hash).collect()
 }
 
 #[test]
@@ -67,8 +74,16 @@ fn an_offer_and_its_copy_go_with_a_trimmed_message_and_the_number_is_never_used_
     write(&mut database, [message("ann", 7, 1), JournalRecord::File(FileRecord::Copy(copy(7, Shelf::Kept)))]);
     assert!(numbered(&mut database, 7).is_some() && surplus(&mut database, RoomLimits::default()).is_empty());
     let replies = database.run(&[(0, StoreTask::Append(message("bob", 3, 2)))]).unwrap();
-    assert!(matches!(&replies[0], StoreReply::OffersGone(files) if files[0].number == 7), "{replies:?}");
-    assert_eq!(surplus(&mut database, RoomLimits::default()), [copy(7, Shelf::Kept)]);
+    assert!(
+        matches!(&replies[..2], [StoreReply::Trimmed(_, 200), StoreReply::OffersGone(files)] if files[0].number == 7),
+        "{replies:?}"
+    );
+    let replies = database.run(&[(0, StoreTask::Append(message("bob", 2, 3)))]).unwrap();
+    assert!(
+        !replies.iter().any(|reply| matches!(reply, StoreReply::Trimmed(..))),
+        "the user hears of the first loss"
+    );
+    assert_eq!(surplus(&mut database, RoomLimits::default()), [3, 7].map(|number| offer(number).hash));
     drop(database);
     assert_eq!(scratch.open(200).restored().unwrap().last_file, 7);
 }
@@ -93,11 +108,19 @@ fn a_full_disk_takes_unopened_copies_by_age_then_opened_ones_by_use_and_never_th
     write(&mut database, [JournalRecord::File(FileRecord::Read(offer(3).hash))]);
     assert_eq!(surplus(&mut database, RoomLimits { cache: Some(20), ..RoomLimits::default() }), []);
     let mut gone = Vec::new();
-    while let [copy] = surplus(&mut database, RoomLimits { lacking: 1, ..RoomLimits::default() })[..] {
-        write(&mut database, [JournalRecord::File(FileRecord::CopyGone(copy.hash, copy.shelf))]);
-        gone.push(copy.hash);
+    while let [hash] = surplus(&mut database, RoomLimits { lacking: 1, ..RoomLimits::default() })[..] {
+        write(&mut database, [JournalRecord::File(FileRecord::Removed(hash))]);
+        gone.push(hash);
     }
     assert_eq!(gone, [2, 1, 4, 3].map(|number| offer(number).hash));
+}
+
+#[test]
+fn a_list_has_the_latest_offers_in_whichever_order_sync_has_brought_them() {
+    let scratch = StoreDir::new();
+    let mut database = scratch.open(PLENTY);
+    write(&mut database, (1..=1_010).map(|number| message("bob", number, (2_000 - number).into())));
+    assert!(database.restored().unwrap().files.iter().map(|file| file.number).eq((1..=1_000).rev()));
 }
 
 /// The number of messages in a former store. It has several slices, and has forgotten all but the last ten offers.
@@ -114,7 +137,7 @@ fn former_store() -> StoreDir {
     let db = Connection::open(scratch.file()).unwrap();
     db.execute_batch(
         "DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
-         DROP TABLE paths; DELETE FROM facts WHERE name = 'last_file'; PRAGMA user_version = 23;
+         DROP TABLE deleted_files; DELETE FROM facts WHERE name = 'last_file'; PRAGMA user_version = 23;
          CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified)",
     )
     .unwrap();
@@ -161,6 +184,9 @@ fn forgotten_offers_return_wherever_a_crash_stops_the_conversion() {
         assert_eq!(numbered(&mut database, restored.last_file).unwrap().offer, offer(1));
         let own = numbered(&mut database, FORMER).unwrap();
         assert!(own.is_in_store && own.is_there() && kept.exists());
-        assert_eq!(surplus(&mut database, RoomLimits { lacking: 1, ..RoomLimits::default() }), []);
+        assert!(
+            !surplus(&mut database, RoomLimits { lacking: 1, ..RoomLimits::default() })
+                .contains(&own.offer.hash)
+        );
     }
 }

@@ -21,7 +21,7 @@ fn columns_have_their_fixed_bytes() {
         STATES.iter().position(|it| *it == state).unwrap() as i64
     });
     check(&mut fixed, "FileClass", &[FileClass::Small, FileClass::Own, FileClass::Large], class_column);
-    let worths = [Worth::Nothing, Worth::Large, Worth::Small, Worth::Opened, Worth::Own];
+    let worths = [Worth::Nothing, Worth::Large, Worth::Small, Worth::Opened, Worth::Own, Worth::Stray];
     check(&mut fixed, "Worth", &worths, |worth| worth as i64);
     let receipts = [Receipt::Sent, Receipt::Failed, Receipt::Held, Receipt::Stored, Receipt::Delivered];
     check(&mut fixed, "Receipt", &receipts, |receipt| receipt as i64);

@@ -29,6 +29,7 @@ pub const FORMAT: FileFormat = FileFormat {
         include_str!("formats/to-22.sql"),
         include_str!("formats/to-23.sql"),
         include_str!("formats/to-24.sql"),
+        include_str!("formats/to-25.sql"),
     ],
 };
 
@@ -124,7 +125,7 @@ mod tests {
             DROP TABLE mail_recalls; ALTER TABLE talks DROP COLUMN moved; ALTER TABLE talks DROP COLUMN unreported_erasure;
             ALTER TABLE messages DROP COLUMN correspondent; ALTER TABLE outbox DROP COLUMN correspondent;
             ALTER TABLE outbox DROP COLUMN is_elsewhere; DROP TRIGGER offer_goes; DROP TRIGGER offer_moves;
-            DROP TABLE files; DROP TABLE copies; DROP TABLE room; DROP TABLE paths;
+            DROP TABLE files; DROP TABLE copies; DROP TABLE room; DROP TABLE deleted_files;
             CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified);
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;

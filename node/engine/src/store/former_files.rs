@@ -96,7 +96,7 @@ impl Conversion {
             }
         };
         if let Some(file) = former.as_ref().filter(|file| file.is_sent_by(self.me)) {
-            offers.insert(file, FileClass::Own, message.sort_time)?;
+            offers.insert(file, FileClass::Own, message.time)?;
         }
         offers.add(number, offer, message)?;
         match former {
@@ -184,7 +184,7 @@ fn read_slice(db: &Connection) -> Result<Slice, Error> {
     let sql = "SELECT value FROM facts WHERE name = 'files_before'";
     let before = db.query_row(sql, [], |row| row.get(0)).optional()?.unwrap_or(i64::MAX);
     let mut select = db.prepare(
-        "SELECT messages.number, kind, name, sender, sort_time, proven, text
+        "SELECT messages.number, kind, name, sender, min(sort_time, at), proven, text
          FROM messages JOIN talks ON talks.number = messages.number >> 40
          WHERE messages.number < ? ORDER BY messages.number DESC LIMIT ?",
     )?;
@@ -194,8 +194,8 @@ fn read_slice(db: &Connection) -> Result<Slice, Error> {
         let chat: Chat = chat(row, 1)?;
         first = Some(row.get(0)?);
         if let Some(offer) = payload::offer(chat, &bytes(row, 6)?) {
-            let (from, sort_time, is_proven) = (parsed(row, 3)?, row.get(4)?, row.get(5)?);
-            found.push((offer, OfferMessage { row: row.get(0)?, chat, from, sort_time, is_proven }));
+            let (from, time, is_proven) = (parsed(row, 3)?, row.get(4)?, row.get(5)?);
+            found.push((offer, OfferMessage { row: row.get(0)?, chat, from, time, is_proven }));
         }
     }
     Ok(Slice { found, first })

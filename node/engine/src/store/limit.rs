@@ -1,40 +1,24 @@
-//! Keeps a lowered limit of the history from deleting messages before the user has been warned.
+//! The limit that a user may set for each conversation. A lowered one deletes nothing before the user has been warned.
 
 use decury_model::records::journal_record::HistoryExcess;
 use rusqlite::{Connection, Error, OptionalExtension as _};
 
-use super::row::number;
+use super::row::{number, time_column};
 
-/// The number of full private conversations that the file has room for. Everyone in reach can begin one.
-pub(super) const PRIVATE_CHATS_MAX: u64 = 16;
-
-/// The room for new messages in a run that does not apply its limit yet.
-const GROWTH: u64 = 64 << 20;
-
-/// The room for the messages of one conversation, in bytes.
+/// The room for the messages of one conversation.
 #[derive(Clone, Copy, Debug)]
 pub enum HistoryLimit {
-    /// The oldest messages make room for new ones.
+    /// Nothing is deleted for room.
+    None,
+    /// The oldest messages make room for new ones beyond so many bytes.
     Enforced(u64),
     /// The run deletes nothing and warns of nothing, because it only serves a command that sends or reads.
     Suspended(u64),
 }
 
-/// Returns the smallest limit that keeps all stored messages.
-fn needed(db: &Connection) -> Result<u64, Error> {
-    let sql = "SELECT coalesce(max(bytes), 0), coalesce(sum(bytes * kind), 0) FROM talks";
-    let (largest, private) = db.query_row(sql, [], |row| Ok((number(row, 0)?, number(row, 1)?)))?;
-    Ok(largest.max(private.div_ceil(PRIVATE_CHATS_MAX)))
-}
-
-/// Returns a limit that keeps all stored messages, and has room for new ones.
-pub(super) fn keeping_all(db: &Connection, limit: u64) -> Result<u64, Error> {
-    Ok(limit.max(needed(db)?.saturating_add(GROWTH)))
-}
-
 /// Compares the stored messages with a limit. Forgets an earlier warning if they fit.
 pub(super) fn excess(db: &Connection, limit: u64) -> Result<Option<HistoryExcess>, Error> {
-    let needed = needed(db)?;
+    let needed = db.query_row("SELECT coalesce(max(bytes), 0) FROM talks", [], |row| number(row, 0))?;
     if needed <= limit {
         return db.execute("DELETE FROM facts WHERE name = 'history'", []).map(|_| None);
     }
@@ -44,5 +28,12 @@ pub(super) fn excess(db: &Connection, limit: u64) -> Result<Option<HistoryExcess
 
 /// Returns the limit of this run.
 pub(super) fn in_force(limit: u64, excess: Option<HistoryExcess>) -> u64 {
-    excess.filter(|excess| !excess.is_applied).map_or(limit, |excess| excess.needed.saturating_add(GROWTH))
+    if excess.is_some_and(|excess| !excess.is_applied) { u64::MAX } else { limit }
+}
+
+/// Notes that a limit has deleted messages. Returns whether it has never done so before.
+pub(super) fn note_loss(db: &Connection, limit: u64) -> Result<bool, Error> {
+    let sql =
+        "INSERT INTO facts VALUES ('trimmed', ?1) ON CONFLICT DO UPDATE SET value = ?1 WHERE value != ?1";
+    Ok(db.prepare_cached(sql)?.execute([time_column(limit)])? > 0)
 }

@@ -48,6 +48,7 @@ mod receipts;
 mod restoring;
 mod row;
 mod rows;
+pub mod scratch;
 mod search;
 #[cfg(test)]
 mod search_tests;

@@ -1,5 +1,7 @@
 //! The offers of files: one row for each message that has one.
 
+use std::collections::BTreeSet;
+
 use decury::base::id::{MessageId, UserName};
 use decury_model::records::files::{FileClass, KnownOffer, LISTED_MAX, OfferChoice, SMALL_MAX};
 use decury_model::{Chat, FileHash, FileOffer, FileReport, FileState};
@@ -24,6 +26,10 @@ pub(super) const WITH_MESSAGES: &str =
 /// Selects the offers for which a file must stay. The others are cancelled, or their messages were refused.
 pub(super) const STANDING: &str = "state != 3 AND NOT gone AND (message IS NOT NULL OR state != 4)";
 
+/// Two orders that begin with the latest offer. Sync brings earlier offers later.
+const BY_TIME: &str = "time DESC, files.number DESC";
+const BY_ARRIVAL: &str = "rank DESC";
+
 /// The table, as one user's node has it.
 #[derive(Clone, Copy)]
 pub(super) struct Offers<'a> {
@@ -37,7 +43,8 @@ pub(super) struct OfferMessage {
     pub(super) row: i64,
     pub(super) chat: Chat,
     pub(super) from: UserName,
-    pub(super) sort_time: i64,
+    /// Its sort time, but at the latest that of its arrival, since its author's clock may be ahead.
+    pub(super) time: i64,
     pub(super) is_proven: bool,
 }
 
@@ -53,42 +60,50 @@ impl Offers<'_> {
     /// Adds the user's own offer, whose message follows.
     pub(super) fn add_own(self, file: &FileReport, at: i64) -> Result<(), Error> {
         self.insert(file, FileClass::Own, at)?;
-        self.execute("UPDATE files SET genuine = 1 WHERE number = ?", [file.number])?;
+        self.execute("UPDATE files SET genuine = 1, only_here = 1 WHERE number = ?", [file.number])?;
         self.set_state(file)
     }
 
-    /// Adds the offer of a message, or gives the user's own its message.
-    pub(super) fn add(self, number: u32, offer: &FileOffer, message: OfferMessage) -> Result<(), Error> {
-        let OfferMessage { row, chat, from, sort_time, is_proven } = message;
-        // Another member could have invented an unproven message, to fill the disk or to get a file.
+    /// Adds the offer of a message, or gives the user's own its message. Returns whether it is genuine.
+    pub(super) fn add(self, number: u32, offer: &FileOffer, message: OfferMessage) -> Result<bool, Error> {
+        let OfferMessage { row, chat, from, time, is_proven } = message;
         let sql = "SELECT 1 FROM files WHERE number = ? AND class = ?";
         let was_offered_here =
             self.db.prepare_cached(sql)?.exists(params![number, class_column(FileClass::Own)])?;
-        let is_own = was_offered_here || (from == self.me && is_proven);
+        // Another member could have invented an unproven message, to fill the disk or to get a file.
+        let is_proven_own = was_offered_here || (from == self.me && is_proven);
+        // Nothing proves the user's private messages that come back from their receiver.
+        let is_own = is_proven_own || (from == self.me && chat.user().is_some());
         let class = match offer.bytes {
             _ if is_own => FileClass::Own,
             ..=SMALL_MAX => FileClass::Small,
             _ => FileClass::Large,
         };
         let to = if chat == Chat::User(from) { Chat::User(self.me) } else { chat };
-        self.insert(&FileReport::new(number, from, to, offer.clone()), class, sort_time)?;
+        self.insert(&FileReport::new(number, from, to, offer.clone()), class, time)?;
         let sql = format!(
-            "SELECT 1 FROM files {WITH_MESSAGES} WHERE hash = ?1 AND genuine
+            "SELECT 1 FROM files {WITH_MESSAGES} WHERE hash = ?1 AND genuine = 1
              AND (message >> 40 = ?2 >> 40 OR ?3 AND proven AND messages.sender = ?4)"
         );
         let twin = params![offer.hash.0, row, is_proven, from.as_str()];
-        let is_genuine = is_own || self.db.prepare_cached(&sql)?.exists(twin)?;
-        let sql =
-            "UPDATE files SET message = ?, time = ?, class = ?, genuine = genuine OR ? WHERE number = ?";
-        self.execute(sql, params![row, sort_time, class_column(class), is_genuine, number])?;
-        if is_own && !was_offered_here {
-            // An offer that has waited for the next start has a new number. No deletion of its message would find its failed row.
-            let sql = "DELETE FROM files WHERE number IN (
-                       SELECT first.number FROM files AS sent JOIN files AS first USING (hash, name, sender, kind, talk)
-                       WHERE sent.number = ? AND first.message IS NULL AND first.state = 4)";
+        let is_genuine = is_proven_own || self.db.prepare_cached(&sql)?.exists(twin)?;
+        let sql = "UPDATE files SET message = ?, time = min(time, ?), class = ?, genuine = genuine OR ? WHERE number = ?";
+        self.execute(sql, params![row, time, class_column(class), is_genuine, number])?;
+        if is_proven_own && !was_offered_here {
+            // An earlier release has let an offer fail that waited for the next start. No deletion of its message would find that row.
+            let sql = "DELETE FROM files WHERE message IS NULL AND state = 4
+                       AND (+hash, name, sender, kind, talk) = (SELECT hash, name, sender, kind, talk FROM files WHERE number = ?)";
             self.execute(sql, [number])?;
         }
-        self.review_content(offer.hash)
+        self.review_content(offer.hash)?;
+        Ok(is_genuine)
+    }
+
+    /// Whether this computer has a file: as a sound copy, or where the user has saved it.
+    pub(super) fn has_file(self, hash: FileHash) -> Result<bool, Error> {
+        let sql = "SELECT 1 FROM copies WHERE hash = ?1 AND NOT damaged
+                   UNION ALL SELECT 1 FROM files WHERE hash = ?1 AND genuine = 1 AND state = 2 AND modified > 0";
+        self.db.prepare_cached(sql)?.exists([hash.0])
     }
 
     /// Adds a row without a message, unless its number has one.
@@ -114,10 +129,10 @@ impl Offers<'_> {
         let modified = file.modified_us.map(u64::cast_signed);
         let sql = "UPDATE files SET state = ?, path = ?, modified = ?, in_store = ? WHERE number = ?";
         self.execute(sql, params![state, path, modified, file.is_in_store, file.number])?;
-        if let (Some(path), Some(modified)) = (path, modified) {
-            self.add_path(&file.offer, path, modified)?;
+        match file.state {
+            FileState::Cancelled => self.note_deleted(file.offer.hash),
+            _ => self.review_content(file.offer.hash),
         }
-        self.review_content(file.offer.hash)
     }
 
     /// Notes that an offer's bytes have come. Its twins from the same conversation or the same author are then genuine too.
@@ -148,8 +163,8 @@ impl Offers<'_> {
         if !gone.is_empty() {
             self.execute("DELETE FROM files WHERE gone", [])?;
         }
-        for file in &gone {
-            self.review_content(file.offer.hash)?;
+        for hash in BTreeSet::from_iter(gone.iter().map(|file| file.offer.hash)) {
+            self.note_deleted(hash)?;
         }
         Ok(gone)
     }
@@ -161,20 +176,27 @@ impl Offers<'_> {
                 let Some(talk) = Talk::of(self.db, chat)? else { return Ok(Vec::new()) };
                 Ok(Vec::from_iter(self.of_line(talk, id)?))
             }
-            OfferChoice::Latest(hidden) => self.latest(LISTED_MAX, |file| !hidden.contains(&file.from)),
+            OfferChoice::Latest(hidden) => {
+                self.latest(BY_TIME, LISTED_MAX, |file| !hidden.contains(&file.from))
+            }
             OfferChoice::Last => {
-                let received = self.latest(1, |file| file.from != self.me)?;
+                let received = self.latest(BY_ARRIVAL, 1, |file| file.from != self.me)?;
                 if !received.is_empty() {
                     return Ok(received);
                 }
-                self.latest(1, |file| file.from == self.me && file.is_elsewhere())
+                self.latest(BY_ARRIVAL, 1, |file| file.from == self.me && file.is_elsewhere())
             }
         }
     }
 
     /// Returns the latest offers that fit, the oldest first.
-    fn latest(self, count: usize, fits: impl Fn(&FileReport) -> bool) -> Result<Vec<FileReport>, Error> {
-        let sql = format!("SELECT {COLUMNS} FROM files {WITH_MESSAGES} ORDER BY rank DESC");
+    fn latest(
+        self,
+        order: &str,
+        count: usize,
+        fits: impl Fn(&FileReport) -> bool,
+    ) -> Result<Vec<FileReport>, Error> {
+        let sql = format!("SELECT {COLUMNS} FROM files {WITH_MESSAGES} ORDER BY {order}");
         let mut select = self.db.prepare_cached(&sql)?;
         let all = select.query_map([], |row| self.report(row))?;
         let fitting = all.filter(|file| file.as_ref().map_or(true, &fits));
@@ -185,11 +207,16 @@ impl Offers<'_> {
 
     /// Returns the offers with which a session starts.
     pub(super) fn restored(self) -> Result<Vec<FileReport>, Error> {
-        let latest = self.latest(LISTED_MAX, |_| true)?;
+        let latest = self.latest(BY_TIME, LISTED_MAX, |_| true)?;
         let mut files = self.select("WHERE state = 1", [])?;
         files.retain(|running| latest.iter().all(|file| file.number != running.number));
         files.extend(latest);
         Ok(files)
+    }
+
+    /// Returns the user's latest offers whose files no other node is known to have.
+    pub(super) fn only_here(self) -> Result<Vec<FileReport>, Error> {
+        self.select("WHERE only_here ORDER BY files.number DESC LIMIT ?", [LISTED_MAX as i64])
     }
 
     /// Returns the user's offers whose messages may still come.

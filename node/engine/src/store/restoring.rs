@@ -123,6 +123,9 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         last_file: db.query_row(FACT, ["last_file"], |row| row.get(0)).optional()?.unwrap_or(0),
         awaits_own_files: db.prepare(FACT)?.exists(["awaits_files"])?,
         excess: None,
+        history_limit: u64::MAX,
+        unanswered: unanswered(db)?,
+        only_here: Offers { db, me }.only_here()?,
         people: people(db)?,
         facts: facts(db)?,
         times,
@@ -146,6 +149,15 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             Ok(((group, parsed(row, 4)?), ids.unwrap_or_default()))
         })?,
     })
+}
+
+/// Each message of the user has a receipt, or is in the outbox.
+fn unanswered(db: &Connection) -> Result<BTreeMap<UserName, u64>, Error> {
+    let sql = "SELECT name, bytes FROM talks WHERE kind = 1 AND bytes > 0
+               AND name NOT IN (SELECT recipient FROM outbox) AND NOT EXISTS (
+                   SELECT 1 FROM receipts CROSS JOIN messages USING (incarnation, joined) WHERE talk = talks.number
+                   AND messages.number >> 40 = +talks.number AND count = receipts.last AND proven AND amends IS NULL)";
+    list(db, sql, |row| Ok((parsed(row, 0)?, number(row, 1)?)))
 }
 
 fn outbox(db: &Connection) -> Result<Vec<UnconfirmedMessage>, Error> {

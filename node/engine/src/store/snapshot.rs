@@ -11,11 +11,13 @@ use std::time::{Duration, Instant, SystemTime};
 
 use decury_files::database::DatabaseError;
 use decury_files::private_file;
-use tempfile::TempDir;
 use thiserror::Error;
 
+use super::scratch::Scratch;
 use super::{FORMAT, STORE_FILE};
 
+/// The beginning of the name of a copy's folder.
+pub const PREFIX: &str = ".backup-";
 const LOG_HEADER: u64 = 32;
 /// Time after which a node that starts its log anew faster than the store can be copied is given up.
 const COPY_WITHIN: Duration = Duration::from_secs(60);
@@ -35,11 +37,11 @@ pub enum SnapshotError {
 }
 
 /// Returns a new directory in `place` with a checked copy of a store.
-pub fn take(store: &Path, place: &Path) -> Result<TempDir, SnapshotError> {
+pub fn take(store: &Path, place: &Path) -> Result<Scratch, SnapshotError> {
     let deadline = Instant::now() + COPY_WITHIN;
     loop {
         let unwritable = |error| SnapshotError::Copy(store.to_owned(), error);
-        let scratch = TempDir::with_prefix_in(".backup-", place).map_err(unwritable)?;
+        let scratch = Scratch::new(PREFIX, place).map_err(unwritable)?;
         let copy = scratch.path().join(STORE_FILE);
         if try_copy(store, &copy).map_err(unwritable)? {
             // Closing it merges the log.

@@ -179,7 +179,7 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         ALTER TABLE messages DROP COLUMN correspondent; ALTER TABLE outbox DROP COLUMN correspondent;
         ALTER TABLE outbox DROP COLUMN is_elsewhere;
         DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
-        DROP TABLE paths; DELETE FROM facts WHERE name = 'last_file';
+        DROP TABLE deleted_files; DELETE FROM facts WHERE name = 'last_file';
         CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified);
         DROP TABLE choices; DROP TABLE parcels; PRAGMA user_version = 14;";
     Connection::open(scratch.file()).unwrap().execute_batch(older).unwrap();

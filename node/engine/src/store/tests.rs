@@ -76,6 +76,9 @@ fn nothing_restored(user: UserSecret) -> Restored {
         choices: Vec::new(),
         parcels: Vec::new(),
         excess: None,
+        history_limit: u64::MAX,
+        unanswered: Default::default(),
+        only_here: Vec::new(),
     }
 }
 
@@ -283,6 +286,7 @@ fn all_that_was_kept_comes_back() {
             is_elsewhere: false,
         }],
         last_private: vec![(name("bob"), id(9, 2, 3))],
+        unanswered: [(name("bob"), 2 * (64 + text().len() as u64))].into(),
         read: BTreeMap::from([(Chat::Group(name("a")), id(u64::MAX, 1, 6))]),
         unshown: vec![
             unshown(Chat::Group(name("a")), 8, entry(id(9, 0, 1), "three")),
@@ -450,24 +454,6 @@ fn a_request_does_not_see_what_the_records_in_its_batch_push_out() {
     let replies = database.run(&[(0, one), (0, two), (0, StoreTask::Query(query))]).unwrap();
     let Some(StoreReply::History(Ok(Some((_, messages))))) = replies.last() else { panic!("{replies:?}") };
     assert_eq!(Vec::from_iter(messages.iter().map(|past| past.id.count)), [2]);
-}
-
-#[test]
-fn many_users_together_cannot_fill_the_disk() {
-    let scratch = StoreDir::new();
-    let mut database = scratch.open(1_000);
-    let received = |user: u64, count: u64| {
-        let (from, id) = (name(&format!("user{user}")), id(user, 1, count));
-        sample::received(from, id, vec![b'x'; 100].into())
-    };
-    write(&mut database, [received(0, 1)]);
-    for user in 1..=50 {
-        write(&mut database, (1..=5).map(|count| received(user, count)));
-    }
-    let mut stored = |user: u64| history(&mut database, Chat::User(name(&format!("user{user}"))), 9).len();
-    let all: usize = (0..=50).map(&mut stored).sum();
-    assert!((51..=97).contains(&all), "{all} messages are stored");
-    assert_eq!(stored(0), 1, "those who write little lose nothing");
 }
 
 #[test]

@@ -77,15 +77,19 @@ impl Store {
     ) -> Result<(Store, Restored), DatabaseError> {
         let unusable =
             |why: String| DatabaseError::Unusable(path.unwrap_or(Path::new(":memory:")).to_owned(), why);
-        let (HistoryLimit::Enforced(history) | HistoryLimit::Suspended(history)) = limit;
+        let history = match limit {
+            HistoryLimit::None => u64::MAX,
+            HistoryLimit::Enforced(bytes) | HistoryLimit::Suspended(bytes) => bytes,
+        };
         let (mut database, mut restored) = match path {
             Some(path) => Database::open(path, me, history, fresh)?,
             None => Database::in_memory(me, history, fresh).map_err(|error| unusable(error.to_string()))?,
         };
         if matches!(limit, HistoryLimit::Suspended(_)) {
-            database.keep_all().map_err(|error| unusable(error.to_string()))?;
+            database.history = u64::MAX;
             restored.excess = None;
         }
+        restored.history_limit = database.history;
         let (tasks, receiver) = bounded(TASKS_MAX);
         let (sender, replies) = unbounded();
         let ((alive, ended), (hurry, hurried)) = (bounded(0), bounded(1));
@@ -103,6 +107,7 @@ impl Store {
             history_answers: VecDeque::new(),
             failed: None,
             is_drained: true,
+            withdrawals: None,
         };
         let work = move || {
             worker.run();

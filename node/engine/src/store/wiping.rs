@@ -3,19 +3,20 @@
 //! `secure_delete` overwrites a deleted row. But the log still has it, and SQLite can leave copies behind when it moves rows
 //! between pages. Only rebuilding the database reaches those.
 
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
-use decury_files::platform::free_bytes;
 use decury_files::private_file::{self, remove_if_there, with_suffix};
+use decury_files::room::Room;
 use decury_model::StoreReply;
 use decury_model::records::journal_record::StoreTrouble;
 use rusqlite::backup::{Backup, StepResult};
-use rusqlite::{Connection, Error, OpenFlags, ffi};
+use rusqlite::{Connection, Error, OpenFlags};
 
+use super::batch::withdraws;
 use super::database::{Database, NO_SPILLING};
-use super::sweeping::TRACES;
-use super::trouble::trouble;
+use super::sweeping::{TRACES, WITHDRAWN};
+use super::trouble::{failure, trouble};
 
 /// The most pages in a database that is rebuilt after a withdrawal, which other users can cause at will.
 const WITHDRAWAL_PAGES_MAX: u32 = 2_048;
@@ -25,27 +26,24 @@ const COPY: &str = "-rebuilt";
 const SPARE_BYTES: u64 = 1 << 20;
 
 impl Database {
-    /// Wipes what the withdrawals and edits in a batch with these answers have deleted.
+    /// Notes the withdrawals in a batch with these answers, and empties the log of what they and edits have deleted.
     pub(super) fn wipe_amended(&mut self, answers: &[StoreReply]) {
-        let mut erases = false;
-        let mut withdraws = false;
-        for answer in answers {
-            if let StoreReply::Reviewed(review) = answer {
-                erases |= !review.erased.is_empty();
-                withdraws |= review.erased.iter().any(|(id, _)| *id == review.original.id);
-            }
-        }
-        if withdraws && let Err(error) = self.rebuild_if_small() {
-            log::warn!("a copy of a deleted text may stay in the store's free space: {error}");
-        }
-        if erases {
+        self.has_withdrawn |= answers.iter().any(withdraws);
+        if answers.iter().any(|it| matches!(it, StoreReply::Reviewed(review) if !review.erased.is_empty())) {
             self.empty_log();
+        }
+    }
+
+    /// Wipes the messages that this run or an earlier one has withdrawn, unless the store is large.
+    pub(super) fn wipe_withdrawn(&mut self) {
+        if let Err(error) = self.rebuild_if_due(WITHDRAWN, WITHDRAWAL_PAGES_MAX) {
+            log::warn!("a copy of a deleted text may stay in the store's free space: {error}");
         }
     }
 
     /// Wipes the conversations that this run or an earlier one has deleted. Returns why traces remain, if they do.
     pub(super) fn wipe_conversations(&mut self) -> Option<StoreTrouble> {
-        let error = self.rebuild_if_due().err()?;
+        let error = self.rebuild_if_due(TRACES, u32::MAX).err()?;
         log::warn!("cannot wipe a deleted conversation: {error}");
         Some(trouble(&error))
     }
@@ -82,16 +80,15 @@ impl Database {
         }
     }
 
-    fn rebuild_if_due(&mut self) -> Result<(), Error> {
-        if self.connection.prepare("SELECT 1 FROM facts WHERE name = ?")?.exists([TRACES])? {
-            self.rebuild()?;
-            self.connection.execute("DELETE FROM facts WHERE name = ?", [TRACES])?;
+    /// Rebuilds a store that has this fact and no more pages.
+    fn rebuild_if_due(&mut self, fact: &str, pages_max: u32) -> Result<(), Error> {
+        if !self.connection.prepare("SELECT 1 FROM facts WHERE name = ?")?.exists([fact])? {
+            return Ok(());
         }
-        Ok(())
-    }
-
-    fn rebuild_if_small(&mut self) -> Result<(), Error> {
-        if self.pragma("page_count")? <= WITHDRAWAL_PAGES_MAX { self.rebuild() } else { Ok(()) }
+        if self.pragma("page_count")? <= pages_max {
+            self.rebuild()?;
+        }
+        self.connection.execute("DELETE FROM facts WHERE name = ?", [fact]).map(drop)
     }
 
     /// `VACUUM` would keep its copy in memory or in the system's temporary directory, which may be on a disk that is not
@@ -109,11 +106,10 @@ impl Database {
 
     fn rebuild_through(&mut self, copy: &Path) -> Result<(), Error> {
         self.checkpoint()?;
-        let file = private_file::create_new(copy).map_err(|error| failure(&error))?;
-        if !self.has_room_to_rebuild(&file)? {
+        if !self.has_room_to_rebuild(copy)? {
             return Err(failure(&io::ErrorKind::StorageFull.into()));
         }
-        drop(file);
+        private_file::create_new(copy).map_err(|error| failure(&error))?;
         // Otherwise all pages of both steps would wait in memory for their commits.
         self.connection.execute_batch("PRAGMA cache_spill = ON")?;
         // The path is bound as bytes, because it may not be UTF-8.
@@ -127,10 +123,10 @@ impl Database {
     }
 
     /// The copy and the log each need as much as the store has in use. Some systems do not say how much is free.
-    fn has_room_to_rebuild(&self, copy: &fs::File) -> Result<bool, Error> {
+    fn has_room_to_rebuild(&self, copy: &Path) -> Result<bool, Error> {
         let pages = self.pragma("page_count")? - self.pragma("freelist_count")?;
         let used = u64::from(pages) * u64::from(self.pragma("page_size")?);
-        Ok(free_bytes(copy).is_none_or(|free| free >= 2 * used + SPARE_BYTES))
+        Ok(Room::at(copy).is_none_or(|room| room.free >= 2 * used + SPARE_BYTES))
     }
 
     fn checkpoint(&self) -> Result<(), Error> {
@@ -140,10 +136,4 @@ impl Database {
     fn pragma(&self, name: &str) -> Result<u32, Error> {
         self.connection.pragma_query_value(None, name, |row| row.get(0))
     }
-}
-
-/// Returns an error of the file system as one of SQLite.
-fn failure(error: &io::Error) -> Error {
-    let code = if error.kind() == io::ErrorKind::StorageFull { ffi::SQLITE_FULL } else { ffi::SQLITE_IOERR };
-    Error::SqliteFailure(ffi::Error::new(code), Some(error.to_string()))
 }

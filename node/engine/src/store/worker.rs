@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use decury_model::base::wake::LoopWaker;
-use decury_model::records::journal_record::{ExportRequest, SearchQuery};
+use decury_model::records::journal_record::{ExportRequest, SearchQuery, StoreTrouble};
 use decury_model::{Chat, JournalRecord, StoreReply, StoreTask};
 
 use super::database::Database;
@@ -28,6 +28,9 @@ const BATCH: usize = 4_096;
 const PAUSE: Duration = Duration::from_millis(50);
 /// Interval at which a failed write is repeated.
 const RETRY_EVERY: Duration = Duration::from_secs(1);
+/// The time without a further withdrawal after which the store is rebuilt, and the longest time for which that waits.
+const REBUILD_AFTER: Duration = Duration::from_secs(3);
+const REBUILD_WITHIN: Duration = Duration::from_secs(60);
 /// Largest number of waiting tasks, and of bytes in them, while writing fails. The oldest messages of groups are
 /// dropped first.
 const WAITING_MAX: usize = 16_384;
@@ -51,6 +54,14 @@ pub(super) struct Worker {
     pub(super) failed: Option<Failed>,
     /// Whether the last batch took all tasks, so that a later urgent one comes with a new signal.
     pub(super) is_drained: bool,
+    pub(super) withdrawals: Option<Withdrawals>,
+}
+
+/// A burst of withdrawals, after which one rebuild follows.
+#[derive(Clone, Copy)]
+pub(super) struct Withdrawals {
+    first: Instant,
+    rebuild_at: Instant,
 }
 
 /// The answer to a search, a history request or an export. These are sent in the order of their tasks.
@@ -77,6 +88,7 @@ impl Worker {
                 self.hold();
             }
             self.loop_waker.wake();
+            self.wipe_after_burst();
             self.advance_search();
             if self.is_drained && !self.is_sweeping() {
                 self.pause();
@@ -84,6 +96,19 @@ impl Worker {
         }
         if !self.waiting.is_empty() {
             self.write();
+        }
+        self.database.wipe_withdrawn();
+    }
+
+    fn wipe_after_burst(&mut self) {
+        let now = Instant::now();
+        if std::mem::take(&mut self.database.has_withdrawn) {
+            let first = self.withdrawals.map_or(now, |burst| burst.first);
+            let rebuild_at = (now + REBUILD_AFTER).min(first + REBUILD_WITHIN);
+            self.withdrawals = Some(Withdrawals { first, rebuild_at });
+        }
+        if self.withdrawals.take_if(|burst| burst.rebuild_at <= now).is_some() {
+            self.database.wipe_withdrawn();
         }
     }
 
@@ -125,10 +150,11 @@ impl Worker {
         while self.is_searching() && !self.is_sweeping() && self.tasks.is_empty() {
             self.advance_search();
         }
-        let first = match &self.failed {
-            None if self.is_sweeping() => self.tasks.recv_timeout(Duration::ZERO),
-            None => self.tasks.recv().map_err(|_| RecvTimeoutError::Disconnected),
-            Some(failed) => self.tasks.recv_deadline(failed.retry_at),
+        let first = match (&self.failed, self.withdrawals) {
+            (Some(failed), _) => self.tasks.recv_deadline(failed.retry_at),
+            (None, _) if self.is_sweeping() => self.tasks.recv_timeout(Duration::ZERO),
+            (None, Some(burst)) => self.tasks.recv_deadline(burst.rebuild_at),
+            (None, None) => self.tasks.recv().map_err(|_| RecvTimeoutError::Disconnected),
         };
         match first {
             Ok(task) => self.take(task),
@@ -190,6 +216,9 @@ impl Worker {
                         // The user gets a notice, so the log only adds the system's words.
                         log::warn!("cannot write to the data file: {error}");
                         self.reply(StoreReply::Trouble(trouble(&error)));
+                        if trouble(&error) == StoreTrouble::Full {
+                            self.reply(self.database.cramped());
+                        }
                         0
                     }
                 };
@@ -302,6 +331,7 @@ mod tests {
             failed: None,
             hurried: unbounded().1,
             is_drained: true,
+            withdrawals: None,
         };
         (worker, sender, receiver)
     }

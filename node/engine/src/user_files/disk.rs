@@ -8,18 +8,23 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
+use decury_files::room::Room;
 use decury_files::{explain, typed_path};
-use decury_model::{FileOffer, file_name};
+use decury_model::records::files::Removal;
+use decury_model::{FileHash, FileOffer, file_name, translatable};
 
 use super::content::{digest, finished, modified_us};
 use super::part_file::{self, OpenedFile, PartFile};
 use super::{shelves, uploads};
-use crate::session::{FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
+use crate::session::{FilePlace, FileReply, FileTask, FoundFile, Job, Target, Unread};
+
+/// Measures the room at a path. A simulation has a disk of its own.
+pub(crate) type Gauge = fn(&Path) -> Option<Room>;
 
 /// The files that are being written.
 #[derive(Default)]
 pub(crate) struct UserFileDisk {
-    parts: BTreeMap<u32, Box<PartFile>>,
+    parts: BTreeMap<Job, Box<PartFile>>,
 }
 
 /// What is left of a task once no whole file is to be read for it.
@@ -27,26 +32,34 @@ pub(super) enum Work {
     Task(FileTask),
     Reply(FileReply),
     /// This file is to be written from now on.
-    Part(u32, Box<PartFile>),
+    Part(Job, Box<PartFile>),
 }
 
 /// Whether a task reads or flushes a whole file, which can take long.
 pub(super) fn reads_whole_file(task: &FileTask) -> bool {
-    matches!(task, FileTask::Describe { .. } | FileTask::Begin { .. } | FileTask::Keep { .. })
+    matches!(
+        task,
+        FileTask::Describe { .. } | FileTask::Check { .. } | FileTask::Begin { .. } | FileTask::Keep { .. }
+    )
 }
 
 /// Executes a task that reads a whole file. Returns others.
-pub(super) fn read_whole_file(task: FileTask) -> Work {
+pub(super) fn read_whole_file(task: FileTask, gauge: Gauge) -> Work {
     match task {
-        FileTask::Describe { number, path } => {
+        FileTask::Describe { job, path, uploads } => {
             let (path, found) = match typed_path::absolute(&path) {
-                Ok(path) => (path.clone(), describe(&path)),
+                Ok(path) => (path.clone(), describe(&path, &uploads, gauge)),
                 Err(error) => (path, Err(error)),
             };
-            Work::Reply(FileReply::Described { number, path, found: found.map_err(|error| explain(&error)) })
+            Work::Reply(FileReply::Described { job, path, found: found.map_err(|error| explain(&error)) })
         }
-        FileTask::Begin { number, target, offer, sources } => open(number, &target, &offer, &sources)
-            .unwrap_or_else(|error| Work::Reply(failed(number, &error))),
+        FileTask::Check { hash, place, sound_at } => {
+            Work::Reply(FileReply::Checked { result: check(hash, &place.path, sound_at), hash, place })
+        }
+        FileTask::Begin { job, target, offer, source } => {
+            open(job, &target, &offer, source.as_deref(), gauge)
+                .unwrap_or_else(|error| Work::Reply(failed(job, &error)))
+        }
         // The move itself must follow all earlier deletions.
         FileTask::Keep { ref from, .. } => {
             shelves::flush(from);
@@ -56,8 +69,14 @@ pub(super) fn read_whole_file(task: FileTask) -> Work {
     }
 }
 
-/// Opens a file to write, if the disk has room for it. Fills it from the first source that has its content.
-fn open(number: u32, target: &Target, offer: &FileOffer, sources: &[FilePlace]) -> io::Result<Work> {
+/// Opens a file to write, if the disk has room for it. Fills it from the source, if there is one.
+fn open(
+    job: Job,
+    target: &Target,
+    offer: &FileOffer,
+    source: Option<&Path>,
+    gauge: Gauge,
+) -> io::Result<Work> {
     let opened = PartFile::open(target, offer.clone());
     // If both are one place, the lock protects the file that was just opened.
     if let Target::User { former: path @ Some(_), .. } = target {
@@ -66,58 +85,39 @@ fn open(number: u32, target: &Target, offer: &FileOffer, sources: &[FilePlace]) 
     let mut part = match opened? {
         OpenedFile::Part(part) => part,
         OpenedFile::Whole { path, modified_us } => {
-            return Ok(Work::Reply(FileReply::Finished { number, path, modified_us, copy: None }));
+            return Ok(Work::Reply(FileReply::Finished { job, path, modified_us, copy: None }));
         }
     };
-    let spare = if let Target::Store { spare, .. } = target { *spare } else { 0 };
-    if let Some((lacking, why)) = part.lacking_room(spare) {
+    if let Some((lacking, why)) = gauge(part.place()).and_then(|room| part.lacking_room(room, target)) {
         part.delete();
-        return Ok(Work::Reply(FileReply::Failed { number, why, lacking }));
+        return Ok(Work::Reply(FileReply::Failed { job, why, lacking }));
     }
-    match copy_locally(&mut part, offer, sources) {
-        Ok(()) => Ok(Work::Part(number, part)),
-        Err(error) => {
-            part.delete();
-            Err(error)
-        }
+    // A source that has gone since its check leaves the file to the network.
+    if let Some(mut source) = source.and_then(|source| File::open(source).ok())
+        && let Err(error) = part.copy_from(&mut source)
+    {
+        part.delete();
+        return Err(error);
     }
-}
-
-fn copy_locally(part: &mut PartFile, offer: &FileOffer, sources: &[FilePlace]) -> io::Result<()> {
-    for source in sources.iter().filter(|source| source.bytes == offer.bytes) {
-        let Ok(mut file) = open_unchanged(source) else { continue };
-        if part.copy_from(&mut file)? {
-            break;
-        }
-        // A damaged copy in the data directory must not be served any more.
-        if source.modified_us.is_none() {
-            shelves::delete(&source.path);
-        }
-    }
-    Ok(())
+    Ok(Work::Part(job, part))
 }
 
 impl UserFileDisk {
     /// Executes any task at once, for a caller without threads.
-    pub(crate) fn handle(&mut self, task: FileTask) -> Option<FileReply> {
-        self.finish(read_whole_file(task))
+    pub(crate) fn handle(&mut self, task: FileTask, gauge: Gauge) -> Option<FileReply> {
+        self.finish(read_whole_file(task, gauge))
     }
 
     pub(super) fn finish(&mut self, work: Work) -> Option<FileReply> {
         match work {
             Work::Task(task) => self.handle_short(task),
             Work::Reply(reply) => Some(reply),
-            Work::Part(number, part) => Some(self.begin(number, part)),
+            Work::Part(job, part) => {
+                let (done, path) = (part.done(), part.place().to_owned());
+                self.parts.insert(job, part);
+                Some(FileReply::Begun { job, path, done })
+            }
         }
-    }
-
-    /// Begins to write a file.
-    fn begin(&mut self, number: u32, part: Box<PartFile>) -> FileReply {
-        let (done, path) = (part.done(), part.place().to_owned());
-        if let Some(cancelled) = self.parts.insert(number, part) {
-            cancelled.delete();
-        }
-        FileReply::Begun { number, path, done }
     }
 
     /// Executes a task that does not read a whole file.
@@ -128,34 +128,25 @@ impl UserFileDisk {
                 let bytes = read(&place, at, len).map(Into::into);
                 Some(FileReply::Read { place, asker, bytes })
             }
-            FileTask::Find { number, places } => {
-                let is_there = places.iter().any(|place| open_unchanged(place).is_ok());
-                Some(FileReply::Found { number, is_there })
-            }
-            FileTask::Write { number, at, bytes } => {
-                Some(match self.parts.get_mut(&number)?.write(at, &bytes) {
-                    Ok(done) => FileReply::Written { number, done },
-                    Err(error) => {
-                        self.parts.remove(&number)?.delete();
-                        failed(number, &error)
-                    }
-                })
-            }
-            FileTask::Keep { number, hash, from, to } => {
-                let copy = shelves::keep(hash, &from, &to).map_err(|error| explain(&error));
-                if !from.ends_with(hash.to_string()) {
-                    shelves::delete(&from);
-                    uploads::remove_folders(&from);
+            FileTask::Write { job, at, bytes } => Some(match self.parts.get_mut(&job)?.write(at, &bytes) {
+                Ok(done) => FileReply::Written { job, done },
+                Err(error) => {
+                    self.parts.remove(&job)?.delete();
+                    failed(job, &error)
                 }
-                Some(FileReply::Kept { number, copy })
+            }),
+            FileTask::Keep { job, hash, from, to } => {
+                let is_new = !to.exists();
+                let copy = shelves::keep(hash, &from, &to).map_err(|error| explain(&error));
+                uploads::remove(&from);
+                Some(FileReply::Kept { job, copy, is_new })
             }
-            FileTask::Remove(path) => {
-                shelves::delete(&path);
-                None
-            }
-            FileTask::Delete { copy, path } => {
-                shelves::delete(&path);
-                Some(FileReply::Deleted(copy))
+            FileTask::Remove { folders, copy } => {
+                let removed = shelves::remove(&folders, copy.hash, copy.why);
+                if let Err(error) = &removed {
+                    log::warn!("a copy of a file stays until the next start: {error}");
+                }
+                (copy.why != Removal::Kept).then_some(FileReply::Removed { copy, is_gone: removed.is_ok() })
             }
             FileTask::List { folders, running } => {
                 let copies = shelves::list(&folders, &running);
@@ -163,54 +154,82 @@ impl UserFileDisk {
                     copies.inspect_err(|error| log::warn!("cannot list the copies of files: {error}")).ok(),
                 ))
             }
-            FileTask::Finish { number } => {
-                let part = self.parts.remove(&number)?;
+            FileTask::Finish(job) => {
+                let part = self.parts.remove(&job)?;
                 let copy = part.copy();
                 Some(match part.finish() {
-                    Ok((path, modified_us)) => FileReply::Finished { number, path, modified_us, copy },
-                    Err(error) if error.kind() == io::ErrorKind::InvalidData => FileReply::Spoiled { number },
-                    Err(error) => failed(number, &error),
+                    Ok((path, modified_us)) => FileReply::Finished { job, path, modified_us, copy },
+                    Err(error) if error.kind() == io::ErrorKind::InvalidData => FileReply::Spoiled(job),
+                    Err(error) => failed(job, &error),
                 })
             }
-            FileTask::Discard { number, part } => {
-                match (self.parts.remove(&number), part) {
-                    (Some(open), _) => open.delete(),
-                    (None, Some((target, offer))) => part_file::delete(&target, &offer),
-                    (None, None) => {}
-                }
+            FileTask::Close(job) => {
+                self.parts.remove(&job);
                 None
             }
-            FileTask::Describe { .. } | FileTask::Begin { .. } => None,
+            FileTask::Discard(job) => {
+                self.parts.remove(&job)?.delete();
+                None
+            }
+            FileTask::DiscardParts { target, offer } => {
+                part_file::delete(&target, &offer);
+                None
+            }
+            FileTask::Describe { .. } | FileTask::Check { .. } | FileTask::Begin { .. } => None,
         }
     }
 }
 
-fn failed(number: u32, error: &io::Error) -> FileReply {
-    FileReply::Failed { number, why: explain(error), lacking: 0 }
+fn failed(job: Job, error: &io::Error) -> FileReply {
+    FileReply::Failed { job, why: explain(error), lacking: 0 }
 }
 
-/// Returns a file as it is offered.
-fn describe(path: &Path) -> io::Result<FoundFile> {
+/// Returns a file as it is offered. Unless it is an upload, that is a copy, which no one changes while it is read.
+fn describe(path: &Path, uploads: &Path, gauge: Gauge) -> io::Result<FoundFile> {
     let metadata = fs::metadata(path)?;
     // Opening a pipe would wait for its other end.
     if !metadata.is_file() {
         let why = if metadata.is_dir() { "this is not a file but a folder" } else { "this is not a file" };
         return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
     }
-    let mut file = File::open(path)?;
-    let (bytes, hash) = digest(&mut file)?;
+    let upload = if uploads::has(uploads, path) {
+        path.to_owned()
+    } else if gauge(uploads).is_some_and(|room| room.lacking(metadata.len()) > 0) {
+        let why = translatable("the disk of the data directory has no room for a copy of it");
+        return Err(io::Error::other(why));
+    } else {
+        uploads::copy_in(uploads, path)?
+    };
+    let read =
+        File::open(&upload).and_then(|mut file| Ok((digest(&mut file)?, super::picture::shape(&file))));
+    let ((bytes, hash), shape) = read.inspect_err(|_| uploads::remove(&upload))?;
     // Receivers would take a backslash for the end of a directory.
     let name = path.file_name().unwrap_or_default().to_string_lossy().replace('\\', "_");
     let offer = FileOffer { name: file_name(&name), bytes, hash: finished(hash) };
-    Ok(FoundFile { offer, modified_us: modified_us(&metadata), shape: super::picture::shape(&file) })
+    Ok(FoundFile { offer, upload, shape })
+}
+
+fn unread(error: io::Error) -> Unread {
+    if error.kind() == io::ErrorKind::NotFound { Unread::Missing } else { Unread::Refused }
+}
+
+/// Returns when a file was last changed, if it has this hash.
+fn check(hash: FileHash, path: &Path, sound_at: Option<u64>) -> Result<u64, Unread> {
+    let metadata = fs::metadata(path).map_err(unread)?;
+    let modified = modified_us(&metadata);
+    if sound_at == Some(modified) {
+        return Ok(modified);
+    }
+    // Opening a pipe would wait for its other end.
+    if !metadata.is_file() {
+        return Err(Unread::Changed);
+    }
+    let (_, found) = File::open(path).and_then(|mut file| digest(&mut file)).map_err(unread)?;
+    if finished(found) == hash { Ok(modified) } else { Err(Unread::Changed) }
 }
 
 /// Opens a file, if it still has its size and its time.
 fn open_unchanged(place: &FilePlace) -> Result<File, Unread> {
-    let unread = |error: io::Error| match error.kind() {
-        io::ErrorKind::NotFound => Unread::Missing,
-        _ => Unread::Refused,
-    };
     let file = File::open(&place.path).map_err(unread)?;
     let metadata = file.metadata().map_err(unread)?;
     let has_its_time = place.modified_us.is_none_or(|time| time == modified_us(&metadata));
@@ -226,7 +245,6 @@ fn read(place: &FilePlace, at: u64, len: usize) -> Result<Vec<u8>, Unread> {
 
 #[cfg(test)]
 mod tests {
-    use decury_model::FileHash;
     use decury_test_support::ScratchDir;
 
     use super::*;
@@ -234,13 +252,13 @@ mod tests {
     fn begin(path: &Path, former: Option<&Path>, bytes: u64) -> FileTask {
         let offer = FileOffer { name: "film.mkv".to_owned(), bytes, hash: FileHash([1; 32]) };
         let target = Target::User { path: Some(path.to_owned()), former: former.map(Path::to_owned) };
-        FileTask::Begin { number: 1, target, offer, sources: Vec::new() }
+        FileTask::Begin { job: Job::default(), target, offer, source: None }
     }
 
     #[test]
     fn a_file_that_does_not_fit_is_refused_before_it_begins() {
         let scratch = ScratchDir::new();
-        let reply = UserFileDisk::default().handle(begin(&scratch, None, 1 << 60));
+        let reply = UserFileDisk::default().handle(begin(&scratch, None, 1 << 60), Room::at);
         assert!(
             matches!(&reply, Some(FileReply::Failed { why, .. }) if why.contains("too full")),
             "{reply:?}"
@@ -252,12 +270,12 @@ mod tests {
     fn another_attempt_continues_at_the_same_place_and_clears_any_other() {
         let (first, second) = (ScratchDir::new(), ScratchDir::new());
         let mut disk = UserFileDisk::default();
-        disk.handle(begin(&first, None, 10));
-        disk.handle(FileTask::Write { number: 1, at: 0, bytes: "abc".into() });
+        disk.handle(begin(&first, None, 10), Room::at);
+        disk.handle(FileTask::Write { job: Job::default(), at: 0, bytes: "abc".into() }, Room::at);
         drop(disk);
-        let again = UserFileDisk::default().handle(begin(&first, Some(&first), 10));
+        let again = UserFileDisk::default().handle(begin(&first, Some(&first), 10), Room::at);
         assert!(matches!(again, Some(FileReply::Begun { done: 3, .. })), "{again:?}");
-        UserFileDisk::default().handle(begin(&second, Some(&first), 10));
+        UserFileDisk::default().handle(begin(&second, Some(&first), 10), Room::at);
         assert_eq!((first.count(), second.count()), (0, 1));
     }
 
@@ -271,7 +289,14 @@ mod tests {
             format!("{directory}/it\\'s\\ my\\ film.mkv"),
             format!("file://{directory}/it's%20my%20film.mkv"),
         ] {
-            let reply = UserFileDisk::default().handle(FileTask::Describe { number: 1, path: typed.into() });
+            let reply = UserFileDisk::default().handle(
+                FileTask::Describe {
+                    job: Job::default(),
+                    path: typed.into(),
+                    uploads: scratch.join("uploads"),
+                },
+                Room::at,
+            );
             assert!(
                 matches!(&reply, Some(FileReply::Described { path: its, found: Ok(_), .. }) if *its == path)
             );

@@ -1,7 +1,7 @@
 //! Reads and writes the files that users offer each other, on threads of its own.
 //!
-//! One thread reads and writes pieces. Others read whole files, which takes long for large ones: those that are offered,
-//! and incomplete ones that continue.
+//! One thread reads and writes pieces. Others read whole files, which takes long for large ones: those that are offered or
+//! checked, and incomplete ones that continue.
 
 mod content;
 mod disk;
@@ -14,10 +14,11 @@ use std::sync::Arc;
 use std::{io, thread};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
+use decury_files::room::Room;
 use decury_model::base::wake::LoopWaker;
 
 use crate::session::{FileReply, FileTask};
-pub(crate) use disk::UserFileDisk;
+pub(crate) use disk::{Gauge, UserFileDisk};
 use disk::{Work, read_whole_file, reads_whole_file};
 pub use uploads::{PipedFile, clear_uploads};
 
@@ -50,7 +51,7 @@ impl UserFiles {
             let (unread, pieces, reply) = (unread.clone(), pieces.clone(), reply.clone());
             let read = move || {
                 for task in unread {
-                    match read_whole_file(task) {
+                    match read_whole_file(task, Room::at) {
                         Work::Reply(done) => reply(done),
                         work => _ = pieces.send(work),
                     }

@@ -11,14 +11,15 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
-use decury_files::platform::{free_bytes, is_same_file, ordinary_name, rename_to_new, sync_content};
+use decury_files::platform::{is_same_file, ordinary_name, rename_to_new, sync_content};
+use decury_files::room::Room;
 use decury_files::{private_file, typed_path};
 use decury_model::records::files::{FileCopy, Shelf};
 use decury_model::{FileOffer, size};
 use ring::digest::{Context, SHA256};
 
 use super::content::{CHUNK, digest, finished, modified_us};
-use crate::session::Target;
+use crate::session::{Margin, Target};
 
 /// Programs that can write one file into one directory at the same time.
 const WRITERS_MAX: u32 = 64;
@@ -78,10 +79,16 @@ impl PartFile {
         Ok(OpenedFile::Part(Box::new(PartFile { offer, file, path, place, hash, done })))
     }
 
-    /// Returns the bytes that the disk lacks for the rest of the file and so many more, and words for that.
-    pub(super) fn lacking_room(&self, spare: u64) -> Option<(u64, String)> {
-        let (needed, free) = (self.offer.bytes - self.done, free_bytes(&self.file)?);
-        let lacking = needed.saturating_add(spare).saturating_sub(free);
+    /// Returns the bytes that the disk lacks for the rest of the file and its target's margin, and words for that.
+    pub(super) fn lacking_room(&self, room: Room, target: &Target) -> Option<(u64, String)> {
+        let spare = match target {
+            Target::Store { margin: Margin::Unchecked, .. } => return None,
+            Target::Store { margin: Margin::Spare, .. } => room.spare,
+            Target::Store { margin: Margin::Double, .. } => 2 * room.spare,
+            Target::User { .. } => 0,
+        };
+        let (needed, free) = (self.offer.bytes - self.done, room.free.saturating_sub(spare));
+        let lacking = Room { spare, ..room }.lacking(needed);
         let place = match &self.place {
             Place::Copy(..) => "the data directory".to_owned(),
             _ => self.place().display().to_string(),
@@ -94,17 +101,13 @@ impl PartFile {
         (lacking > 0).then_some((lacking, why))
     }
 
-    /// Fills the file from another one. Returns false if that has another content.
-    pub(super) fn copy_from(&mut self, source: &mut File) -> io::Result<bool> {
-        // What has arrived must outlast a source that turns out to be wrong.
-        if finished(digest(source)?.1) != self.offer.hash {
-            return Ok(false);
-        }
+    /// Fills the file from another one.
+    pub(super) fn copy_from(&mut self, source: &mut File) -> io::Result<()> {
         source.seek(SeekFrom::Start(self.done))?;
-        let mut chunk = vec![0; CHUNK];
+        let (mut source, mut chunk) = (source.take(self.offer.bytes - self.done), vec![0; CHUNK]);
         loop {
             match source.read(&mut chunk)? {
-                0 => return Ok(true),
+                0 => return Ok(()),
                 len => self.write(self.done, &chunk[..len])?,
             };
         }

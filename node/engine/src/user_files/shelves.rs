@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use data_encoding::HEXLOWER;
 use decury_files::platform::{sync_content, sync_name};
-use decury_files::private_file;
+use decury_files::private_file::{self, remove_if_there, with_suffix};
 use decury_model::FileHash;
-use decury_model::records::files::{FileCopy, Shelf};
+use decury_model::records::files::{FileCopy, Removal, Shelf};
 
 /// Returns the copies in these folders, sorted by hash. Deletes the incomplete ones, unless their downloads are `running`.
 pub(super) fn list(folders: &[(Shelf, PathBuf)], running: &[FileHash]) -> io::Result<Vec<FileCopy>> {
@@ -36,9 +36,7 @@ pub(super) fn list(folders: &[(Shelf, PathBuf)], running: &[FileHash]) -> io::Re
     // A crash can leave a copy in the cache beside the kept one.
     copies.sort_unstable_by_key(|copy| (copy.hash, copy.shelf != Shelf::Kept));
     for twice in copies.windows(2).filter(|pair| pair[0].hash == pair[1].hash) {
-        for (_, cache) in folders.iter().filter(|(shelf, _)| *shelf == Shelf::Cache) {
-            fs::remove_file(cache.join(twice[0].hash.to_string()))?;
-        }
+        remove(folders, twice[0].hash, Removal::Kept)?;
     }
     copies.dedup_by_key(|copy| copy.hash);
     Ok(copies)
@@ -52,23 +50,40 @@ pub(super) fn flush(path: &Path) {
     }
 }
 
-/// Moves a file to the kept ones. It replaces one of the same hash, which may be damaged.
+/// Moves a sound file to the kept ones. It replaces one of the same hash, which may be damaged.
 pub(super) fn keep(hash: FileHash, from: &Path, to: &Path) -> io::Result<FileCopy> {
     if from != to {
         to.parent().map_or(Ok(()), private_file::create_dir_all)?;
         match fs::rename(from, to) {
             // Another offer of the same file has moved it.
             Err(error) if error.kind() == ErrorKind::NotFound && to.exists() => {}
-            moved => moved.and_then(|()| sync_name(to))?,
+            // One of the folders is a link to another disk. The caller deletes the original.
+            Err(error) if error.kind() == ErrorKind::CrossesDevices => copy_across(from, to)?,
+            moved => moved?,
         }
+        sync_name(to)?;
     }
     Ok(FileCopy { hash, bytes: fs::metadata(to)?.len(), shelf: Shelf::Kept })
 }
 
-pub(super) fn delete(path: &Path) {
-    if let Err(error) = fs::remove_file(path)
-        && error.kind() != ErrorKind::NotFound
-    {
-        log::warn!("a copy of a file stays until the next start: {error}");
+fn copy_across(from: &Path, to: &Path) -> io::Result<()> {
+    let part = with_suffix(to, ".part");
+    let copied = fs::copy(from, &part).and_then(|_| {
+        flush(&part);
+        fs::rename(&part, to)
+    });
+    copied.inspect_err(|_| _ = fs::remove_file(&part))
+}
+
+/// Deletes the copies of a hash. Nothing else deletes a complete file in these folders.
+pub(super) fn remove(folders: &[(Shelf, PathBuf)], hash: FileHash, why: Removal) -> io::Result<()> {
+    for (shelf, folder) in folders {
+        match (why, shelf) {
+            (Removal::Kept, Shelf::Kept) => {}
+            (Removal::Kept, Shelf::Cache) | (Removal::Deleted | Removal::Room, _) => {
+                remove_if_there(&folder.join(hash.to_string()))?;
+            }
+        }
     }
+    Ok(())
 }

@@ -1,18 +1,21 @@
-//! The files that a page or a pipe brings, until they are offered.
+//! The files that a page, a pipe or `!send` brings, until they are offered.
 //!
-//! Each arrives at `uploads/SOURCE/NUMBER/NAME` in the data directory. Its offer moves it to the kept files.
+//! Each arrives at `uploads/incoming-SOURCE/NUMBER/NAME` in the data directory. Its offer moves it to the kept files. `--data` may name
+//! a folder whose `uploads` has other files, and those stay.
 
-use std::fs::{self, File, TryLockError};
-use std::io;
-use std::path::{Path, PathBuf};
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::path::{Component, Path, PathBuf};
 
 use decury_files::platform::sync_content;
-use decury_files::private_file;
-use decury_model::{KEPT, file_name};
+use decury_files::{private_file, room};
+use decury_model::{INCOMING, KEPT, file_name};
 use tempfile::TempDir;
 
-/// The beginning of the name of a source that is a pipe.
-const PIPE: &str = "pipe-";
+/// The beginning of the name of a source with one file, behind [`INCOMING`].
+const SINGLE: &str = "file-";
+/// The bytes of a pipe between two looks at the disk's room.
+const PIPED_AT_ONCE: u64 = 1 << 20;
 
 /// Deletes the uploads that former runs have never offered.
 pub fn clear_uploads(uploads: &Path) {
@@ -21,9 +24,9 @@ pub fn clear_uploads(uploads: &Path) {
     };
     private_file::repair(uploads);
     private_file::repair(&uploads.join(KEPT));
-    for source in inside(uploads).into_iter().filter(|source| !source.ends_with(KEPT)) {
+    for source in inside(uploads).into_iter().filter(|source| is_source(source) || is_former_source(source)) {
         for upload in inside(&source) {
-            if !inside(&upload).iter().any(|path| is_locked(path)) {
+            if !inside(&upload).iter().any(|path| private_file::is_locked(path)) {
                 _ = fs::remove_dir_all(&upload);
             }
         }
@@ -32,19 +35,59 @@ pub fn clear_uploads(uploads: &Path) {
     }
 }
 
-/// Removes the folders from which an upload has gone. A page goes on using its source.
-pub(super) fn remove_folders(upload: &Path) {
-    let Some(folder) = upload.parent() else { return };
-    _ = fs::remove_dir(folder);
-    let is_pipe =
-        |source: &&Path| source.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PIPE));
-    if let Some(source) = folder.parent().filter(is_pipe) {
+fn name_of(folder: &Path) -> &str {
+    folder.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}
+
+fn is_source(folder: &Path) -> bool {
+    name_of(folder).starts_with(INCOMING)
+}
+
+/// Whether an earlier release has made this folder, for a pipe or for a page. The name of a page's begins with its run in hex.
+fn is_former_source(folder: &Path) -> bool {
+    match name_of(folder).split_once('-') {
+        Some(("pipe", random)) => random.len() == 6,
+        Some((run, _)) => run.len() > 10 && run.bytes().all(|byte| byte.is_ascii_hexdigit()),
+        None => false,
+    }
+}
+
+/// Whether a path is that of an upload in this folder.
+pub(super) fn has(uploads: &Path, path: &Path) -> bool {
+    let within = Vec::from_iter(path.strip_prefix(uploads).into_iter().flat_map(Path::components));
+    matches!(within[..], [Component::Normal(source), Component::Normal(_), Component::Normal(_)] if is_source(source.as_ref()))
+}
+
+/// Deletes a file with its folders, if it is an upload. A page goes on using its source.
+pub(super) fn remove(upload: &Path) {
+    let Some(source) = upload.ancestors().nth(2).filter(|source| is_source(source)) else { return };
+    _ = fs::remove_file(upload);
+    _ = upload.parent().map(fs::remove_dir);
+    if name_of(source)[INCOMING.len()..].starts_with(SINGLE) {
         _ = fs::remove_dir(source);
     }
 }
 
-fn is_locked(path: &Path) -> bool {
-    File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+/// Makes a source for one file with this name. Returns it, and the path of that file.
+fn single(uploads: &Path, name: &str) -> io::Result<(TempDir, PathBuf)> {
+    private_file::create_dir_all(uploads)?;
+    let source =
+        TempDir::with_prefix_in(format!("{INCOMING}{SINGLE}"), decury_files::pipe::absolute(uploads))?;
+    private_file::repair(source.path());
+    let folder = source.path().join("1");
+    private_file::create_dir_all(&folder)?;
+    Ok((source, folder.join(file_name(name))))
+}
+
+/// Makes an upload of a file that is elsewhere. Where the file system can clone it, that takes no time and no room.
+pub(super) fn copy_in(uploads: &Path, file: &Path) -> io::Result<PathBuf> {
+    let (source, path) = single(uploads, "copy")?;
+    // The copy gets the permissions of the original, which may not even let its owner write.
+    let private = private_file::create_new(&path)?.metadata()?.permissions();
+    fs::copy(file, &path)?;
+    fs::set_permissions(&path, private)?;
+    _ = source.keep();
+    Ok(path)
 }
 
 /// The content of a pipe, which is about to be offered. Dropping this deletes it.
@@ -60,18 +103,15 @@ pub struct PipedFile {
 impl PipedFile {
     /// Reads a pipe to its end, into a file with this name.
     pub fn save(uploads: &Path, name: &str, mut pipe: File) -> io::Result<PipedFile> {
-        private_file::create_dir_all(uploads)?;
-        let source = TempDir::with_prefix_in(PIPE, decury_files::pipe::absolute(uploads))?;
-        private_file::repair(source.path());
-        let folder = source.path().join("1");
-        private_file::create_dir_all(&folder)?;
-        let path = folder.join(file_name(name));
+        let (source, path) = single(uploads, name)?;
         let mut file = private_file::create_new(&path)?;
         // On Windows, even a shared lock forbids writing.
         if cfg!(unix) {
             file.lock_shared()?;
         }
-        io::copy(&mut pipe, &mut file)?;
+        while io::copy(&mut (&mut pipe).take(PIPED_AT_ONCE), &mut file)? > 0 {
+            room::require(uploads, 0)?;
+        }
         sync_content(&file)?;
         file.lock_shared()?;
         Ok(PipedFile { path, _file: file, source })
@@ -91,15 +131,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn uploads_that_were_never_offered_are_deleted_at_the_next_start() {
+    fn a_start_deletes_the_uploads_that_were_never_offered_and_no_file_of_the_user() {
         let scratch = ScratchDir::new();
-        for path in ["kept/photo", "a/2/old", "b/1/old"].map(|path| scratch.join(path)) {
+        for path in [
+            "kept/photo",
+            "2024-06/01/hers",
+            "incoming-a/2/old",
+            "65c1a2b3c4d5e-1/1/old",
+            "pipe-a1B2c3/1/old",
+        ]
+        .map(|path| scratch.join(path))
+        {
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, "x").unwrap();
         }
         clear_uploads(&scratch);
-        assert!(scratch.join("kept/photo").exists());
-        assert_eq!(scratch.count(), 1);
+        assert!(scratch.join("kept/photo").exists() && scratch.join("2024-06/01/hers").exists());
+        assert_eq!(scratch.count(), 2);
+        assert!(!has(&scratch, &scratch.join("2024-06/01/hers")), "`!send` would move it away");
     }
 
     #[test]

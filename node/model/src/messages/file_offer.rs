@@ -16,6 +16,8 @@ use crate::messages::preview::Preview;
 pub const UPLOADS: &str = "uploads";
 /// The folder within that one with the user's own files, and with those that the user has opened.
 pub const KEPT: &str = "kept";
+/// The beginning of the name of each folder there with files that are not offered yet, or with exports.
+pub const INCOMING: &str = "incoming-";
 /// The first byte of an offer. No typed text can begin with it.
 pub(crate) const FILE: u8 = 0x1c;
 /// The first character of a [`FileNote`]. No file's name has it.

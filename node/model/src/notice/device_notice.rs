@@ -8,7 +8,7 @@ use super::people_notice::listed;
 use super::presentation::Lifetime::{Standing, UntilDismissed};
 use super::presentation::{Presentation, plain, quiet, warning};
 use crate::groups::invitation::DeviceCode;
-use crate::{english, sentence};
+use crate::{Sentence, english, sentence};
 
 /// A notice about another computer of the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +30,44 @@ pub enum DeviceNotice {
     /// The other computer has the user's place in a group, together with these users.
     Following(GroupName, Vec<UserName>),
     /// This new computer has copied its user's files, except for so many.
-    FilesCopied(usize),
+    FilesCopied(Copied),
+}
+
+/// What a new computer lacks once it has fetched all that it can.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Copied {
+    /// The number of the user's files.
+    pub lacking_files: usize,
+    /// The conversations that stay on another computer. `None` if that has not answered.
+    pub lacking_conversations: Option<Vec<String>>,
+}
+
+impl Copied {
+    fn presentation(&self) -> Presentation {
+        let lacking = self.lacking_files;
+        let files = sentence!(
+            "this computer lacks some of the files that you have sent ({lacking}), because no computer in reach \
+             has them, or this disk is full"
+        );
+        let conversations = match self.lacking_conversations.as_deref() {
+            Some([]) if lacking == 0 => {
+                return plain(sentence!(
+                    "this computer now has your messages, and all the files that you have sent"
+                ));
+            }
+            Some([]) => return warning(files),
+            Some(names) => sentence!(
+                "these conversations and their files are only on your other computer, so make a backup there before \
+                 you give it up: {names}",
+                names = names.join(", ")
+            ),
+            None => sentence!(
+                "your other computer does not say whether this one now has everything, so make a backup there before \
+                 you give it up"
+            ),
+        };
+        warning(if lacking == 0 { conversations } else { Sentence::advising(files, conversations) })
+    }
 }
 
 impl DeviceNotice {
@@ -53,36 +90,27 @@ impl DeviceNotice {
             DeviceNotice::Code(code) => quiet(english!(
                 "within ten minutes, start your other computer with this line. It gets your key, groups and \
                  messages once you confirm here.\ndecury '{code}'",
-code = code.to_string()
+                code = code.to_string()
             )),
-            DeviceNotice::Asking(address) => {
-                warning(match address {
-                    Some(address) => sentence!("a computer at {address} asks for your key and your messages"),
-                    None => sentence!("a computer asks for your key and your messages"),
-                })
-                    .typing(
-                        english!("If it is yours, type !device and the six digits that it shows; otherwise type \
-                         !device off"),
-                    )
-                    .lasts(Standing)
-            }
-            DeviceNotice::Paired => {
-                quiet(sentence!("the new computer gets your key; keep this one running until it has your messages and files"))
-            }
+            DeviceNotice::Asking(address) => warning(match address {
+                Some(address) => sentence!("a computer at {address} asks for your key and your messages"),
+                None => sentence!("a computer asks for your key and your messages"),
+            })
+            .typing(english!(
+                "If it is yours, type !device and the six digits that it shows; otherwise type \
+                         !device off"
+            ))
+            .lasts(Standing),
+            DeviceNotice::Paired => quiet(sentence!(
+                "the new computer gets your key; keep this one running until it has your messages and files"
+            )),
             DeviceNotice::Withdrawn => quiet(sentence!("no code of !device works any more")),
             DeviceNotice::Met => quiet(sentence!("your other computer is in reach, and both stay in step")),
-            DeviceNotice::SignedIn => quiet(
-                sentence!("your other computer now uses the tracker; private messages that you write here reach no \
-                 mailbox until it quits"),
-            ),
-            DeviceNotice::FilesCopied(0) => {
-                plain(sentence!("this computer now has all the files that you have sent")).lasts(UntilDismissed)
-            }
-            DeviceNotice::FilesCopied(lacking) => warning(sentence!(
-                "this computer lacks some of the files that you have sent ({lacking}), because no computer in reach \
-                 has them, or this disk is full"
-            ))
-            .lasts(UntilDismissed),
+            DeviceNotice::SignedIn => quiet(sentence!(
+                "your other computer now uses the tracker; private messages that you write here reach no \
+                 mailbox until it quits"
+            )),
+            DeviceNotice::FilesCopied(copied) => copied.presentation().lasts(UntilDismissed),
             DeviceNotice::Gone => quiet(sentence!("your other computer is out of reach")),
             DeviceNotice::Following(group, users) if users.is_empty() => {
                 quiet(sentence!("you are in {group} through your other computer, with no one else"))

@@ -265,6 +265,16 @@ pub enum Notice {
     /// The node ends, and no one has fetched a file that the user has offered in this run.
     #[strum(serialize = "only_here")]
     FileOnlyHere { name: String },
+    /// This computer's copy of a file that the user has sent has another content.
+    FileDamaged { name: String },
+    /// The files without a message go.
+    StrayFilesDeleted,
+    /// Strangers have used up their room, so their further private messages wait with them.
+    StrangersWait,
+    /// This conversation is the first to lose messages to a limit of so many bytes.
+    HistoryFull { chat: Chat, limit: u64 },
+    /// The disk is full, and this conversation takes most room.
+    LargestConversation { chat: Chat, bytes: u64 },
     /// Messages are not being saved at the moment.
     StoreTrouble { trouble: StoreTrouble },
     /// Messages are being saved again.

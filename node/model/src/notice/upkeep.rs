@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::presentation::Lifetime::UntilDismissed;
 use super::presentation::{Presentation, plain, quiet, warning};
-use crate::{DeviceCode, sentence};
+use crate::{DeviceCode, Sentence, sentence, size};
 
 /// The size of a backup that a screen restores, both as a file and unpacked.
 pub const BACKUP_MAX: u64 = 8 << 30;
@@ -26,6 +26,10 @@ pub enum Upkeep {
     Pair(Box<DeviceCode>),
     /// Start Decury when the user logs in, or no longer. `None` only asks.
     StartAtLogin(Option<bool>),
+    /// Say how much room the data takes that restores have moved aside.
+    MeasureReplaced,
+    /// Delete that data.
+    DeleteReplaced,
 }
 
 /// A pass phrase as it was typed. An empty one means none.
@@ -53,6 +57,16 @@ pub enum UpkeepNotice {
     Paired,
     /// Whether Decury starts when the user logs in.
     StartsAtLogin(bool),
+    /// The backup that has just been made lacks these paths.
+    LeftOut(Vec<PathBuf>),
+    /// The data that restores have moved aside has so many bytes.
+    Replaced(u64),
+}
+
+/// Says which paths a backup lacks.
+pub fn left_out_of_backup(paths: &[PathBuf]) -> Sentence {
+    let paths = Vec::from_iter(paths.iter().map(|path| path.display().to_string())).join(", ");
+    sentence!("the backup lacks these, which are links or no ordinary files: {paths}")
 }
 
 impl UpkeepNotice {
@@ -65,6 +79,8 @@ impl UpkeepNotice {
             UpkeepNotice::Paired => "paired",
             UpkeepNotice::StartsAtLogin(true) => "starts_at_login",
             UpkeepNotice::StartsAtLogin(false) => "starts_by_hand",
+            UpkeepNotice::LeftOut(_) => "backup_incomplete",
+            UpkeepNotice::Replaced(_) => "replaced_data",
         }
     }
 
@@ -85,6 +101,10 @@ impl UpkeepNotice {
             UpkeepNotice::Paired => quiet(sentence!("Decury restarts with the key of your other computer")),
             UpkeepNotice::StartsAtLogin(true) => quiet(sentence!("Decury starts in the background when you log in")),
             UpkeepNotice::StartsAtLogin(false) => quiet(sentence!("Decury does not start when you log in")),
+            UpkeepNotice::LeftOut(paths) => warning(left_out_of_backup(paths)).lasts(UntilDismissed),
+            UpkeepNotice::Replaced(bytes) => {
+                quiet(sentence!("your data from before a restore takes {size}", size = size(*bytes)))
+            }
         }
     }
 }

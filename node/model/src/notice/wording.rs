@@ -16,6 +16,7 @@ use super::question::confirmation;
 use crate::base::obstacle::in_tenths;
 use crate::notice::account_notice::name_taken;
 use crate::records::sync::SyncProgress;
+use crate::size;
 use crate::{
     Argument, Chat, HostName, Naming, Program, Replaced, Sentence, english, plural, sentence, translatable,
 };
@@ -228,6 +229,27 @@ impl Notice {
             Notice::FileOnlyHere { name } => {
                 plain(sentence!("no one has fetched {name} yet; that only works while you are running"))
             }
+            Notice::FileDamaged { name } => warning(sentence!(
+                "your copy of {name} is damaged; it is replaced once someone who has the file is in reach"
+            ))
+            .lasts(UntilDismissed),
+            Notice::StrayFilesDeleted => quiet(sentence!("the files without a message are deleted")),
+            Notice::StrangersWait => warning(sentence!(
+                "private messages from strangers fill their 64 MiB, so further ones wait with their senders; answer or \
+                 delete some of those conversations"
+            ))
+            .lasts(UntilDismissed),
+            Notice::HistoryFull { chat, limit } => warning(sentence!(
+                "the conversation {chat} has reached its limit of {size}, so its oldest messages are now deleted, with \
+                 their files",
+                size = size(*limit)
+            ))
+            .lasts(UntilDismissed),
+            Notice::LargestConversation { chat, bytes } => warning(sentence!(
+                "the largest conversation is {chat}, with {size}; delete it or some of its files, or free other room \
+                 on the disk",
+                size = size(*bytes)
+            )),
             Notice::MemberLeft { group, user } => {
                 plain(sentence!("{user} has left {group} for good")).lasts(Kept)
             }

@@ -27,6 +27,8 @@ pub const CHOICES_MAX: usize = 128;
 pub const FACTS_MAX: usize = 128;
 /// The number of runs in one note about a deletion.
 pub const ERASED_MAX: usize = 1_024;
+/// The number of conversations that a computer names as only its own.
+pub const UNSHARED_MAX: usize = 64;
 const TRACKERS_MAX: usize = 8;
 /// Begins the name of a node that only asks for a key.
 pub const REQUEST_PREFIX: &str = "new-computer-";
@@ -69,6 +71,10 @@ pub enum DeviceNote {
     DeliveredTo(GroupId, Login, UserKey, MessageRange),
     /// The user has deleted these messages of a conversation.
     Erased(SharedChat, ErasureDates, List<ErasedRun, ERASED_MAX>),
+    /// The sender is a new computer, and has fetched all that sync brings. What else does the receiver have?
+    UnsharedWanted,
+    /// The answer: the conversations that the sender does not sync with the receiver, as its screens call them.
+    Unshared(List<String, UNSHARED_MAX>),
 }
 
 /// A conversation as all computers of a user know it. Their handles differ.

@@ -44,7 +44,7 @@ use sync::SyncNote;
 
 /// The first byte of each kind of [`Payload`].
 mod kind {
-    pub(super) const MESSAGE: u8 = decury::chat::PRIVATE_TEXT;
+    pub(super) const MESSAGE: u8 = decury::endpoint::Endpoint::PRIVATE_TEXT;
     pub(super) const GROUP_MAIL: u8 = 2;
     pub(super) const NOTE: u8 = 3;
     pub(super) const SYNC: u8 = 4;

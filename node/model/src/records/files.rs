@@ -34,13 +34,24 @@ pub struct FileCopy {
     pub shelf: Shelf,
 }
 
-/// A file at a path that the user has chosen.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UserPath {
-    pub path: PathBuf,
+/// The reason why a copy goes. A missing record is none.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Removal {
+    /// The store has a record that someone has deleted it.
+    Deleted,
+    /// It is another person's file, and makes room.
+    Room,
+    /// The same file is among the kept ones now.
+    Kept,
+}
+
+/// A copy that must go, if it is there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Surplus {
+    pub hash: FileHash,
+    /// The bytes that it frees, as far as the store knows.
     pub bytes: u64,
-    /// When it was last changed, in microseconds since 1970. After another change, it has another content.
-    pub modified_us: u64,
+    pub why: Removal,
 }
 
 /// A change of offers or copies. Other people's offers come with their messages, and all go with them.
@@ -52,14 +63,22 @@ pub enum FileRecord {
     State(Box<FileReport>),
     /// The bytes of the offer with this number have come from another node.
     Fetched(u32),
+    /// The user's offer with this number no longer depends on this computer: another node has its file, or it is withdrawn.
+    Shared(u32),
     /// A copy has arrived on its shelf.
     Copy(FileCopy),
     /// A page reads the kept copy with this hash once more.
     Read(FileHash),
     /// A copy is no longer there.
     CopyGone(FileHash, Shelf),
-    /// The file at a user's path has changed.
-    PathGone(FileHash, PathBuf),
+    /// The copy with this hash has another content. It stays until a good one replaces it.
+    Damaged(FileHash),
+    /// The disk has deleted this [`Surplus`].
+    Removed(FileHash),
+    /// The offer for which this copy was made has been refused.
+    Refused(FileHash),
+    /// The user deletes the kept files that have no offer.
+    StraysDeleted,
     /// The data directory has these copies, and no others. They are sorted by hash.
     Found(Vec<FileCopy>),
     /// A new computer has told its user that it has her files.
@@ -100,7 +119,7 @@ pub enum FileAnswer {
     /// The next ones, the latest first. There are no more if this is empty.
     Wanted(Vec<WantedFile>),
     /// The next ones, and the room that all take at present.
-    Surplus(Vec<FileCopy>, FileRoom),
+    Surplus(Vec<Surplus>, FileRoom),
 }
 
 /// What a computer knows about one hash.
@@ -110,8 +129,8 @@ pub struct Content {
     pub offers: Vec<KnownOffer>,
     /// The copy in the data directory.
     pub copy: Option<FileCopy>,
-    /// The latest paths at which the user has offered or saved it.
-    pub paths: Vec<UserPath>,
+    /// Whether that has proved to have another content.
+    pub is_damaged: bool,
 }
 
 /// An offer, as far as serving it is concerned.
@@ -135,7 +154,7 @@ pub enum FileClass {
     Large,
 }
 
-/// The place of an offer in the order of its message's sort time.
+/// The place of an offer in the order of time.
 pub type OfferPlace = (u64, u32);
 
 /// A search for files to fetch.
@@ -180,7 +199,7 @@ pub struct WantedFile {
     /// Its offer.
     pub file: FileReport,
     pub place: OfferPlace,
-    /// The copy that is there already: for another offer, or on the wrong shelf.
+    /// The copy that is there already: for another offer, on the wrong shelf, or damaged.
     pub copy: Option<FileCopy>,
 }
 
@@ -203,8 +222,10 @@ pub struct FileRoom {
     pub own: u64,
     /// Other people's that the user has opened.
     pub opened: u64,
-    /// The rest.
+    /// Other people's that the user has not opened.
     pub unopened: u64,
+    /// Kept files whose messages this store does not know, because it is older than they are.
+    pub stray: u64,
 }
 
 /// What only the server of a page needs to know about copies.

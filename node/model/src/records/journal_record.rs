@@ -425,12 +425,12 @@ impl Argument for HistoryExcess {
         let (limit, needed) = (size(self.limit), self.needed.div_ceil(1 << 20));
         match self.is_applied {
             true => sentence!(
-                "the stored messages exceed --history ({limit}): the oldest are deleted as new ones come. --history \
-                 {needed}M has room for all"
+                "the stored messages exceed --history ({limit}): the oldest are deleted with their files as new ones \
+                 come. --history {needed}M has room for all"
             ),
             false => sentence!(
                 "the stored messages exceed --history ({limit}): this run keeps them, but the next one with this limit \
-                 deletes the oldest. --history {needed}M has room for all"
+                 deletes the oldest with their files. --history {needed}M has room for all"
             ),
         }
     }
@@ -545,6 +545,12 @@ pub struct Restored {
     pub parcels: Vec<Parcel>,
     /// Whether more messages are stored than the limit of this run allows.
     pub excess: Option<HistoryExcess>,
+    /// The most bytes that one conversation takes in this run.
+    pub history_limit: u64,
+    /// The bytes of each private conversation in which the user has not written.
+    pub unanswered: BTreeMap<UserName, u64>,
+    /// The user's latest offers whose files no other node is known to have.
+    pub only_here: Vec<FileReport>,
 }
 
 /// The messages of one conversation that the former run may not have shown.

@@ -147,6 +147,8 @@ pub enum Command {
     },
     /// Say where the file with this number is, because a page reads it. [`SessionEvent::Copies`] answers it.
     LocateFile(u32),
+    /// Delete the kept files whose messages the store does not know.
+    DeleteStrayFiles,
     /// Stop the transfer of a file, or withdraw an offer.
     CancelFile {
         number: u32,

@@ -60,6 +60,8 @@ pub enum StoreTask {
     Files(FileQuery),
     /// Read the state that a session would start with now.
     Restore,
+    /// Commit the records so far without a pause, because the user waits for them. Nothing answers it.
+    Commit,
 }
 
 impl StoreTask {
@@ -81,7 +83,7 @@ impl StoreTask {
     /// Returns the answer to a request that has failed.
     pub fn failed(&self, trouble: StoreTrouble) -> Option<StoreReply> {
         Some(match *self {
-            StoreTask::Append(_) => return None,
+            StoreTask::Append(_) | StoreTask::Commit => return None,
             StoreTask::Query(_) => StoreReply::History(Err(trouble)),
             StoreTask::Search(_) => StoreReply::Found(Err(trouble)),
             StoreTask::Lookup(_) => StoreReply::LookedUp(Err(trouble)),
@@ -154,10 +156,21 @@ pub enum StoreReply {
     Files(FileQuery, Result<FileAnswer, StoreTrouble>),
     /// These offers have gone with their messages.
     OffersGone(Vec<FileReport>),
+    /// This node has made an offer whose file is here already.
+    FileHeld(Incarnation, Box<FileReport>),
+    /// This conversation is the first to lose messages to this limit.
+    Trimmed(Chat, u64),
     /// No deleted message is stored any more.
     Swept(Swept),
     /// The store cannot save records at the moment. It tries again.
     Trouble(StoreTrouble),
+    /// The trouble is a full disk.
+    Cramped {
+        /// The bytes that would let messages be saved for a while.
+        lacking: u64,
+        /// The conversation that takes most room, and its bytes with those of its files.
+        largest: Option<(Chat, u64)>,
+    },
     /// The store saves records again.
     Working {
         /// The number of messages that were delivered meanwhile and not saved.
@@ -194,6 +207,8 @@ impl StoreReply {
                 | StoreReply::Repeated(..)
                 | StoreReply::Filed(_)
                 | StoreReply::OffersGone(_)
+                | StoreReply::FileHeld(..)
+                | StoreReply::Trimmed(..)
                 | StoreReply::Swept(_)
         )
     }

@@ -84,6 +84,7 @@ impl Drawing<'_> {
             former,
             alerts: present.alerts.usual(),
             file_room: present.file_room,
+            only_here: present.only_here.values().rev().take(ONLY_HERE_MAX).cloned().collect(),
             people: users.into_iter().map(|user| self.person(user)).collect(),
             nearby: nearby.map(|group| self.nearby_group(group)).collect(),
             notices,
@@ -432,10 +433,14 @@ impl Drawing<'_> {
                 .and_then(|file| Some(file.path.as_ref()?.display().to_string())),
             is_in_store: here.is_some_and(|file| file.is_in_store),
             modified_us: here.filter(|_| is_host).and_then(|file| file.modified_us),
+            is_only_here: here.is_some_and(|file| self.present.only_here.contains_key(&file.number)),
             transfers: states.values().map(transfer).collect(),
         }
     }
 }
+
+/// The number of files that a scene names as only on this computer.
+const ONLY_HERE_MAX: usize = 5;
 
 /// Rounds down to two significant digits, and at least to hundreds.
 fn two_digits(micros: u64) -> u64 {

@@ -161,6 +161,8 @@ pub struct File {
     pub is_in_store: bool,
     /// When it was written to the user's place. A file that is saved again differs in this, however quickly that went.
     pub modified_us: Option<u64>,
+    /// Whether it is the user's own, and no other computer is known to have it.
+    pub is_only_here: bool,
     /// Its state here, and then at each user who gets it from here.
     pub transfers: Vec<Transfer>,
 }

@@ -69,4 +69,6 @@ pub struct Present {
     pub kept: PathBuf,
     /// The room that files take in the data directory.
     pub file_room: FileRoom,
+    /// The names of the user's files that no other computer is known to have, by number.
+    pub only_here: BTreeMap<u32, String>,
 }

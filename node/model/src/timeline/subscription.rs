@@ -65,6 +65,8 @@ pub struct Scene {
     pub alerts: Alerts,
     /// The room that files take in the data directory.
     pub file_room: FileRoom,
+    /// The names of the user's last few files that no other computer is known to have, the latest first.
+    pub only_here: Vec<String>,
     /// The user, and all who are members, nearby, blocked, correspondents or authors of the items, by login name.
     pub people: Vec<Person>,
     /// The open groups nearby.
@@ -88,6 +90,9 @@ pub struct Update {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     file_room: Option<FileRoom>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    only_here: Option<Vec<String>>,
     people: Vec<Diff<Person>>,
     nearby: Vec<Diff<NearbyGroup>>,
     notices: Vec<Diff<Standing>>,
@@ -108,6 +113,7 @@ impl Scene {
             listed: diff::between(&self.listed, &new.listed, |chat| *chat),
             alerts: new.alerts,
             file_room: (new.file_room != self.file_room).then_some(new.file_room),
+            only_here: (new.only_here != self.only_here).then(|| new.only_here.clone()),
             people: diff::between(&self.people, &new.people, |it| it.user),
             nearby: diff::between(&self.nearby, &new.nearby, |it| it.chat),
             notices: diff::between(&self.notices, &new.notices, |it| it.number),
@@ -134,6 +140,9 @@ impl Scene {
         diff::apply(&mut self.listed, update.listed);
         self.alerts = update.alerts;
         self.file_room = update.file_room.unwrap_or(self.file_room);
+        if let Some(only_here) = update.only_here {
+            self.only_here = only_here;
+        }
         diff::apply(&mut self.people, update.people);
         diff::apply(&mut self.nearby, update.nearby);
         diff::apply(&mut self.notices, update.notices);

@@ -181,9 +181,13 @@ function receiptInWords(user, receipt, file) {
   return file && receipt === 'delivered' ? t('{name} has the message', { name }) : RECEIPTS[receipt](name);
 }
 
+/** @param {KeyedMessage['delivery']} delivery Whether a private message has reached a mailbox, a carrier or its receiver. */
+const isPassedOn = (delivery) => delivery === 'stored' || delivery === 'delivered';
+
 /** @param {KeyedMessage} message */
 function deliveryInWords({ at, delivery, receipts, clock, flags, file }) {
   if (!isGroup(view.chat)) {
+    if (file?.is_only_here && isPassedOn(delivery)) return t('The file waits on your computer. They can get it only while Decury runs here');
     const host = delivery === 'stored' && keeperFor(view.chat.slice(1));
     if (delivery === 'pending' && at) return t('Waiting until they can be reached');
     if (host) return host === me.user ? t('Kept for them on your computer') : t('Kept for them on {host}’s computer', { host: named(host) });

@@ -8,7 +8,7 @@ import { isConnected, linkEvents, request } from './link.js';
 /** Items on each side of the user's place. Each new connection brings them again, so only a tall screen gets more. */
 const REACH = Math.max(40, Math.ceil(screen.height / 24));
 /** @type {Scene} */
-const EMPTY = { conversations: [], former: [], listed: [], alerts: 'mentions', file_room: { own: 0, opened: 0, unopened: 0 }, people: [], nearby: [], notices: [], window: null, items: [] };
+const EMPTY = { conversations: [], former: [], listed: [], alerts: 'mentions', file_room: { own: 0, opened: 0, unopened: 0, stray: 0 }, only_here: [], people: [], nearby: [], notices: [], window: null, items: [] };
 
 /** Who uses the page. `host` is set for a visitor. `isLocal`: the connection begins on the node's computer. */
 export const me = { user: '', host: '', isLocal: true };
@@ -44,6 +44,7 @@ export function apply(update) {
     listed: patched(base.listed, update.listed),
     alerts: update.alerts,
     file_room: update.file_room ?? base.file_room,
+    only_here: update.only_here ?? base.only_here,
     people: patched(base.people, update.people),
     nearby: patched(base.nearby, update.nearby),
     notices: patched(base.notices, update.notices),

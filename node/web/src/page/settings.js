@@ -27,6 +27,8 @@ const ALERTS = [['all', t('All')], ['mentions', t('Mentions')], ['off', t('Off')
 
 /** @type {boolean | undefined} Unknown where the node cannot do that. */
 let startsAtLogin;
+/** The size of the data that restores have moved aside. */
+let replacedBytes = 0;
 
 export function applyTheme() {
   document.documentElement.dataset.theme = recall('theme') ?? '';
@@ -42,6 +44,7 @@ export function notifications(chat = '') {
 
 export function showSettings() {
   if (me.isLocal) query(JSON.stringify({ upkeep: { start_at_login: null } })).then(noteStart);
+  if (me.isLocal) query(JSON.stringify({ upkeep: 'measure_replaced' })).then(noteReplaced);
   showSheet(t('Settings'), () => [
     // The brackets that tell namesakes apart are no part of the name.
     field(t('Your name'), { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => command(`!nick ${name}`)),
@@ -98,12 +101,33 @@ function securityItems() {
 
 /** @returns {MaybeItem[]} */
 function storageItems() {
-  const { own, opened, unopened } = scene.file_room;
+  const { own, opened, unopened, stray } = scene.file_room;
+  const rows = [[t('Files that you have sent'), size(own)], [t('Files that you have seen or opened'), size(opened)], [t('Files fetched in advance'), size(unopened)]];
+  if (stray > 0) rows.push([t('Files without a message'), size(stray)]);
+  if (replacedBytes > 0) rows.push([t('Your data from before a restore'), size(replacedBytes)]);
   return [
-    table([[t('Files that you have sent from this page'), size(own)], [t('Files that you have seen or opened'), size(opened)], [t('Files fetched in advance'), size(unopened)]]),
+    table(rows),
+    stray > 0 && action(t('Delete the files without a message'), deleteStrayFiles, 'danger'),
+    replacedBytes > 0 && action(t('Delete the data from before a restore'), deleteReplaced, 'danger'),
     paragraph(t('Your own files stay until you delete their messages, which deletes them for everyone.'), 'soft'),
     paragraph(t('Decury deletes other people’s files when it needs the room. You can get them again from anyone who has them.'), 'soft'),
   ];
+}
+
+function deleteStrayFiles() {
+  const text = t('These files are newer than your stored messages. They return to their messages when others bring those back. No one else may have them.');
+  confirmFirst({ title: t('Delete the files without a message?'), text, yes: t('Delete') }, () => ask(JSON.stringify({ upkeep: 'delete_stray_files' })).catch(report));
+}
+
+function deleteReplaced() {
+  const text = t('It may have messages and files that are newer than the backup, and that no one else has.');
+  confirmFirst({ title: t('Delete the data from before a restore?'), text, yes: t('Delete') }, () => ask(JSON.stringify({ upkeep: 'delete_replaced' })).then(noteReplaced, report));
+}
+
+/** @param {{ bytes?: number }} answer */
+function noteReplaced({ bytes }) {
+  replacedBytes = bytes ?? 0;
+  drawSheet();
 }
 
 /** @returns {MaybeItem[]} */
@@ -132,7 +156,8 @@ const help = () => command('!help').then((answer) => answer && showHelp(answer, 
 function quit() {
   const visitors = scene.people.some(({ host }) => host === me.user) && t('Neither do your visitors.');
   const own = me.isLocal ? t('You get no messages until you start it again.') : t('You get no messages until you start it again on its computer.');
-  confirmFirst({ title: t('Quit Decury?'), text: sentences(own, visitors), yes: t('Quit') }, () => {
+  const files = scene.only_here.length > 0 && t('No one else has these files yet, and no one can get them meanwhile: {names}', { names: scene.only_here.join(', ') });
+  confirmFirst({ title: t('Quit Decury?'), text: sentences(own, visitors, files), yes: t('Quit') }, () => {
     query('!q');
     addEventListener('bye', showQuit, { once: true });
   });

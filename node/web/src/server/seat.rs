@@ -22,8 +22,8 @@ use crate::snapshot::Snapshot;
 use crate::transfer::{Action, Resource, Transfer};
 use crate::{page_json, visitor_rules};
 
-/// The size of a visitor's stored messages in each conversation, and so of an export.
-pub const VISITOR_HISTORY: u64 = 16 << 20;
+/// The part of a visitor's room that an export counts for.
+const EXPORT_BYTES: u64 = 16 << 20;
 
 /// The name of a visitor, or [`HOST`].
 pub(crate) type SeatId = Option<UserName>;
@@ -171,22 +171,23 @@ impl Seat {
                 return Err("name the file by its number; !files lists them");
             }
             Command::SendFile { path, .. } => self.quota.offer(line, path),
-            Command::Export { path, .. } => self.quota.hold(path, VISITOR_HISTORY)?,
+            Command::Export { path, .. } => self.quota.hold(path, EXPORT_BYTES)?,
             _ => {}
         }
         Ok(())
     }
 
-    /// Gives a task the path of the file with this number. If only the store knows that, the task waits for the session.
+    /// Gives a task the path of the file with this number. It waits for the session if only the store knows that, or if it begins to
+    /// read: the session checks a copy first, and notes that it is in use.
     pub(super) fn locate(&mut self, number: u32, task: PageFileTask) -> PageFileTask {
         let (path, file) = (self.snapshot.path_of(number), self.snapshot.file(number));
         let is_unknown = path.is_none() && file.is_none();
-        // The session notes which of the opened files are in use.
-        let is_opened = file.is_none_or(|file| file.is_in_store && Some(file.from) != self.snapshot.me());
-        if is_unknown || (is_opened && matches!(task, PageFileTask::Read { at: 0, .. })) {
+        let may_be_copy = file.is_none_or(|file| file.is_in_store || Some(file.from) == self.snapshot.me());
+        if is_unknown || (may_be_copy && matches!(task, PageFileTask::Read { at: 0, .. })) {
             self.lines.push_back(InputLine { re: Some(OWN_LINE), command: Command::LocateFile(number) });
+            return PageFileTask::Locate { number, task: Box::new(task) };
         }
-        if is_unknown { PageFileTask::Locate { number, task: Box::new(task) } } else { task.at(path) }
+        task.at(path)
     }
 
     /// Returns what a request over HTTP asks of the disk.

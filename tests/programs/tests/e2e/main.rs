@@ -28,6 +28,7 @@ mod identities;
 mod idle;
 mod invitations;
 mod keep;
+mod keeping;
 mod login;
 mod mailboxes;
 mod messages;

@@ -90,13 +90,12 @@ pub(super) fn start(
     let mut screens = Screens::new(&config, diary.borrow().ledger.clone());
     let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
     let mut rig = Rig::start_from(config, disk, restored, boot.now);
-    if setup.has_files && is_messenger {
-        let limit = if setup.has_small_caches { SMALL_CACHE_BYTES } else { CACHE_BYTES };
-        let [uploads, cache] = [Folder::Uploads, Folder::Cache].map(|it| folders.get(host, it).to_path_buf());
-        let folders = FileFolders { uploads, cache, cache_limit: Some(limit), quota: None };
-        rig.session.set_file_folders(boot.now, folders.clone());
-        screens.folders = Some(folders);
-    }
+    let limit = if setup.has_small_caches { SMALL_CACHE_BYTES } else { CACHE_BYTES };
+    let cache_limit = (setup.has_files && is_messenger).then_some(limit);
+    let [uploads, cache] = [Folder::Uploads, Folder::Cache].map(|it| folders.get(host, it).to_path_buf());
+    let folders = FileFolders { uploads, cache, cache_limit, quota: None };
+    rig.session.set_file_folders(boot.now, folders.clone());
+    screens.folders = Some(folders);
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
     diary.borrow_mut().begin_run(&setup, host, rig.store.clone(), is_new);
     let mut program = PersonHost::new(Member { setup, diary, host }, rig, screens, Rng::from_seed(boot.seed));

@@ -138,7 +138,7 @@ impl HouseholdRun<'_> {
         self.meet(&[writer, witness, reader])
     }
 
-    /// A reader opens a large photo that would not fit even in the place of all others. Then the store has no room either.
+    /// A reader opens a large photo that would not fit even in the place of all others.
     fn full_disk(&mut self, [writer, _, reader]: [HostId; 3]) -> Verdict {
         self.meet(&[writer, reader])?;
         let small = self.draw_photo(0);

@@ -69,6 +69,8 @@ enum Unopened {
     Retired,
     #[error("it does not come from another member")]
     Stranger,
+    #[error("strangers have filled their room")]
+    NoRoom,
 }
 
 /// Returns one node of a user that takes parcels. A visitor's key is its host's too, so it gets none.
@@ -382,6 +384,7 @@ fn open(
         ParcelContent::Message { after: Some(after), .. } if !core.intake.private.contains(from, after) => {
             return Err(Unopened::Early);
         }
+        ParcelContent::Message { .. } if core.turns_away(from) => return Err(Unopened::NoRoom),
         ParcelContent::Message { id, text, .. } => {
             core.meet(parcel.name, key);
             core.accept_private(Origin::Stored, (from, Some(key)), id, text);

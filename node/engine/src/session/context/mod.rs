@@ -22,6 +22,7 @@ mod roster;
 mod secret_groups;
 mod shared_errors;
 mod sort_times;
+mod strangers;
 mod subscriptions;
 mod visitors_pages;
 
@@ -47,7 +48,7 @@ use decury_model::payload::stamp::Stamp;
 use decury_model::timeline::{Timeline, lines};
 use decury_model::{
     Arrival, Chat, ErrorCode, Invitation, JournalRecord, Login, Notice, Restored, Sentence, SessionEvent,
-    Title,
+    StoreTask, Title,
 };
 use decury_tracker::client::{KnownTrackers, TrackerClient, TrackerClientConfig, TrackerQuestion};
 use decury_tracker::protocol::figures::Figures;
@@ -72,6 +73,8 @@ pub(crate) use shared_errors::{Refusal, busy, wrong_size};
 const SIGN_IN_WITHIN: Duration = Duration::from_secs(2);
 /// The number of users remembered as seen.
 const SEEN_MAX: usize = 4_096;
+/// Stands for the number of records that an event waits for, until its message has its record.
+const UNRECORDED: u64 = u64::MAX;
 
 /// The things that all parts of a session use.
 #[derive(Clone, Debug)]
@@ -103,6 +106,7 @@ pub(crate) struct Core {
     pub(crate) titles: BTreeMap<GroupName, Title>,
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
+    strangers: strangers::Strangers,
     pub(crate) devices: own_nodes::OwnNodes,
     pub(crate) elsewhere: elsewhere::UnconfirmedElsewhere,
     pub(crate) offer_numbers: offer_numbers::OfferNumbers,
@@ -118,6 +122,8 @@ pub(crate) struct Core {
     figures: RunStatistics,
     /// Queued events, each with the number of records that must be durable before it is reported.
     events: VecDeque<(u64, SessionEvent)>,
+    /// Whether any of them waits for a message that is still in the endpoint.
+    pub(crate) has_unrecorded: bool,
     effects: VecDeque<Effect>,
     /// The asker of each pending question to the tracker, by its number.
     askers: BTreeMap<u32, Asker>,
@@ -195,6 +201,7 @@ impl Core {
             has_optional_tracker,
             sign_in_due: now + SIGN_IN_WITHIN,
             intake: intake::Intake::new(restored),
+            strangers: strangers::Strangers::new(config.name, restored),
             devices: own_nodes::OwnNodes::default(),
             offer_numbers: offer_numbers::OfferNumbers::new(config.name, restored),
             elsewhere: elsewhere::UnconfirmedElsewhere::new(restored),
@@ -221,6 +228,7 @@ impl Core {
             letters: LetterKeys(restored.user.clone()),
             figures: RunStatistics::new(now),
             events: VecDeque::new(),
+            has_unrecorded: false,
             effects: VecDeque::new(),
             askers: BTreeMap::new(),
             undelivered: BTreeMap::new(),
@@ -272,6 +280,8 @@ impl Core {
         self.journal.forget_unaccepted();
         let own = std::mem::replace(&mut self.events, std::mem::take(&mut former.events));
         self.events.extend(own);
+        self.has_unrecorded = former.has_unrecorded;
+        std::mem::swap(&mut self.strangers, &mut former.strangers);
         std::mem::swap(&mut self.figures, &mut former.figures);
         std::mem::swap(&mut self.timeline, &mut former.timeline);
         std::mem::swap(&mut self.offer_numbers, &mut former.offer_numbers);
@@ -422,6 +432,7 @@ impl Core {
         self.rosters.handle_record(&record, &self.sort_times, &self.endpoint);
         self.conversations.handle_record(&record);
         self.elsewhere.handle_record(&record);
+        self.strangers.handle_record(&record);
         self.offer_numbers.handle_record(&record);
         self.journal.append(record);
     }
@@ -453,11 +464,26 @@ impl Core {
         self.emit(SessionEvent::Read { re, chat, id });
     }
 
-    /// Reports that a group has accepted a message of the user.
+    /// Reports that a group has accepted a message of the user. If no one else gets it, that waits for the disk.
     pub(crate) fn note_sent(&mut self, re: Option<u64>, group: GroupName, id: MessageId, payload: Bytes) {
         self.figures.sent(Some(group));
         self.undelivered.entry(group).or_default().push_back((id, payload));
-        self.emit_at_once(SessionEvent::Sent { re, group, id });
+        let event = SessionEvent::Sent { re, group, id };
+        if self.endpoint.has_company(group) {
+            self.emit_at_once(event);
+        } else {
+            self.queue(UNRECORDED, event);
+            self.has_unrecorded = true;
+        }
+    }
+
+    /// Lets the answers to lines that no one else gets wait for all records so far, which now include their messages.
+    pub(crate) fn note_recorded(&mut self) {
+        self.has_unrecorded = false;
+        for (records, _) in self.events.iter_mut().filter(|(records, _)| *records == UNRECORDED) {
+            *records = self.journal.records();
+        }
+        self.journal.request(StoreTask::Commit);
     }
 
     /// Lines may wait for the user's last message to be in the history.

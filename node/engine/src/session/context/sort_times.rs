@@ -105,9 +105,14 @@ impl SortTimes {
         self.chats.remove(&chat);
     }
 
+    /// Returns the conversations that have had messages, each with its highest sort time.
+    pub(crate) fn conversations(&self) -> impl Iterator<Item = (Chat, u64)> {
+        self.chats.iter().map(|(chat, times)| (*chat, times.highest)).filter(|(_, highest)| *highest > 0)
+    }
+
     /// Returns the users with whom there are private messages.
     pub(crate) fn correspondents(&self) -> impl Iterator<Item = UserName> {
-        self.chats.iter().filter(|(_, times)| times.highest > 0).filter_map(|(chat, _)| chat.user())
+        self.conversations().filter_map(|(chat, _)| chat.user())
     }
 
     pub(super) fn begin_view(&mut self, group: GroupName) {

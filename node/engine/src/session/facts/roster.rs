@@ -107,13 +107,19 @@ impl KnownGroup {
         }
     }
 
-    /// Drops the users who have been away longest until the roster fits, and returns them.
+    /// Drops former members, and then those who have been away longest, until the roster fits, and returns them.
     fn trim_roster(&mut self, core: &Core, group: GroupName) -> Vec<(UserKey, Login)> {
         let GroupFacts { roster, charter, .. } = &mut self.stored.facts;
         let rank = |&key: &UserKey| {
             let has_office = charter.as_ref().is_some_and(|charter| charter.may_remove(key));
-            let seen = core.rosters.get(group, key).map(|entry| entry.seen);
-            (key == core.me || core.rosters.is_here(group, key), has_office, seen)
+            let entry = core.rosters.get(group, key);
+            let is_expected = entry.is_none_or(|entry| !entry.has_left);
+            (
+                key == core.me || core.rosters.is_here(group, key),
+                has_office,
+                is_expected,
+                entry.map(|it| it.seen),
+            )
         };
         let mut dropped = Vec::new();
         while roster.len() > ROSTER_MAX

@@ -2,15 +2,16 @@
 
 use std::path::PathBuf;
 
-use decury_model::records::files::{CopyNews, FileRecord, OfferChoice, Shelf};
-use decury_model::{ErrorCode, FileReport, FileState, JournalRecord, Sentence, SessionEvent, sentence, size};
+use decury_model::records::files::{FileRecord, OfferChoice, Shelf};
+use decury_model::{
+    ErrorCode, FileReport, FileState, JournalRecord, Notice, Sentence, SessionEvent, sentence, size,
+};
 
 use super::Files;
-use super::task::{FilePlace, FileTask};
-use super::transfers::Transfer;
+use super::wish::{Wish, Wisher};
 use crate::session::context::Core;
 
-/// The store or the disk is asked. The command must be given again after the answer.
+/// The store is asked. The command must be given again after the answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Unanswered;
 
@@ -23,14 +24,13 @@ impl Files {
         choice: OfferChoice,
     ) -> Result<Option<Vec<FileReport>>, Unanswered> {
         if let OfferChoice::Number(number) = choice
-            && let Some(transfer) = self.transfers.get(&number)
+            && let Some(file) = self.transfers.report(number)
         {
-            return Ok(Some(vec![transfer.file.clone()]));
+            return Ok(Some(vec![file.clone()]));
         }
         match self.lookups.offers(core, choice).ok_or(Unanswered)? {
             Ok(files) => {
-                let present =
-                    |file: FileReport| self.transfers.get(&file.number).map_or(file, |it| it.file.clone());
+                let present = |file: FileReport| self.transfers.report(file.number).cloned().unwrap_or(file);
                 Ok(Some(files.into_iter().map(present).collect()))
             }
             Err(trouble) => {
@@ -84,7 +84,7 @@ impl Files {
         let Some(mut file) = self.chosen(core, re, number)? else { return Ok(()) };
         let me = core.config.name;
         let refusal = match file.state {
-            FileState::Offered if file.is_sent_by(me) && self.is_at_its_path(&file)? => {
+            FileState::Offered if file.is_sent_by(me) && file.is_in_store => {
                 Some(sentence!("this is your own file"))
             }
             // So far it is only opened.
@@ -102,26 +102,7 @@ impl Files {
         Ok(())
     }
 
-    /// Whether the user's own file is still where she has offered it. After a move to another computer, it is not.
-    fn is_at_its_path(&mut self, file: &FileReport) -> Result<bool, Unanswered> {
-        let (number, Some(path)) = (file.number, file.path.clone()) else { return Ok(false) };
-        match self.sought.get(&number).copied() {
-            Some(Some(is_there)) => {
-                self.sought.remove(&number);
-                return Ok(is_there);
-            }
-            Some(None) => {}
-            None => {
-                let modified_us = file.modified_us.filter(|_| !file.is_in_store);
-                let places = vec![FilePlace { path, bytes: file.offer.bytes, modified_us }];
-                self.sought.insert(number, None);
-                self.tasks.push_back(FileTask::Find { number, places });
-            }
-        }
-        Err(Unanswered)
-    }
-
-    /// Gets a file among the kept ones. The user's own may be missing at its path.
+    /// Gets a file among the kept ones.
     pub(crate) fn open(
         &mut self,
         core: &mut Core,
@@ -146,7 +127,7 @@ impl Files {
     /// Says why a visitor has no room for a file, although all opened ones would go for it.
     fn beyond_quota(&self, file: &FileReport) -> Option<Sentence> {
         let (quota, bytes) = (self.shelves.quota()?, file.offer.bytes);
-        let running: u64 = self.transfers.values().map(|transfer| transfer.file.offer.bytes).sum();
+        let running: u64 = self.transfers.asked().map(|file| file.offer.bytes).sum();
         let own = self.shelves.room.own;
         if bytes > quota / 4 {
             Some(sentence!("a visitor's files have at most {size} each", size = size(quota / 4)))
@@ -168,36 +149,30 @@ impl Files {
     fn begin(&mut self, core: &mut Core, re: Option<u64>, file: FileReport, former: Option<PathBuf>) {
         let file =
             self.set_state(core, re, FileReport { modified_us: None, done: 0, ..file }, FileState::Running);
-        self.transfers.insert(file.number, Transfer::new(file, former));
+        self.transfers.add(Wish { file, by: Wisher::User { former } });
         self.pump(core);
     }
 
     /// Stops a transfer and deletes what has arrived, or no longer lets others have a file.
     pub(crate) fn cancel(&mut self, core: &mut Core, re: Option<u64>, number: u32) -> Result<(), Unanswered> {
         let Some(file) = self.chosen(core, re, Some(number))? else { return Ok(()) };
-        let incoming = self.transfers.get(&number).and_then(Transfer::incoming);
-        if incoming.is_some_and(|incoming| incoming.download.is_complete()) {
+        if self.transfers.is_finishing(number) {
             core.error(re, ErrorCode::BadCommand, sentence!("this file is arriving at this moment"));
             return Ok(());
         }
         self.discard(core, &file);
-        self.withdraw(number);
+        self.withdraw(core, number);
         self.set_state(core, re, FileReport { modified_us: None, ..file }, FileState::Cancelled);
         self.pump(core);
         Ok(())
     }
 
-    /// Tells the server of a page where a file is. An opened one then counts as used.
-    pub(crate) fn locate(&mut self, core: &mut Core, number: u32) {
-        let Some(offers) = self.lookups.offers(core, OfferChoice::Number(number)) else {
-            self.locating.insert(number);
-            return;
-        };
-        let file = offers.unwrap_or_default().pop().filter(FileReport::is_there);
-        if let Some(file) = file.as_ref().filter(|file| file.is_in_store) {
-            core.append(JournalRecord::File(FileRecord::Read(file.offer.hash)));
-        }
-        core.emit(SessionEvent::Copies(CopyNews::Place(number, file.and_then(|file| file.path))));
+    /// Deletes the kept files that have no offer.
+    pub(crate) fn delete_strays(&mut self, core: &mut Core, re: Option<u64>) {
+        core.append(JournalRecord::File(FileRecord::StraysDeleted));
+        core.report_change(re, Notice::StrayFilesDeleted);
+        self.shelves.review();
+        self.pump(core);
     }
 }
 

@@ -15,7 +15,7 @@ use super::serving::may_get;
 use super::sources::Sources;
 use super::speed::SpeedMeter;
 use super::suspects::Suspects;
-use super::task::FileTask;
+use super::task::{FileTask, Job};
 use crate::session::context::Core;
 
 /// Interval at which a download without a source looks for one, and one that waits checks its rival.
@@ -262,13 +262,13 @@ impl IncomingFile {
     }
 
     /// Returns what the disk has to do.
-    pub(super) fn poll_tasks(&mut self, now: Instant, number: u32) -> Vec<FileTask> {
+    pub(super) fn poll_tasks(&mut self, now: Instant, job: Job) -> Vec<FileTask> {
         if self.download.is_complete() {
             let is_new = !std::mem::replace(&mut self.is_finishing, true);
-            return Vec::from_iter(is_new.then_some(FileTask::Finish { number }));
+            return Vec::from_iter(is_new.then_some(FileTask::Finish(job)));
         }
         let parts = std::iter::from_fn(|| self.download.poll_write(now));
-        parts.map(|(at, bytes)| FileTask::Write { number, at, bytes }).collect()
+        parts.map(|(at, bytes)| FileTask::Write { job, at, bytes }).collect()
     }
 
     /// Handles a piece. One from a former source may still be welcome.
@@ -344,10 +344,25 @@ impl IncomingFile {
         }
     }
 
-    /// Returns the suspects for another attempt, after the file has proved wrong.
-    pub(super) fn blame(&self, core: &Core, file: &FileReport) -> Option<Suspects> {
-        let senders = self.senders.iter().copied().filter(|node| !is_authors(core, file, *node));
-        self.suspects.clone().with(senders.collect())
+    /// Whether any piece has come from another node.
+    pub(super) fn has_fetched(&self) -> bool {
+        !self.senders.is_empty()
+    }
+
+    /// Tells the senders that the file has proved wrong. Returns the suspects for another attempt, unless that is futile.
+    pub(super) fn blame(&self, core: &mut Core, file: &FileReport) -> Option<Suspects> {
+        for &node in &self.senders {
+            core.send_datagram(node, FilePacket::Spoiled { hash: file.offer.hash.0 }.encode_for(file));
+        }
+        let has_other = candidates(core, file).iter().any(|node| !self.senders.contains(&node.incarnation));
+        // The author is under suspicion only if no one else has sent a piece.
+        let others =
+            BTreeSet::from_iter(self.senders.iter().copied().filter(|node| !is_authors(core, file, *node)));
+        match (others.is_empty(), has_other) {
+            (false, _) => self.suspects.clone().with(others),
+            (true, true) => self.suspects.clone().with(self.senders.clone()),
+            (true, false) => None,
+        }
     }
 
     /// Leaves the present source, if any. Its pieces are requested anew.

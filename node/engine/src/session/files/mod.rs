@@ -4,11 +4,12 @@
 //! may read that message, from any copy. So the store has the offers and knows the copies, and this part holds only what moves:
 //!
 //! - `offering` makes the user's offers, and `commands` answers about all offers.
-//! - `transfers` gets the files that the user asks for, and `prefetch` those that she does not. Each is `incoming`.
+//! - `transfers` gets files: those that the user asks for, and those that `prefetch` chooses. Each is `incoming`.
 //! - `sources` shares each source's pace among them (`download`), and `crowd` lets members take turns.
 //! - `serving` gives pieces to other nodes. They travel in datagrams of their own, behind all messages.
-//! - `shelves` deletes the copies that must go.
+//! - `checks` finds damaged copies, and `shelves` deletes those that must go.
 
+mod checks;
 mod commands;
 mod crowd;
 mod download;
@@ -28,8 +29,9 @@ mod suspects;
 mod task;
 mod transfers;
 mod wanted;
+mod wish;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -46,36 +48,37 @@ use decury_model::{
 };
 
 use crate::session::context::{Core, Effect, Part};
+use checks::Checks;
 pub(crate) use commands::Unanswered;
 use lookups::Lookups;
-use offering::UnofferedFile;
+use offering::{UnansweredOffer, UnofferedFile};
 use outgoing::OutgoingFiles;
 use own_files::OwnFilesWait;
 use packet::FilePacket;
-use prefetch::{Prefetch, is_unasked};
+use prefetch::Prefetch;
 use serving::Question;
 use sharing::Arriving;
 pub use shelves::FileFolders;
 use shelves::Shelves;
 use sources::Sources;
 pub use task::Asker;
-pub use task::{FilePlace, FileReply, FileTask, FoundFile, Target, Unread};
-use transfers::{Transfer, arriving};
+pub use task::{FilePlace, FileReply, FileTask, FoundFile, Job, Margin, Target, Unread};
+use transfers::{Transfer, Transfers};
+use wish::{Wish, Wisher};
 
 /// The files of a session.
 #[derive(Clone, Debug)]
 pub(crate) struct Files {
     lookups: Lookups,
-    /// The numbers of the files that a page waits to read.
-    locating: BTreeSet<u32>,
-    /// The user's own files for which a command waits, each with whether the disk has found it, once that is known.
-    sought: BTreeMap<u32, Option<bool>>,
+    checks: Checks,
     unoffered: Vec<UnofferedFile>,
-    /// The files whose offers may still be refused, by input line.
-    unanswered: BTreeMap<u64, FileReport>,
-    /// The names of the user's latest offers of this run that no one has fetched.
-    unfetched: BTreeMap<u32, String>,
-    transfers: BTreeMap<u32, Transfer>,
+    /// The offers that may still be refused, by input line.
+    unanswered: BTreeMap<u64, UnansweredOffer>,
+    /// The user's latest offers whose files no other node is known to have.
+    only_here: BTreeMap<u32, FileReport>,
+    /// The last number among those of which the user has been told at the end of a run.
+    named_up_to: u32,
+    transfers: Transfers,
     prefetch: Prefetch,
     sources: Sources,
     own_files: Option<OwnFilesWait>,
@@ -89,22 +92,28 @@ pub(crate) struct Files {
     has_freed_room: bool,
     /// The number of records at the store's last failure to save them.
     unsaved: u64,
+    /// The last job for the disk.
+    jobs: Job,
     tasks: VecDeque<FileTask>,
 }
 
 impl Files {
     /// Continues the downloads of a former session.
     pub(crate) fn new(restored: &mut Restored) -> Files {
-        let running =
-            std::mem::take(&mut restored.files).into_iter().filter(|file| file.state == FileState::Running);
+        let mut transfers = Transfers::default();
+        for file in
+            std::mem::take(&mut restored.files).into_iter().filter(|it| it.state == FileState::Running)
+        {
+            transfers.add(Wish { file, by: Wisher::User { former: None } });
+        }
         Files {
             lookups: Lookups::new(),
-            locating: BTreeSet::new(),
-            sought: BTreeMap::new(),
+            checks: Checks::new(),
             unoffered: Vec::new(),
             unanswered: BTreeMap::new(),
-            unfetched: BTreeMap::new(),
-            transfers: running.map(|file| (file.number, Transfer::new(file, None))).collect(),
+            only_here: restored.only_here.drain(..).map(|file| (file.number, file)).collect(),
+            named_up_to: restored.last_file,
+            transfers,
             prefetch: Prefetch::new(),
             sources: Sources::default(),
             own_files: restored.awaits_own_files.then(OwnFilesWait::default),
@@ -114,15 +123,16 @@ impl Files {
             shelves: Shelves::default(),
             has_freed_room: false,
             unsaved: 0,
+            jobs: Job::default(),
             tasks: VecDeque::new(),
         }
     }
 
     pub(crate) fn set_folders(&mut self, core: &mut Core, folders: FileFolders) {
-        let running = self.transfers.values().map(|transfer| transfer.file.offer.hash).collect();
+        let running = self.transfers.iter().map(|transfer| transfer.hash).collect();
         self.tasks.extend(self.shelves.set_folders(folders, running));
         let kept = self.kept_folder();
-        self.transfers.values_mut().for_each(|transfer| transfer.file.locate(&kept));
+        self.transfers.asked_mut().for_each(|file| file.locate(&kept));
         self.handle_peers(core);
     }
 
@@ -134,11 +144,14 @@ impl Files {
         self.shelves.room
     }
 
+    /// Returns the names of the user's files that no other node is known to have, by number.
+    pub(crate) fn only_here(&self) -> BTreeMap<u32, String> {
+        self.only_here.iter().map(|(&number, file)| (number, file.offer.name.clone())).collect()
+    }
+
     /// Handles that the user's groups or the nodes in them may have changed.
     pub(crate) fn handle_peers(&mut self, core: &mut Core) {
-        if self.shelves.cache_limit() > 0 {
-            self.prefetch.look(core);
-        }
+        self.prefetch.look(core);
         self.await_own_files(core);
         self.pump(core);
     }
@@ -152,6 +165,10 @@ impl Files {
             if let Some(offer) = payload::offer(accepted.chat, &message.payload) {
                 self.lookups.note_change(offer.hash);
             }
+        }
+        // A copy without a message may have one now.
+        if self.shelves.room.stray > 0 {
+            self.shelves.review();
         }
         self.prefetch.restart();
         self.pump(core);
@@ -179,10 +196,9 @@ impl Files {
     /// Handles that offers have gone with their messages. A copy that the user has saved stays on the disk.
     pub(crate) fn handle_gone(&mut self, core: &mut Core, files: Vec<FileReport>) {
         for stored in files {
-            let mut file =
-                self.transfers.get(&stored.number).map_or(stored, |transfer| transfer.file.clone());
+            let mut file = self.transfers.report(stored.number).cloned().unwrap_or(stored);
             self.discard(core, &file);
-            self.withdraw(file.number);
+            self.withdraw(core, file.number);
             self.lookups.forget(&file);
             if core.offer_numbers.forget(file.number) && !core.people.is_blocked(file.from, None) {
                 file.locate(&self.kept_folder());
@@ -209,12 +225,18 @@ impl Files {
         }
     }
 
+    /// Handles that the disk lacks so many bytes for messages. Other people's files make room, if they are enough.
+    pub(crate) fn handle_cramped(&mut self, core: &mut Core, lacking: u64) {
+        self.shelves.make_room(lacking);
+        self.shelves.advance(core);
+    }
+
     /// Ends all that this node does for an offer by itself. Its copy goes, unless another offer needs that.
-    fn withdraw(&mut self, number: u32) {
-        self.unfetched.remove(&number);
-        self.unanswered.retain(|_, file| file.number != number);
+    fn withdraw(&mut self, core: &mut Core, number: u32) {
+        self.note_shared(core, number);
+        self.unanswered.retain(|_, offer| offer.file.number != number);
         self.outgoing.forget(number);
-        self.tasks.extend(self.prefetch.skip(|its, _| its == number));
+        self.prefetch.skip(|file| file.number == number);
         self.has_freed_room = true;
         self.shelves.review();
     }
@@ -223,8 +245,8 @@ impl Files {
     pub(crate) fn handle_renamed(&mut self, core: &mut Core) {
         self.lookups.forget_all();
         self.prefetch.restart_all();
-        for &number in self.transfers.keys() {
-            self.lookups.offers(core, OfferChoice::Number(number));
+        for file in self.transfers.asked().chain(self.only_here.values()) {
+            self.lookups.offers(core, OfferChoice::Number(file.number));
         }
     }
 
@@ -243,8 +265,10 @@ impl Files {
             }
             (FileQuery::Offers(choice), Ok(FileAnswer::Offers(files))) => {
                 for file in &files {
-                    if let Some(transfer) = self.transfers.get_mut(&file.number) {
-                        (transfer.file.from, transfer.file.to) = (file.from, file.to);
+                    let asked = self.transfers.asked_mut().find(|asked| asked.number == file.number);
+                    for known in asked.into_iter().chain(self.only_here.get_mut(&file.number)) {
+                        known.from = file.from;
+                        known.to = file.to;
                     }
                 }
                 self.lookups.handle_offers(choice, Ok(files), &self.kept_folder());
@@ -264,7 +288,7 @@ impl Files {
             }
             (query, answer) => self.handle_unreadable(core, query, answer.err()),
         }
-        for number in std::mem::take(&mut self.locating) {
+        for number in std::mem::take(&mut self.checks.unlocated) {
             self.locate(core, number);
         }
         self.retry_requests(core);
@@ -298,83 +322,68 @@ impl Files {
     pub(crate) fn handle_reply(&mut self, core: &mut Core, reply: FileReply) {
         match reply {
             FileReply::Read { place, asker, bytes } => return self.handle_read(core, place, asker, bytes),
-            FileReply::Described { number, path, found } => self.handle_described(core, number, path, found),
-            FileReply::Found { number, is_there } => {
-                self.sought.entry(number).and_modify(|answer| *answer = Some(is_there));
-                if is_there {
-                    self.handle_found(number);
+            FileReply::Described { job, path, found } => self.handle_described(core, job, path, found),
+            FileReply::Checked { hash, place, result } => self.handle_checked(core, hash, place, result),
+            FileReply::Kept { job, copy, is_new } => self.handle_kept(core, job, copy, is_new),
+            FileReply::Removed { copy, is_gone } => {
+                self.shelves.handle_removed(copy, is_gone);
+                if is_gone {
+                    self.lose_copy(core, FileRecord::Removed(copy.hash), copy.hash, Shelf::Kept);
                 }
-            }
-            FileReply::Kept { number, copy } => self.handle_kept(core, number, copy),
-            FileReply::Deleted(copy) => {
-                self.shelves.handle_deleted(copy);
-                self.lose_copy(core, copy.hash, copy.shelf);
             }
             FileReply::Listed(copies) => {
                 self.shelves.handle_listed(core, copies);
                 self.lookups.forget_all();
             }
-            FileReply::Begun { number, done, .. } if is_unasked(number) => {
-                self.tasks.extend(self.prefetch.handle_begun(core.now, number, done));
-            }
-            FileReply::Begun { number, path, done } => self.handle_begun(core, number, path, done),
-            FileReply::Written { number, done } => {
-                let all = arriving(&mut self.transfers, &mut self.prefetch);
-                for Arriving { incoming, .. } in all.filter(|it| it.file.number == number) {
-                    incoming.download.handle_written(done);
-                }
-            }
-            FileReply::Finished { number, path, modified_us, copy } => {
-                if let Some(offer) = self.prefetch.finish(core, number) {
-                    core.append(JournalRecord::File(FileRecord::Fetched(offer)));
-                }
-                self.complete(core, number, path, modified_us);
+            FileReply::Begun { job, path, done } => self.handle_begun(core, job, path, done),
+            FileReply::Written { job, done } => self.handle_written(job, done),
+            FileReply::Finished { job, path, modified_us, copy } => {
+                self.shelves.unpin(job);
+                self.handle_finished(core, job, path, modified_us);
                 if let Some(copy) = copy {
+                    self.checks.note_sound(copy.hash, modified_us);
                     self.add_copy(core, copy);
                 }
             }
-            FileReply::Spoiled { number } if is_unasked(number) => {
-                self.tasks.push_back(self.prefetch.handle_spoiled(core, &self.shelves, number));
+            FileReply::Spoiled(job) => {
+                self.shelves.unpin(job);
+                self.handle_spoiled(core, job);
             }
-            FileReply::Spoiled { number } => self.handle_spoiled(core, number),
-            FileReply::Failed { number, why, .. } if is_unasked(number) => {
-                log::info!("gave up a file that was fetched unasked: {why}");
-                self.tasks.push_back(self.prefetch.give_up(number));
+            FileReply::Failed { job, why, lacking } => {
+                self.shelves.unpin(job);
+                self.handle_failed(core, job, why, lacking);
             }
-            FileReply::Failed { number, why, lacking } => self.handle_failed(core, number, why, lacking),
         }
         self.pump(core);
     }
 
-    fn handle_kept(&mut self, core: &mut Core, number: u32, copy: Result<FileCopy, String>) {
-        if self.handle_moved(core, number, &copy) {
+    fn handle_kept(&mut self, core: &mut Core, job: Job, copy: Result<FileCopy, String>, is_new: bool) {
+        if self.handle_moved_upload(core, job, &copy, is_new) {
             return;
         }
-        self.shelves.unpin(number);
-        let copy = copy.inspect_err(|why| log::info!("a copy of a file is not there: {why}")).ok();
+        self.shelves.unpin(job);
+        let copy = copy.inspect_err(|why| log::info!("a copy of a file cannot be kept: {why}")).ok();
+        self.handle_moved_copy(core, job, copy);
         if let Some(copy) = copy {
-            self.prefetch.finish(core, number);
             self.add_copy(core, copy);
-        } else if is_unasked(number) {
-            self.tasks.push_back(self.prefetch.give_up(number));
         }
-        self.handle_opened(core, number, copy);
     }
 
-    /// Notes a copy that has arrived on its shelf. A computer has only one for each hash.
+    /// Notes a sound copy that has arrived on its shelf. A computer has only one for each hash.
     fn add_copy(&mut self, core: &mut Core, copy: FileCopy) {
         core.append(JournalRecord::File(FileRecord::Copy(copy)));
         if copy.shelf == Shelf::Kept {
-            self.tasks.push_back(FileTask::Remove(self.shelves.path(copy.hash, Shelf::Cache)));
+            self.tasks.push_back(self.shelves.remove_cached(copy.hash));
         }
-        self.tasks.extend(self.prefetch.skip(|_, hash| hash == copy.hash));
+        self.prefetch.skip(|file| file.offer.hash == copy.hash);
+        self.tasks.extend(self.transfers.drop_wishes(|it| !it.is_asked() && it.file.offer.hash == copy.hash));
         self.lookups.note_change(copy.hash);
         self.shelves.touch(copy.hash);
     }
 
-    /// Notes that a copy has left its shelf. Its offers stay, and the user hears nothing.
-    fn lose_copy(&mut self, core: &mut Core, hash: FileHash, shelf: Shelf) {
-        core.append(JournalRecord::File(FileRecord::CopyGone(hash, shelf)));
+    /// Stores that the copy on a shelf is gone or damaged. Its offers stay, and the user hears nothing.
+    fn lose_copy(&mut self, core: &mut Core, record: FileRecord, hash: FileHash, shelf: Shelf) {
+        core.append(JournalRecord::File(record));
         self.lookups.note_change(hash);
         self.shelves.review();
         if shelf == Shelf::Kept {
@@ -391,6 +400,7 @@ impl Files {
         };
         let short = match packet {
             FilePacket::Want(request) => return self.handle_request(core, Asker { node, request, tag }),
+            FilePacket::Spoiled { hash } => return self.handle_complaint(core, node, FileHash(hash), tag),
             FilePacket::Piece { file, .. } | FilePacket::Lacking { file } => file,
             FilePacket::Complete { hash } => {
                 self.handle_complete(core, node, FileHash(hash), tag);
@@ -401,10 +411,11 @@ impl Files {
                 FileHash(hash).short()
             }
         };
-        let all = arriving(&mut self.transfers, &mut self.prefetch);
-        for Arriving { incoming, file, .. } in all.filter(|it| it.file.offer.hash.short() == short) {
+        for Arriving { incoming, file, .. } in
+            self.transfers.arriving().filter(|it| it.file.offer.hash.short() == short)
+        {
             match packet {
-                FilePacket::Want(_) => {}
+                FilePacket::Want(_) | FilePacket::Spoiled { .. } => {}
                 FilePacket::Piece { number, bytes, .. } => {
                     incoming.handle_piece(core.now, &mut self.sources, node, number, bytes);
                 }
@@ -425,7 +436,6 @@ impl Files {
     }
 
     fn fail(&mut self, core: &mut Core, file: FileReport, why: String) {
-        self.unfetched.remove(&file.number);
         self.shelves.review();
         self.set_state(
             core,
@@ -472,11 +482,11 @@ impl Part for Files {
     }
 
     fn timeout(&self, _: &Core) -> Option<Wakeup> {
-        let transfers = self.transfers.values().filter_map(|transfer| transfer.incoming()?.timeout());
+        let transfers = self.transfers.iter().filter_map(Transfer::incoming).filter_map(|it| it.timeout());
         let at = transfers
             .chain(self.prefetch.timeout())
             .chain(self.sources.timeout())
-            .chain(self.own_files.and_then(|wait| wait.check_at))
+            .chain(self.own_files.as_ref().and_then(|wait| wait.check_at))
             .min()?;
         Some(Wakeup { at, reason: "session: request a file again" })
     }

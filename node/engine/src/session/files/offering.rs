@@ -1,22 +1,26 @@
 //! Files that the user wants to offer.
 //!
 //! The disk reads several at once, and answers in any order. Each conversation gets them in the order of the commands.
+//!
+//! A file is among the kept ones before its row is saved, and that comes before its message leaves. So a crash never leaves a
+//! message whose file no one has.
 
 use std::path::PathBuf;
 
 use decury_model::records::files::{FileCopy, FileRecord, LISTED_MAX, Shelf};
 use decury_model::{
-    Chat, ErrorCode, FileNote, FileReport, JournalRecord, Notice, Sentence, SessionEvent, sentence,
-    translatable,
+    Chat, ErrorCode, FileNote, FileOffer, FileReport, JournalRecord, Notice, Sentence, SessionEvent,
+    sentence, translatable,
 };
 
 use super::Files;
-use super::task::{FileTask, FoundFile};
+use super::task::{FileTask, FoundFile, Job};
 use crate::session::context::{Core, Effect};
 
-/// A file that waits for the disk, or for an earlier file of its conversation.
+/// A file that waits for the disk, for the store, or for an earlier file of its conversation.
 #[derive(Clone, Debug)]
 pub(super) struct UnofferedFile {
+    job: Job,
     number: u32,
     re: Option<u64>,
     chat: Chat,
@@ -27,12 +31,28 @@ pub(super) struct UnofferedFile {
 
 #[derive(Clone, Debug)]
 enum Stage {
-    /// The disk reads it. A file at the user's own path is ready then.
+    /// The disk copies and reads it.
     Reading,
-    /// An upload is moved to the kept files.
-    Moving(FoundFile),
-    /// It has this copy, if it was an upload.
-    Ready(Result<(FoundFile, Option<FileCopy>), String>),
+    /// The disk moves it to the kept files.
+    Moving(FileOffer),
+    Kept(FileOffer, KeptCopy),
+    /// Its row is among so many records.
+    Saving(FileOffer, u64),
+    Failed(String),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct KeptCopy {
+    copy: FileCopy,
+    /// Whether this command has made it.
+    is_new: bool,
+}
+
+/// An offer whose message may still be refused.
+#[derive(Clone, Debug)]
+pub(super) struct UnansweredOffer {
+    pub(super) file: FileReport,
+    has_made_copy: bool,
 }
 
 impl Files {
@@ -50,104 +70,117 @@ impl Files {
         let joined =
             chats.iter().find(|chat| chat.group().is_some_and(|group| core.groups.get(group).is_some()));
         let Some(&chat) = joined.or(chats.last()) else { return };
-        let number = core.offer_numbers.next();
-        self.tasks.push_back(FileTask::Describe { number, path: path.clone() });
-        self.unoffered.push(UnofferedFile { number, re, chat, note, path, stage: Stage::Reading });
+        let Some(uploads) = self.shelves.uploads() else {
+            return core.error(re, ErrorCode::NoSuchFile, sentence!("this node has no folder for files"));
+        };
+        let (job, number) = (self.jobs.next(), core.offer_numbers.next());
+        self.tasks.push_back(FileTask::Describe { job, path: path.clone(), uploads });
+        self.unoffered.push(UnofferedFile { job, number, re, chat, note, path, stage: Stage::Reading });
     }
 
     pub(super) fn handle_described(
         &mut self,
         core: &mut Core,
-        number: u32,
+        job: Job,
         path: PathBuf,
         found: Result<FoundFile, String>,
     ) {
-        let Some(file) = self.unoffered.iter_mut().find(|file| file.number == number) else { return };
-        file.stage = match found {
-            Ok(found) if self.shelves.has_path(&path, found.offer.hash) => {
-                let hash = found.offer.hash;
-                self.tasks.extend(self.prefetch.skip(|_, its| its == hash));
-                self.tasks.push_back(self.shelves.keep(number, hash, path.clone()));
-                Stage::Moving(found)
-            }
-            found => Stage::Ready(found.map(|found| (found, None))),
-        };
+        let Some(file) = self.unoffered.iter_mut().find(|file| file.job == job) else { return };
         file.path = path;
+        file.stage = match found {
+            Ok(FoundFile { offer, upload, shape }) => {
+                file.note.shape = file.note.shape.or(shape);
+                self.tasks.push_back(self.shelves.keep(job, offer.hash, upload));
+                Stage::Moving(offer)
+            }
+            Err(why) => Stage::Failed(why),
+        };
         self.offer_ready(core);
     }
 
-    /// Handles that the disk has moved a file. Returns false unless that is an upload.
-    pub(super) fn handle_moved(
+    /// Handles that the disk has moved a file. Returns false unless that is one to offer.
+    pub(super) fn handle_moved_upload(
         &mut self,
         core: &mut Core,
-        number: u32,
+        job: Job,
         copy: &Result<FileCopy, String>,
+        is_new: bool,
     ) -> bool {
-        let Some(file) = self.unoffered.iter_mut().find(|file| file.number == number) else { return false };
-        if let Stage::Moving(found) = &file.stage {
-            file.stage = Stage::Ready(copy.clone().map(|copy| (found.clone(), Some(copy))));
+        let Some(file) = self.unoffered.iter_mut().find(|file| file.job == job) else { return false };
+        debug_assert!(matches!(file.stage, Stage::Moving(_)), "only a file that was read is moved");
+        if let Stage::Moving(offer) = &file.stage {
+            file.stage = match copy {
+                &Ok(copy) => Stage::Kept(offer.clone(), KeptCopy { copy, is_new }),
+                Err(why) => Stage::Failed(why.clone()),
+            };
         }
         self.offer_ready(core);
         true
     }
 
-    /// Offers each file that is ready, and the next of its conversation.
-    fn offer_ready(&mut self, core: &mut Core) {
+    /// Takes each file a step further, as far as the earlier ones of its conversation allow.
+    pub(crate) fn offer_ready(&mut self, core: &mut Core) {
+        if self.unoffered.is_empty() {
+            return;
+        }
         let mut waiting = Vec::new();
-        for file in std::mem::take(&mut self.unoffered) {
-            match &file.stage {
-                Stage::Ready(found) if !waiting.contains(&file.chat) => {
-                    self.shelves.unpin(file.number);
-                    match found.clone() {
-                        Ok(found) => self.offer(core, file, found),
-                        Err(why) => {
-                            let text = sentence!(
-                                "{path}: {why}; file not sent",
-                                path = file.path.display(),
-                                why = Sentence::words(why)
-                            );
-                            core.error(file.re, ErrorCode::NoSuchFile, text);
-                        }
-                    }
+        for mut file in std::mem::take(&mut self.unoffered) {
+            match file.stage.clone() {
+                _ if waiting.contains(&file.chat) => {}
+                Stage::Reading | Stage::Moving(_) => waiting.push(file.chat),
+                Stage::Kept(offer, kept) => {
+                    self.save_offer(core, &file, offer.clone(), kept);
+                    file.stage = Stage::Saving(offer, core.journal.records());
                 }
-                _ => {
-                    waiting.push(file.chat);
-                    self.unoffered.push(file);
+                // The rows are saved in their order, so later files need not wait for this one.
+                Stage::Saving(_, records) if !core.journal.is_released(records) => {}
+                Stage::Saving(offer, _) => {
+                    // Someone may have cancelled it meanwhile.
+                    match self.only_here.contains_key(&file.number) {
+                        true => {
+                            core.push(Effect::Offer { re: file.re, chat: file.chat, offer, note: file.note })
+                        }
+                        false => refuse(core, &file, translatable("the offer was not sent")),
+                    }
+                    continue;
+                }
+                Stage::Failed(why) => {
+                    self.shelves.unpin(file.job);
+                    refuse(core, &file, &why);
+                    continue;
                 }
             }
+            self.unoffered.push(file);
         }
         // An export waits for offers, also for those that fail.
         core.push(Effect::RetryLines);
     }
 
-    fn offer(
-        &mut self,
-        core: &mut Core,
-        unoffered: UnofferedFile,
-        (found, copy): (FoundFile, Option<FileCopy>),
-    ) {
-        let UnofferedFile { number, re, chat, note, path, .. } = unoffered;
-        let FoundFile { offer, modified_us, shape } = found;
-        let mut file = FileReport {
-            path: Some(path),
-            is_in_store: copy.is_some(),
-            modified_us: Some(if copy.is_some() { 0 } else { modified_us }),
-            ..FileReport::new(number, core.config.name, chat, offer.clone())
-        };
+    fn save_offer(&mut self, core: &mut Core, unoffered: &UnofferedFile, offer: FileOffer, kept: KeptCopy) {
+        let &UnofferedFile { job, number, re, chat, .. } = unoffered;
+        let mut file = FileReport::new(number, core.config.name, chat, offer);
+        file.is_in_store = true;
+        file.modified_us = Some(0);
         file.locate(&self.shelves.folder(Shelf::Kept));
         core.append(JournalRecord::File(FileRecord::Offered(Box::new(file.clone()))));
         self.lookups.note(&file);
-        if let Some(copy) = copy {
-            self.add_copy(core, copy);
+        self.add_copy(core, kept.copy);
+        self.shelves.unpin(job);
+        if self.only_here.len() == LISTED_MAX {
+            self.only_here.pop_first();
         }
-        if self.unfetched.len() == LISTED_MAX {
-            self.unfetched.pop_first();
+        self.only_here.insert(number, file.clone());
+        if let Some(line) = re {
+            self.unanswered.insert(line, UnansweredOffer { file: file.clone(), has_made_copy: kept.is_new });
         }
-        self.unfetched.insert(number, offer.name.clone());
-        self.unanswered.extend(re.map(|line| (line, file.clone())));
         core.emit(SessionEvent::File { re, file: Box::new(file) });
-        let note = FileNote { shape: note.shape.or(shape), ..note };
-        core.push(Effect::Offer { re, chat, offer, note });
+    }
+
+    /// Notes that an offer of the user no longer depends on this computer.
+    pub(super) fn note_shared(&mut self, core: &mut Core, number: u32) {
+        if self.only_here.remove(&number).is_some() {
+            core.append(JournalRecord::File(FileRecord::Shared(number)));
+        }
     }
 
     /// Withdraws a file if an event refuses the message with its offer.
@@ -156,24 +189,43 @@ impl Files {
             SessionEvent::Sent { re: Some(line), .. } | SessionEvent::PrivateSent { re: Some(line), .. } => {
                 self.unanswered.remove(line);
             }
-            SessionEvent::Error { re: Some(line), id: None, .. } => {
-                if let Some(file) = self.unanswered.remove(line) {
-                    self.fail(core, file, translatable("the offer was not sent").to_owned());
-                    self.pump(core);
+            SessionEvent::Error { re: Some(line), id: None, code, .. } => {
+                let Some(UnansweredOffer { file, has_made_copy }) = self.unanswered.remove(line) else {
+                    return;
+                };
+                // The next run sends such a message.
+                if *code == ErrorCode::Abandoned && core.keeps_unsent() {
+                    return;
                 }
+                let hash = file.offer.hash;
+                self.note_shared(core, file.number);
+                self.fail(core, file, translatable("the offer was not sent").to_owned());
+                if has_made_copy {
+                    core.append(JournalRecord::File(FileRecord::Refused(hash)));
+                }
+                self.pump(core);
             }
             _ => {}
         }
     }
 
-    /// Abandons the files that are not offered yet, and names those that no one has fetched.
+    /// Abandons the files that are not offered yet, and names those of this run that no one has fetched.
     pub(super) fn stop_offering(&mut self, core: &mut Core) {
-        for file in self.unoffered.drain(..) {
+        for file in std::mem::take(&mut self.unoffered) {
+            self.shelves.unpin(file.job);
+            self.note_shared(core, file.number);
             core.note_dropped(file.re);
             core.abandoned(file.re);
         }
-        for name in std::mem::take(&mut self.unfetched).into_values() {
-            core.notice(None, Notice::FileOnlyHere { name });
+        let first = std::mem::replace(&mut self.named_up_to, core.offer_numbers.last()) + 1;
+        for (_, file) in self.only_here.range(first..) {
+            core.notice(None, Notice::FileOnlyHere { name: file.offer.name.clone() });
         }
     }
+}
+
+fn refuse(core: &mut Core, file: &UnofferedFile, why: &str) {
+    let text =
+        sentence!("{path}: {why}; file not sent", path = file.path.display(), why = Sentence::words(why));
+    core.error(file.re, ErrorCode::NoSuchFile, text);
 }

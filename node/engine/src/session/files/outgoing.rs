@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use decury::base::id::{Incarnation, UserName};
+use decury::base::id::Incarnation;
 use decury_model::{FileHash, FileReport, FileState};
 
 use super::packet::{FilePacket, OfferTag, PIECE, PieceRequest};
@@ -66,19 +66,17 @@ impl OutgoingFiles {
         Some(FileReport { state: FileState::Running, by, done, bytes_per_s, ..file.clone() })
     }
 
-    /// Forgets the transfer of a file to a node. Returns its offer and the node's user, if the transfer was known.
+    /// Forgets the transfer of a file to a node. Returns its offer, if the transfer was known.
     pub(super) fn finish(
         &mut self,
-        core: &Core,
         hash: FileHash,
         tag: Option<OfferTag>,
         by: Incarnation,
-    ) -> Option<(FileReport, UserName)> {
+    ) -> Option<FileReport> {
         let is_it =
             |file: &FileReport| file.offer.hash == hash && tag.is_none_or(|tag| tag == OfferTag::of(file));
         let (&key, _) = self.receivers.iter().rfind(|((_, node), (file, _))| *node == by && is_it(file))?;
-        let (file, _) = self.receivers.remove(&key)?;
-        Some((file, core.endpoint.name_of(by)?))
+        self.receivers.remove(&key).map(|(file, _)| file)
     }
 
     /// Forgets the transfers of a file that is no longer on offer.

@@ -33,11 +33,15 @@ pub(super) enum FilePacket<'a> {
     },
     /// The sender expects to have the file from `source` in so many milliseconds. Without one, it waits for its turn.
     ///
-    /// A node that has the file answers with [`FilePacket::Complete`]. Releases up to 0.7 drop this.
+    /// A node that has the file answers with [`FilePacket::Complete`].
     Fetching {
         hash: [u8; 32],
         source: Option<Incarnation>,
         millis: u32,
+    },
+    /// The sender has got pieces from the receiver, and the whole file had another hash.
+    Spoiled {
+        hash: [u8; 32],
     },
 }
 
@@ -53,8 +57,7 @@ pub(crate) struct PieceRequest {
 
 /// Tells offers of equal content apart: a hash of the offer's author, group and file name.
 ///
-/// It follows [`FilePacket::Fetching`], [`FilePacket::Want`] and [`FilePacket::Complete`], where release 0.1 neither sends nor reads it. Releases up to
-/// 0.5 ignore it behind [`FilePacket::Lacking`].
+/// It may follow any packet but a piece.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OfferTag([u8; 8]);
 
@@ -158,16 +161,6 @@ mod tests {
                 assert_eq!(FilePacket::decode(&damaged.encode()), Some((damaged, None)));
             }
         }
-    }
-
-    #[test]
-    fn a_node_that_knows_no_tags_reads_a_tagged_packet() {
-        let offer = decury_model::FileOffer { name: "a".to_owned(), bytes: 1, hash: FileHash([1; 32]) };
-        let file = FileReport::new(1, "ann".parse().unwrap(), Chat::User("bob".parse().unwrap()), offer);
-        let want = FilePacket::Want(PieceRequest::new(file.offer.hash, 0, 1));
-        let encoded = want.encode_for(&file);
-        assert_eq!(postcard::from_bytes(&encoded), Ok(want));
-        assert_eq!(FilePacket::decode(&encoded), Some((want, Some(OfferTag::of(&file)))));
     }
 
     #[test]

@@ -1,14 +1,14 @@
 //! Decides who gets a file from this node, and from which copy.
 //!
-//! Any copy of a hash serves all its genuine offers. A user's path is checked only when it is read, so a disk may come and go.
+//! Any copy of a hash serves all its genuine offers. A saved file is checked only when it is read, so a disk may come and go.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use decury::base::id::Incarnation;
 use decury::endpoint::ViewMember;
-use decury_model::records::files::{Content, FileRecord, KnownOffer, Shelf};
-use decury_model::{Chat, FileHash, FileReport, FileState, JournalRecord, Login, SessionEvent, translatable};
+use decury_model::records::files::{Content, KnownOffer, Shelf};
+use decury_model::{Chat, FileHash, FileReport, FileState, Login, SessionEvent};
 
 use super::Files;
 use super::packet::{FilePacket, OfferTag};
@@ -26,6 +26,8 @@ pub(super) enum Question {
     Pieces(Asker),
     /// It fetches this file. Does this node have it?
     Holding(Incarnation, FileHash, Option<OfferTag>),
+    /// It has got this file with another content. Is this node's copy wrong?
+    Spoiled(Incarnation, FileHash, Option<OfferTag>),
 }
 
 impl Files {
@@ -46,10 +48,35 @@ impl Files {
         let Some(content) = self.lookups.content(core, hash) else {
             return self.defer(Question::Holding(node, hash, tag));
         };
-        if self.shelves.places(content).next().is_some()
+        if self.shelves.served_place(content).is_some()
             && let Some((file, _)) = served(core, content, node, tag)
         {
             core.send_datagram(node, FilePacket::Complete { hash: hash.0 }.encode_for(file));
+        }
+    }
+
+    /// Tells the node that has offered a file that this one has it already. Its user may be waiting for that.
+    pub(crate) fn handle_held(&self, core: &mut Core, node: Incarnation, file: &FileReport) {
+        if may_get(core, file, node) {
+            core.send_datagram(node, FilePacket::Complete { hash: file.offer.hash.0 }.encode_for(file));
+        }
+    }
+
+    /// Checks this node's copy of a file, about which a node complains.
+    pub(super) fn handle_complaint(
+        &mut self,
+        core: &mut Core,
+        node: Incarnation,
+        hash: FileHash,
+        tag: Option<OfferTag>,
+    ) {
+        let Some(content) = self.lookups.content(core, hash) else {
+            return self.defer(Question::Spoiled(node, hash, tag));
+        };
+        if served(core, content, node, tag).is_some()
+            && let Some(place) = self.shelves.served_place(content)
+        {
+            self.tasks.extend(self.checks.complain(core.now, hash, place));
         }
     }
 
@@ -61,7 +88,7 @@ impl Files {
         let Some(content) = self.lookups.content(core, hash) else {
             return self.defer(Question::Pieces(asker));
         };
-        let place = self.shelves.places(content).next();
+        let place = self.shelves.served_place(content);
         let (Some(place), Some((file, is_meant))) =
             (place.clone(), served(core, content, asker.node, asker.tag))
         else {
@@ -71,6 +98,9 @@ impl Files {
             }
             return;
         };
+        if place.bytes != file.offer.bytes {
+            self.tasks.extend(self.checks.complain(core.now, hash, place.clone()));
+        }
         let (at, _) = asker.request.range(file.offer.bytes);
         if is_meant
             && file.is_there()
@@ -91,6 +121,7 @@ impl Files {
             match question {
                 Question::Pieces(asker) => self.handle_request(core, asker),
                 Question::Holding(node, hash, tag) => self.handle_fetching(core, node, hash, tag),
+                Question::Spoiled(node, hash, tag) => self.handle_complaint(core, node, hash, tag),
             }
         }
     }
@@ -103,8 +134,19 @@ impl Files {
         hash: FileHash,
         tag: Option<OfferTag>,
     ) {
-        if let Some((file, by)) = self.outgoing.finish(core, hash, tag, node) {
-            self.unfetched.remove(&file.number);
+        // A node that had the file before has requested no piece.
+        let is_meant = |file: &&FileReport| {
+            file.offer.hash == hash && tag == Some(OfferTag::of(file)) && may_get(core, file, node)
+        };
+        let mut files = Vec::from_iter(self.only_here.values().filter(is_meant).cloned());
+        if let Some(fetched) = self.outgoing.finish(hash, tag, node)
+            && files.iter().all(|file| file.number != fetched.number)
+        {
+            files.push(fetched);
+        }
+        let Some(by) = core.endpoint.name_of(node) else { return };
+        for file in files {
+            self.note_shared(core, file.number);
             let done = file.offer.bytes;
             let mut file = FileReport { state: FileState::Complete, by: Some(by), done, ..file };
             file.locate(&self.shelves.folder(Shelf::Kept));
@@ -121,70 +163,12 @@ impl Files {
     ) {
         self.outgoing.end_read();
         match bytes {
-            Ok(bytes) => {
-                self.outgoing.send(core, asker.node, &asker.request, &bytes);
-                self.offer_again(core, asker.request.hash(), &place);
-            }
+            Ok(bytes) => self.outgoing.send(core, asker.node, &asker.request, &bytes),
             Err(why) => {
                 self.handle_unread(core, asker.request.hash(), &place, why);
                 // The same content may be at another place.
                 self.handle_request(core, asker);
             }
-        }
-    }
-
-    /// Returns the offers of a hash that have this path, as far as they are at hand.
-    fn offers_at(&mut self, core: &mut Core, hash: FileHash, place: &FilePlace) -> Vec<FileReport> {
-        let offers = self.lookups.content(core, hash).into_iter().flat_map(|content| &content.offers);
-        offers.filter(|it| it.file.path.as_ref() == Some(&place.path)).map(|it| it.file.clone()).collect()
-    }
-
-    /// Notes that a file of the user can be read again, as when its disk is back.
-    fn offer_again(&mut self, core: &mut Core, hash: FileHash, place: &FilePlace) {
-        let Some(content) = self.lookups.known_content(hash) else { return };
-        let is_back = |file: &&FileReport| {
-            file.state == FileState::Failed
-                && file.from == core.config.name
-                && file.path.as_ref() == Some(&place.path)
-        };
-        if let Some(file) = content.offers.iter().map(|it| &it.file).find(is_back).cloned() {
-            self.set_state(
-                core,
-                None,
-                FileReport { modified_us: place.modified_us, ..file },
-                FileState::Offered,
-            );
-        }
-    }
-
-    /// Handles that a file is gone, or has changed since it was offered or has arrived. That may be a private edit.
-    fn handle_unread(&mut self, core: &mut Core, hash: FileHash, place: &FilePlace, why: Unread) {
-        let is_in_store = place.modified_us.is_none();
-        let shelf =
-            if place.path == self.shelves.path(hash, Shelf::Kept) { Shelf::Kept } else { Shelf::Cache };
-        if is_in_store && why != Unread::Refused {
-            self.tasks.extend((why == Unread::Changed).then(|| FileTask::Remove(place.path.clone())));
-            return self.lose_copy(core, hash, shelf);
-        }
-        for mut file in self.offers_at(core, hash, place).into_iter().filter(FileReport::is_there) {
-            let is_own = file.is_sent_by(core.config.name);
-            file.modified_us = None;
-            if is_own {
-                let why = translatable(
-                    "it cannot be read as it was offered; put it back if it has moved, or send it again",
-                );
-                self.fail(core, file, why.to_owned());
-            } else {
-                self.record_state(core, &file);
-            }
-        }
-        if why == Unread::Changed {
-            core.append(JournalRecord::File(FileRecord::PathGone(hash, place.path.clone())));
-            self.lookups.note_change(hash);
-        } else if let Some(content) = self.lookups.content(core, hash) {
-            content.copy.take_if(|_| is_in_store);
-            content.paths.retain(|it| it.path != place.path);
-            self.note_unread(core);
         }
     }
 

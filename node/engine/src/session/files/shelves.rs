@@ -4,18 +4,15 @@
 //! them. So a crash leaves no copy of which nothing knows.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Component, Path, PathBuf};
+use std::path::PathBuf;
 
 use decury_model::records::files::{
-    Content, CopyNews, FileCopy, FileQuery, FileRecord, FileRoom, RoomLimits, Shelf,
+    Content, CopyNews, FileCopy, FileQuery, FileRecord, FileRoom, Removal, RoomLimits, Shelf, Surplus,
 };
 use decury_model::{FileHash, JournalRecord, KEPT, SessionEvent, StoreTask};
 
-use super::task::{FilePlace, FileTask, Target};
+use super::task::{FilePlace, FileTask, Job, Margin, Target};
 use crate::session::context::Core;
-
-/// The bytes that copies leave free on the disk, so that messages still have room.
-pub(super) const SPARE: u64 = 64 << 20;
 
 /// The folders of a data directory that hold files, and their limits in bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,7 +20,7 @@ pub struct FileFolders {
     /// The folder of uploads, which also has the kept files.
     pub uploads: PathBuf,
     pub cache: PathBuf,
-    /// The size of the cache. Without one, nothing is fetched unasked, and no copy there makes room.
+    /// The size of the cache. Without one, no other person's file is fetched unasked, and no copy there makes room.
     pub cache_limit: Option<u64>,
     /// A visitor's room for kept files. One file may take a quarter of it.
     pub quota: Option<u64>,
@@ -51,10 +48,12 @@ pub(super) struct Shelves {
     is_due: bool,
     /// What the disk lacks for a file that the user wants.
     lacking: u64,
-    /// The hashes that are on their way to a shelf, by the numbers of their offers.
-    pinned: BTreeMap<u32, FileHash>,
+    /// The hashes that are on their way to a shelf.
+    pinned: BTreeMap<Job, FileHash>,
     /// The hashes that have been so since the last question. Its answer says nothing true about them.
     touched: BTreeSet<FileHash>,
+    /// The hashes that the system refuses to delete. The next run tries again.
+    stuck: BTreeSet<FileHash>,
     pub(super) room: FileRoom,
 }
 
@@ -67,8 +66,15 @@ impl Shelves {
             return None;
         }
         self.round = Round::Listing;
-        let folders = [Shelf::Cache, Shelf::Kept].map(|shelf| (shelf, self.folder(shelf)));
-        Some(FileTask::List { folders: folders.into(), running })
+        Some(FileTask::List { folders: self.both(), running })
+    }
+
+    fn both(&self) -> Vec<(Shelf, PathBuf)> {
+        [Shelf::Cache, Shelf::Kept].map(|shelf| (shelf, self.folder(shelf))).into()
+    }
+
+    pub(super) fn uploads(&self) -> Option<PathBuf> {
+        Some(self.folders.as_ref()?.uploads.clone())
     }
 
     pub(super) fn exist(&self) -> bool {
@@ -100,42 +106,37 @@ impl Shelves {
         self.folder(shelf).join(hash.to_string())
     }
 
-    pub(super) fn target(&self, hash: FileHash, shelf: Shelf, spare: u64) -> Target {
-        Target::Store { shelf, path: self.path(hash, shelf), spare }
+    pub(super) fn target(&self, hash: FileHash, shelf: Shelf, margin: Margin) -> Target {
+        Target::Store { shelf, path: self.path(hash, shelf), margin }
     }
 
-    /// Whether a file with this hash belongs to the data directory: as an upload, or as a copy.
-    pub(super) fn has_path(&self, path: &Path, hash: FileHash) -> bool {
-        let Some(folders) = &self.folders else { return false };
-        let within =
-            Vec::from_iter(path.strip_prefix(&folders.uploads).into_iter().flat_map(Path::components));
-        let is_upload =
-            matches!(within[..], [Component::Normal(_), Component::Normal(_), Component::Normal(_)]);
-        is_upload || path == self.path(hash, Shelf::Kept) || path == self.path(hash, Shelf::Cache)
+    /// Returns the place of a file's copy, even if that is damaged.
+    pub(super) fn copy_place(&self, content: &Content) -> Option<FilePlace> {
+        let copy = content.copy.filter(|_| self.exist())?;
+        Some(FilePlace { path: self.path(copy.hash, copy.shelf), bytes: copy.bytes, modified_us: None })
     }
 
-    /// Returns all places at which a file should be, the copy in the data directory first.
-    pub(super) fn places(&self, content: &Content) -> impl Iterator<Item = FilePlace> {
-        let copy = content.copy.filter(|_| self.exist());
-        let copy = copy.map(|it| FilePlace {
-            path: self.path(it.hash, it.shelf),
-            bytes: it.bytes,
-            modified_us: None,
-        });
-        let paths = content.paths.iter();
-        let paths = paths.map(|it| FilePlace {
-            path: it.path.clone(),
-            bytes: it.bytes,
-            modified_us: Some(it.modified_us),
-        });
-        copy.into_iter().chain(paths)
+    /// Returns the place from which other nodes get a file.
+    pub(super) fn served_place(&self, content: &Content) -> Option<FilePlace> {
+        let copy = self.copy_place(content).filter(|_| !content.is_damaged);
+        copy.or_else(|| FilePlace::saved(content).next())
     }
 
-    /// Returns the task that moves a file to the kept ones. Nothing deletes it until [`Shelves::unpin`].
-    pub(super) fn keep(&mut self, number: u32, hash: FileHash, from: PathBuf) -> FileTask {
-        self.pinned.insert(number, hash);
+    /// Returns the task that moves a file to the kept ones.
+    pub(super) fn keep(&mut self, job: Job, hash: FileHash, from: PathBuf) -> FileTask {
+        self.pin(job, hash);
+        FileTask::Keep { job, hash, from, to: self.path(hash, Shelf::Kept) }
+    }
+
+    /// Notes that a job may bring a copy. Nothing deletes that until [`Shelves::unpin`].
+    pub(super) fn pin(&mut self, job: Job, hash: FileHash) {
+        self.pinned.insert(job, hash);
         self.touched.insert(hash);
-        FileTask::Keep { number, hash, from, to: self.path(hash, Shelf::Kept) }
+    }
+
+    /// Returns the task that deletes the cache's copy of a file that is kept now.
+    pub(super) fn remove_cached(&self, hash: FileHash) -> FileTask {
+        FileTask::Remove { folders: self.both(), copy: Surplus { hash, bytes: 0, why: Removal::Kept } }
     }
 
     /// Notes that a copy has arrived. Others may have to make room for it.
@@ -144,8 +145,8 @@ impl Shelves {
         self.is_due = true;
     }
 
-    pub(super) fn unpin(&mut self, number: u32) {
-        self.is_due |= self.pinned.remove(&number).is_some();
+    pub(super) fn unpin(&mut self, job: Job) {
+        self.is_due |= self.pinned.remove(&job).is_some();
     }
 
     pub(super) fn is_pinned(&self, hash: FileHash) -> bool {
@@ -157,10 +158,16 @@ impl Shelves {
         self.is_due = true;
     }
 
-    /// Lets copies go until the disk has so many more bytes free. [`Shelves::is_idle`] says when that is done.
-    pub(super) fn make_room(&mut self, bytes: u64) {
-        self.lacking = self.lacking.max(bytes);
-        self.is_due = true;
+    /// Lets other people's copies go until the disk has so many more bytes free, if they have that many. Returns whether they do.
+    ///
+    /// [`Shelves::is_idle`] says when that is done.
+    pub(super) fn make_room(&mut self, bytes: u64) -> bool {
+        let is_enough = (1..=self.room.opened + self.room.unopened).contains(&bytes);
+        if is_enough {
+            self.lacking = self.lacking.max(bytes);
+            self.is_due = true;
+        }
+        is_enough
     }
 
     pub(super) fn is_idle(&self) -> bool {
@@ -191,12 +198,12 @@ impl Shelves {
         &mut self,
         core: &mut Core,
         limits: RoomLimits,
-        (mut copies, room): (Vec<FileCopy>, FileRoom),
+        (mut copies, room): (Vec<Surplus>, FileRoom),
     ) -> Vec<FileTask> {
         if std::mem::replace(&mut self.room, room) != room {
             core.emit(SessionEvent::Copies(CopyNews::Room(room)));
         }
-        copies.retain(|copy| !self.touched.contains(&copy.hash));
+        copies.retain(|copy| !self.touched.contains(&copy.hash) && !self.stuck.contains(&copy.hash));
         if copies.is_empty() {
             self.round = Round::None;
             if limits.lacking == self.lacking {
@@ -205,13 +212,13 @@ impl Shelves {
         } else {
             self.round = Round::Deleting(copies.len());
         }
-        copies
-            .into_iter()
-            .map(|copy| FileTask::Delete { copy, path: self.path(copy.hash, copy.shelf) })
-            .collect()
+        copies.into_iter().map(|copy| FileTask::Remove { folders: self.both(), copy }).collect()
     }
 
-    pub(super) fn handle_deleted(&mut self, copy: FileCopy) {
+    pub(super) fn handle_removed(&mut self, copy: Surplus, is_gone: bool) {
+        if !is_gone {
+            self.stuck.insert(copy.hash);
+        }
         let Round::Deleting(left) = self.round else { return };
         self.lacking = self.lacking.saturating_sub(copy.bytes);
         self.round = if left > 1 { Round::Deleting(left - 1) } else { Round::None };

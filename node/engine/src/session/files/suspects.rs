@@ -22,9 +22,9 @@ impl Suspects {
         self.0.iter().rposition(|senders| senders.contains(&node))
     }
 
-    /// Adds the members other than the author who have sent pieces of a wrong file. Returns `None` if another attempt is futile.
+    /// Adds the nodes that have sent pieces of a wrong file. Returns `None` after the last attempt.
     pub(super) fn with(mut self, senders: BTreeSet<Incarnation>) -> Option<Suspects> {
-        if senders.is_empty() || self.0.len() + 1 >= ATTEMPTS_MAX {
+        if self.0.len() + 1 >= ATTEMPTS_MAX {
             return None;
         }
         self.0.push(senders);

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use decury::base::id::Incarnation;
-use decury_model::records::files::{FileCopy, Shelf};
+use decury_model::records::files::{Content, FileCopy, Shelf, Surplus};
 use decury_model::{FileHash, FileOffer, Shape};
 
 use super::packet::{OfferTag, PieceRequest};
@@ -17,48 +17,68 @@ pub struct Asker {
     pub(super) tag: Option<OfferTag>,
 }
 
+/// Names one piece of work on the disk, from its task to its last answer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Job(u64);
+
+impl Job {
+    /// Counts on, and returns the new name.
+    pub(super) fn next(&mut self) -> Job {
+        self.0 += 1;
+        *self
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileTask {
     /// Read the size and the hash of a file that the user wants to offer. [`FileReply::Described`] answers it.
-    Describe { number: u32, path: PathBuf },
+    Describe {
+        job: Job,
+        path: PathBuf,
+        /// The folder of uploads. A file that is no upload is copied there first.
+        uploads: PathBuf,
+    },
     /// Read pieces that a node wants. [`FileReply::Read`] answers it.
     Read {
         place: FilePlace,
         /// The node and its request, which determines the range to read.
         asker: Asker,
     },
+    /// Find out whether a place has this content. [`FileReply::Checked`] answers it.
+    Check {
+        hash: FileHash,
+        place: FilePlace,
+        /// A file that was last changed at this time is known to have it.
+        sound_at: Option<u64>,
+    },
     /// Begin to write a file, or continue one that an earlier attempt has begun. [`FileReply::Begun`] answers it.
     Begin {
-        number: u32,
+        job: Job,
         /// Where it goes.
         target: Target,
         /// The file's name, size and hash.
         offer: FileOffer,
-        /// The places on this computer from which it may be copied.
-        sources: Vec<FilePlace>,
+        /// A file on this computer that has its content.
+        source: Option<PathBuf>,
     },
-    /// Look whether a file is at one of these places. [`FileReply::Found`] answers it.
-    Find { number: u32, places: Vec<FilePlace> },
     /// Write the next part of a file. [`FileReply::Written`] answers it.
     Write {
-        number: u32,
+        job: Job,
         /// The position of its first byte.
         at: u64,
         bytes: Bytes,
     },
     /// Move a file within the data directory to the kept ones, unless it is there. [`FileReply::Kept`] answers it.
     Keep {
-        number: u32,
+        job: Job,
         hash: FileHash,
         /// Its present place.
         from: PathBuf,
         /// Its place among the kept ones.
         to: PathBuf,
     },
-    /// Delete the copy at this place, if there is one. It is damaged, or a kept one has taken its place.
-    Remove(PathBuf),
-    /// Delete a copy in the data directory. [`FileReply::Deleted`] answers it.
-    Delete { copy: FileCopy, path: PathBuf },
+    /// Delete the copies of a hash. [`FileReply::Removed`] answers it, unless the reason is that the file is kept now.
+    Remove { folders: Vec<(Shelf, PathBuf)>, copy: Surplus },
     /// List the copies, and delete incomplete ones. [`FileReply::Listed`] answers it.
     List {
         /// The folder of each shelf.
@@ -67,13 +87,13 @@ pub enum FileTask {
         running: Vec<FileHash>,
     },
     /// Check the hash of a complete file, and give it its name. [`FileReply::Finished`] answers it.
-    Finish { number: u32 },
-    /// Delete what has arrived of a file.
-    Discard {
-        number: u32,
-        /// Where it was to go, and its offer, if an earlier attempt may have left a part.
-        part: Option<(Target, FileOffer)>,
-    },
+    Finish(Job),
+    /// Stop writing a file, and leave what has arrived for a later attempt.
+    Close(Job),
+    /// Stop writing a file, and delete what has arrived.
+    Discard(Job),
+    /// Delete what earlier attempts have left of a file.
+    DiscardParts { target: Target, offer: FileOffer },
 }
 
 /// A place at which a file is expected.
@@ -83,6 +103,39 @@ pub struct FilePlace {
     pub bytes: u64,
     /// The time of its last change, in microseconds since 1970. No one edits a copy in the data directory, so that has none.
     pub modified_us: Option<u64>,
+}
+
+impl FilePlace {
+    /// Returns the places at which the user has saved a file.
+    pub(super) fn saved(content: &Content) -> impl Iterator<Item = FilePlace> {
+        let saved = content
+            .offers
+            .iter()
+            .map(|offer| &offer.file)
+            .filter(|file| file.is_there() && !file.is_in_store);
+        saved.filter_map(|file| {
+            Some(FilePlace {
+                path: file.path.clone()?,
+                bytes: file.offer.bytes,
+                modified_us: file.modified_us,
+            })
+        })
+    }
+
+    pub(super) fn is_in_store(&self) -> bool {
+        self.modified_us.is_none()
+    }
+}
+
+/// The room that a copy must leave on the disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Margin {
+    /// The spare room.
+    Spare,
+    /// Twice that, so that a file which comes unasked leaves room for messages.
+    Double,
+    /// Only writing finds out whether it fits.
+    Unchecked,
 }
 
 /// The place of a file that arrives.
@@ -100,8 +153,7 @@ pub enum Target {
         shelf: Shelf,
         /// The copy's place there.
         path: PathBuf,
-        /// The bytes that must stay free on the disk.
-        spare: u64,
+        margin: Margin,
     },
 }
 
@@ -110,7 +162,7 @@ pub enum Target {
 pub enum Unread {
     /// Nothing has its path. A disk that is unplugged may come back.
     Missing,
-    /// Its size or its time is another one.
+    /// Its size, its time or its content is another one.
     Changed,
     /// The system has refused.
     Refused,
@@ -121,8 +173,8 @@ pub enum Unread {
 pub struct FoundFile {
     /// The file's name, size and hash.
     pub offer: FileOffer,
-    /// When it was last changed, in microseconds since 1970.
-    pub modified_us: u64,
+    /// Its place in the data directory.
+    pub upload: PathBuf,
     /// Its size on a screen, if it is a picture.
     pub shape: Option<Shape>,
 }
@@ -132,7 +184,7 @@ pub struct FoundFile {
 pub enum FileReply {
     /// The file as it can be offered.
     Described {
-        number: u32,
+        job: Job,
         /// The file, from the root directory on.
         path: PathBuf,
         /// The file, or the reason why it cannot be read.
@@ -145,25 +197,28 @@ pub enum FileReply {
         asker: Asker,
         bytes: Result<Bytes, Unread>,
     },
-    /// The places have been looked at.
-    Found {
-        number: u32,
-        /// Whether the file is at one of them.
-        is_there: bool,
+    /// A place has been checked.
+    Checked {
+        hash: FileHash,
+        place: FilePlace,
+        /// When the file there was last changed, if it is sound.
+        result: Result<u64, Unread>,
     },
     /// The file is among the kept ones.
     Kept {
-        number: u32,
+        job: Job,
         /// The copy, or the reason why there is none.
         copy: Result<FileCopy, String>,
+        /// Whether it has not replaced one.
+        is_new: bool,
     },
-    /// A copy is deleted, or stays until the next start.
-    Deleted(FileCopy),
+    /// A copy is deleted, or else stays until the next start.
+    Removed { copy: Surplus, is_gone: bool },
     /// The copies, sorted by hash, unless a folder cannot be read.
     Listed(Option<Vec<FileCopy>>),
     /// The file can be written.
     Begun {
-        number: u32,
+        job: Job,
         /// The directory or the new file to write, from the root directory on.
         path: PathBuf,
         /// The bytes that are there: from an earlier attempt, or from a source on this computer.
@@ -171,13 +226,13 @@ pub enum FileReply {
     },
     /// A part of the file is written.
     Written {
-        number: u32,
+        job: Job,
         /// The bytes that are there now.
         done: u64,
     },
     /// The file is complete and has the expected content.
     Finished {
-        number: u32,
+        job: Job,
         path: PathBuf,
         /// When it was last changed, in microseconds since 1970.
         modified_us: u64,
@@ -185,10 +240,10 @@ pub enum FileReply {
         copy: Option<FileCopy>,
     },
     /// The file was complete, but had another content. It is deleted.
-    Spoiled { number: u32 },
+    Spoiled(Job),
     /// The file cannot be written.
     Failed {
-        number: u32,
+        job: Job,
         /// The reason, for the user.
         why: String,
         /// The bytes that the disk lacks, if that is the reason.

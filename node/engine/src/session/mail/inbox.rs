@@ -287,6 +287,7 @@ impl Inbox {
                 self.unannounced = self.unannounced.saturating_sub(1);
                 core.push(Effect::Note(from, key, Box::new(note)));
             }
+            Ok(Payload::Message(..)) if core.turns_away(from) => return OpenedLetter::Stays,
             Ok(Payload::Message(id, text)) => {
                 // A new user becomes known only with a message. Otherwise junk could fill the table of keys unnoticed.
                 core.update_people(|people| people.meet(from, key));

@@ -117,6 +117,7 @@ impl Session {
             | Command::OpenFile { .. }
             | Command::CancelFile { .. }) => self.route_files(re, command),
             Command::LocateFile(number) => self.files.locate(core, number),
+            Command::DeleteStrayFiles => self.files.delete_strays(core, re),
             Command::Find { chat, words } => self.search(re, chat, words),
             Command::Erase(chat) => self.erase(re, chat),
             Command::Keep { group, is_on } => self.act_on(re, Some(group), GroupAction::Keep { is_on }),

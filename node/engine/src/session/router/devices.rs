@@ -9,7 +9,7 @@ use decury_model::Chat;
 use decury_model::groups::conversation::Conversation;
 use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{MessageRange, Receipt};
-use decury_model::payload::device::{DeviceNote, GroupChoice, SharedChat};
+use decury_model::payload::device::{DeviceNote, GroupChoice, SharedChat, UNSHARED_MAX};
 use decury_model::people::choice::{Choice, DatedChoice};
 
 use super::waiting_lines::GroupAction;
@@ -66,8 +66,32 @@ impl Session {
             DeviceNote::ErasedPrivate(name, key, dates) => {
                 self.follow_dated_erasure(&SharedChat::Private(name, key), dates);
             }
+            DeviceNote::UnsharedWanted => self.name_unshared(node),
+            DeviceNote::Unshared(names) => self.files.handle_unshared(core, node, &names),
             DeviceNote::Pair(..) | DeviceNote::Asked | DeviceNote::Welcome(_) | DeviceNote::Refused => {}
         }
+    }
+
+    /// Tells another computer of the user which conversations have messages that it does not get from this one.
+    fn name_unshared(&mut self, node: Incarnation) {
+        let core = &mut self.core;
+        let Some(own) = core.devices.nodes.get(&node).map(|own| own.node.clone()) else { return };
+        let names = core.screen_names();
+        let mut unshared = Vec::new();
+        for (chat, highest) in core.sort_times.conversations() {
+            let is_erased = core.intake.erasures.get(&chat).is_some_and(|it| it.dates.sort_time >= highest);
+            if !is_erased && !self.sync.shares(chat, node) {
+                let name = match chat {
+                    Chat::Group(group) => {
+                        names.title(group).map_or_else(|| group.to_string(), |it| it.to_string())
+                    }
+                    Chat::User(user) => names.name(user).to_string(),
+                };
+                unshared.push(name);
+            }
+        }
+        let note = DeviceNote::Unshared(unshared.into_iter().take(UNSHARED_MAX).collect());
+        _ = core.send_private(&own, note.encode());
     }
 
     /// Notes that a member has got this node's messages from another computer of the user.

@@ -99,10 +99,12 @@ impl Session {
                 self.inbox.handle_stored(core);
                 self.carrier.handle_stored(core);
                 self.renewal.handle_stored(core);
+                self.files.offer_ready(core);
             }
             StoreReply::Waiting(records) => {
                 core.journal.release(records);
                 self.files.handle_unsaved(core, records);
+                self.files.offer_ready(core);
             }
             StoreReply::History(answer) => self.history.handle_history(core, answer),
             StoreReply::Found(found) => self.history.handle_found(core, found),
@@ -147,6 +149,8 @@ impl Session {
             StoreReply::Inventory(inventory) => self.handle_inventory(inventory),
             StoreReply::Files(query, answer) => self.files.handle_answer(core, query, answer),
             StoreReply::OffersGone(files) => self.files.handle_gone(core, files),
+            StoreReply::FileHeld(node, file) => self.files.handle_held(core, node, &file),
+            StoreReply::Trimmed(chat, limit) => core.notice(None, Notice::HistoryFull { chat, limit }),
             StoreReply::Swept(swept) => self.erasures.handle_swept(core, swept),
             StoreReply::Reviewed(review) => self.handle_review(*review),
             StoreReply::Filed(filed) => self.handle_filed(*filed),
@@ -154,6 +158,12 @@ impl Session {
             StoreReply::Trouble(trouble) => {
                 core.notice(None, Notice::StoreTrouble { trouble });
                 self.erasures.handle_trouble(core, Some(trouble));
+            }
+            StoreReply::Cramped { lacking, largest } => {
+                self.files.handle_cramped(core, lacking);
+                if let Some((chat, bytes)) = largest {
+                    core.notice(None, Notice::LargestConversation { chat, bytes });
+                }
             }
             StoreReply::Working { lost } => {
                 core.notice(None, Notice::StoreBack { lost });

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use decury::base::address::Addresses;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
-use decury::endpoint::{Cause, Correspondent, Event, Message, StoredMessage, ViewInfo};
+use decury::endpoint::{Cause, Correspondent, Endpoint, Event, Message, StoredMessage, ViewInfo};
 use decury_model::messages::times::Times;
 use decury_model::payload::Payload;
 use decury_model::payload::device::DeviceNote;
@@ -21,6 +21,13 @@ impl Session {
     /// Returns the next event that can be reported: a queued one, or else one from the endpoint.
     pub(crate) fn next_event(&mut self) -> Option<SessionEvent> {
         while !matches!(self.core.phase, SessionPhase::Starting { .. }) {
+            while self.core.has_unrecorded {
+                match self.core.endpoint.poll_event() {
+                    Some(event) => self.handle_endpoint(event),
+                    None => self.core.note_recorded(),
+                }
+                self.settle();
+            }
             let next = self.core.poll_event();
             // Events that cannot be reported yet stay in the endpoint. Otherwise a private message would be
             // confirmed, and a crash would lose it before it is shown.
@@ -83,6 +90,9 @@ impl Session {
             }
             Event::HistoryKnown { group, last } => core.append(JournalRecord::Known { group, last }),
             Event::Private { from, id, sent_at, payload } => {
+                if payload.first() == Some(&Endpoint::PRIVATE_TEXT) && core.turns_away(from) {
+                    return core.endpoint.refuse_private(id);
+                }
                 self.handle_payload(from, (id, sent_at), payload);
                 // A note becomes a record only with its effects.
                 self.settle();

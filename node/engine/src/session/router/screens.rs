@@ -147,6 +147,7 @@ impl Session {
             unsent_files: core.offer_numbers.unsent().to_vec(),
             kept: self.files.kept_folder(),
             file_room: self.files.room(),
+            only_here: self.files.only_here(),
         };
         self.core.timeline.draw(self.core.now, &present);
         self.core.note_visitors_page();

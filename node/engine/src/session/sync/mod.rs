@@ -159,7 +159,13 @@ impl StoreSync {
     pub(crate) fn is_in_step_with_own(&self, core: &Core) -> bool {
         let own = Vec::from_iter(self.peers.iter().filter(|(_, peer)| peer.key == core.me));
         let is_pulled = |id: &PeerId| self.pulls.values().any(|pull| pull.peer() == *id);
-        !own.is_empty() && own.iter().all(|(id, peer)| peer.pull.is_none() && !is_pulled(id))
+        let has_met = core.devices.nodes.values().any(|own| own.status.is_some());
+        has_met && own.iter().all(|(id, peer)| peer.pull.is_none() && !is_pulled(id))
+    }
+
+    /// Whether a conversation is synced with this node.
+    pub(crate) fn shares(&self, chat: Chat, node: Incarnation) -> bool {
+        self.peers.contains_key(&(chat, node))
     }
 
     /// Tells the members of a group that the user leaves it for good.

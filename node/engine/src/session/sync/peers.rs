@@ -83,7 +83,7 @@ impl Peer {
 pub(super) fn scope_of(core: &Core, chat: Chat, with: UserKey) -> Option<Scope> {
     match chat {
         Chat::User(user) if with == core.me => Some(Scope::OwnPrivate(user.into(), core.people.key(user)?)),
-        Chat::User(_) => Some(Scope::Private),
+        Chat::User(user) => core.has_room_for(user).then_some(Scope::Private),
         Chat::Group(group) => {
             let (id, view) = (core.groups.id(group)?, core.view(group)?.id);
             let scope = if with == core.me { Scope::OwnGroup(id) } else { Scope::Group(id, view) };

@@ -93,7 +93,7 @@ fn a_restarted_node_continues_its_files_and_still_offers_its_own() {
 }
 
 #[test]
-fn a_missing_changed_or_withdrawn_file_does_not_arrive() {
+fn a_missing_or_withdrawn_file_does_not_arrive() {
     let (ann, bob) = (ScratchDir::new(), ScratchDir::new());
     let mut world = SessionWorld::with(&["ann", "bob"]);
     (0..2).for_each(|node| world.join(node, "!j lobby"));
@@ -104,20 +104,14 @@ fn a_missing_changed_or_withdrawn_file_does_not_arrive() {
         "{error:?}"
     );
 
-    for is_withdrawn in [false, true] {
-        world.nodes.iter_mut().for_each(|node| node.events.clear());
-        offer(&mut world, 0, "lobby", &ann.write("a", 10_000 + usize::from(is_withdrawn)));
-        let own = wait_for(&mut world, 0, FileState::Offered);
-        wait_for(&mut world, 1, FileState::Offered);
-        match is_withdrawn {
-            true => _ = world.submit(0, Command::CancelFile { number: own.number }),
-            false => _ = ann.write("a", 9_999),
-        }
-        accept(&mut world, 1, &bob);
-        let failed = wait_for(&mut world, 1, FileState::Failed);
-        assert!(failed.why.unwrap().contains("ann does not offer it at present"));
-        assert_eq!(bob.count(), 0);
-    }
+    offer(&mut world, 0, "lobby", &ann.write("a", 10_000));
+    let own = wait_for(&mut world, 0, FileState::Offered);
+    wait_for(&mut world, 1, FileState::Offered);
+    world.submit(0, Command::CancelFile { number: own.number });
+    accept(&mut world, 1, &bob);
+    let failed = wait_for(&mut world, 1, FileState::Failed);
+    assert!(failed.why.unwrap().contains("ann does not offer it at present"));
+    assert_eq!(bob.count(), 0);
 }
 
 #[test]
@@ -127,8 +121,9 @@ fn wrong_content_is_deleted() {
     (0..2).for_each(|node| world.join(node, "!j lobby"));
     let path = ann.write("a", 10_000);
     offer(&mut world, 0, "lobby", &path);
+    let kept = wait_for(&mut world, 0, FileState::Offered).path.unwrap();
     wait_for(&mut world, 1, FileState::Offered);
-    ann.edit("a", true);
+    ann.edit(kept.to_str().unwrap(), true);
     accept(&mut world, 1, &bob);
     let failed = wait_for(&mut world, 1, FileState::Failed);
     assert!(failed.why.unwrap().contains("not what was offered"));
@@ -149,14 +144,11 @@ fn edits_of_a_received_file_stay_private() {
     accept(&mut world, 1, &bob);
     wait_for(&mut world, 1, FileState::Complete);
     bob.edit("form.odt", false);
-    ann.remove("form.odt");
+    world.kill(0);
     wait_for(&mut world, 2, FileState::Offered);
     accept(&mut world, 2, &cid);
-    let failed = wait_for(&mut world, 2, FileState::Failed);
-    assert!(failed.why.unwrap().contains("ann does not offer it at present"));
-    assert_eq!(cid.part_size(), 0);
-    let own = wait_for(&mut world, 0, FileState::Failed);
-    assert!(own.why.unwrap().contains("send it again"));
+    world.pass(Duration::from_secs(60));
+    assert_eq!(cid.sizes(), [0].into());
 }
 
 #[test]
@@ -189,8 +181,9 @@ fn a_conversation_gets_its_files_in_order_whichever_is_read_first() {
         offer(&mut world, 0, to, &ann.write(name, 100));
     }
     let tasks: Vec<_> = std::iter::from_fn(|| world.nodes[0].session.poll_file_task()).collect();
+    world.nodes[0].does_file_tasks = true;
     for task in tasks.into_iter().rev() {
-        let reply = UserFileDisk::default().handle(task).unwrap();
+        let reply = UserFileDisk::default().handle(task, |_| None).unwrap();
         world.nodes[0].session.handle_file_reply(world.now, reply);
         world.pass(Duration::from_secs(1));
     }

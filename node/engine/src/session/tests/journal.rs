@@ -249,7 +249,8 @@ fn a_history_includes_what_was_typed_before_it() {
 #[test]
 fn promises_wait_for_the_disk_and_deliveries_do_not() {
     let mut world = SessionWorld::with(&["ann", "bob"]);
-    world.join(0, "!j lobby");
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    world.pass(SECOND);
     world.nodes[0].disk = TestDisk::Stalled;
     world.type_line(0, "hello");
     world.wait(0, |event| matches!(event, in_group!()));

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use decury_model::records::files::CopyNews;
+use decury_model::records::files::{CopyNews, FileRecord};
 use decury_model::{
-    Chat, Command, DeviceNotice, ErrorCode, FileNote, FileReport, FileState, Notice, SessionEvent,
+    Chat, Command, Copied, DeviceNotice, ErrorCode, FileNote, FileReport, FileState, JournalRecord, Notice,
+    SessionEvent,
 };
 use decury_test_support::{ScratchDir, is_same};
 
@@ -21,25 +22,25 @@ use crate::session::context::Effect;
 const MINUTE: Duration = Duration::from_secs(60);
 
 /// The folders of a data directory.
-struct Home {
-    uploads: ScratchDir,
-    cache: ScratchDir,
+pub(super) struct Home {
+    pub(super) uploads: ScratchDir,
+    pub(super) cache: ScratchDir,
     cache_limit: u64,
     quota: Option<u64>,
 }
 
 impl Home {
-    fn new(cache_limit: u64) -> Home {
+    pub(super) fn new(cache_limit: u64) -> Home {
         Home { uploads: ScratchDir::new(), cache: ScratchDir::new(), cache_limit, quota: None }
     }
 
-    fn of(world: &mut SessionWorld, node: usize, cache_limit: u64) -> Home {
+    pub(super) fn of(world: &mut SessionWorld, node: usize, cache_limit: u64) -> Home {
         let home = Home::new(cache_limit);
         home.give(world, node);
         home
     }
 
-    fn give(&self, world: &mut SessionWorld, node: usize) {
+    pub(super) fn give(&self, world: &mut SessionWorld, node: usize) {
         let (uploads, cache) = (self.uploads.to_path_buf(), self.cache.to_path_buf());
         let folders = FileFolders { uploads, cache, cache_limit: Some(self.cache_limit), quota: self.quota };
         let now = world.now;
@@ -48,12 +49,12 @@ impl Home {
     }
 
     /// Brings a file as a page does. Its content follows from its size.
-    fn upload(&self, bytes: usize) -> PathBuf {
-        self.uploads.write("page/1/photo.jpg", bytes)
+    pub(super) fn upload(&self, bytes: usize) -> PathBuf {
+        self.uploads.write("incoming-page/1/photo.jpg", bytes)
     }
 
     /// Returns the sizes of the kept files.
-    fn kept(&self) -> Vec<u64> {
+    pub(super) fn kept(&self) -> Vec<u64> {
         let mut sizes = Vec::from_iter(self.uploads.contents_of("kept").values().map(|it| it.len() as u64));
         sizes.sort_unstable();
         sizes
@@ -61,20 +62,20 @@ impl Home {
 }
 
 /// Returns the files in the rows of a conversation, each with its number and its state.
-fn rows(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<(u32, FileState)> {
+pub(super) fn rows(world: &mut SessionWorld, node: usize, chat: &str) -> Vec<(u32, FileState)> {
     let scene = timeline::open(world, node, chat);
     let files = scene.items.iter().filter_map(|item| item.message()?.file.as_ref());
     files.map(|file| (file.number.unwrap(), file.transfers[0].state)).collect()
 }
 
 /// Opens a file as a page does. Returns its last report within half a minute.
-fn open(world: &mut SessionWorld, node: usize, number: u32) -> FileReport {
+pub(super) fn open(world: &mut SessionWorld, node: usize, number: u32) -> FileReport {
     world.submit(node, Command::OpenFile { number: Some(number) });
     world.pass(30 * SECOND);
     last_report(world, node, number)
 }
 
-fn last_report(world: &SessionWorld, node: usize, number: u32) -> FileReport {
+pub(super) fn last_report(world: &SessionWorld, node: usize, number: u32) -> FileReport {
     let reports = world.nodes[node].events.iter().filter_map(|event| match event {
         SessionEvent::File { file, .. } if file.number == number && file.by.is_none() => Some(file),
         _ => None,
@@ -82,9 +83,21 @@ fn last_report(world: &SessionWorld, node: usize, number: u32) -> FileReport {
     FileReport::clone(reports.last().unwrap())
 }
 
-fn unsend(world: &mut SessionWorld, node: usize, place: usize) {
+pub(super) fn unsend(world: &mut SessionWorld, node: usize, place: usize) {
     let id = world.nodes[node].store.messages(Chat::Group(group("camp")))[place].id;
     run(world, node, &format!("!unsend {id}"));
+}
+
+/// Adds a new computer for a node's user, and lets it fetch what it can.
+pub(super) fn pair(world: &mut SessionWorld, node: usize, home: &Home) -> usize {
+    let laptop = start(world, world.nodes[node].session.core.config.name.to_string().as_str(), None);
+    stop(world, laptop);
+    let secret = world.nodes[node].restored().user;
+    world.nodes[laptop].store.pair(&secret);
+    let laptop = come_back(world, laptop, None);
+    home.give(world, laptop);
+    world.pass(MINUTE);
+    laptop
 }
 
 #[test]
@@ -167,17 +180,11 @@ fn a_new_computer_copies_all_of_its_users_files_beyond_its_cache_and_says_so() {
     run(&mut world, ANN, &format!("!send bob {}", old.upload(7_000).display()));
     offer(&mut world, BOB, &files.write("too large for the cache.jpg", 8_000));
 
-    let laptop = start(&mut world, "ann", None);
-    stop(&mut world, laptop);
-    let secret = world.nodes[ANN].restored().user;
-    world.nodes[laptop].store.pair(&secret);
-    let laptop = come_back(&mut world, laptop, None);
-    let new = Home::of(&mut world, laptop, 1_000);
-    world.pass(MINUTE);
+    let new = Home::new(1_000);
+    let laptop = pair(&mut world, ANN, &new);
     assert_eq!(new.kept(), [5_000, 6_000, 7_000]);
-    let is_told = |event: &&SessionEvent| {
-        matches!(event, SessionEvent::Notice { notice: Notice::Device(DeviceNotice::FilesCopied(0)), .. })
-    };
+    let all = DeviceNotice::FilesCopied(Copied { lacking_files: 0, lacking_conversations: Some(Vec::new()) });
+    let is_told = |event: &&SessionEvent| matches!(event, SessionEvent::Notice { notice: Notice::Device(notice), .. } if *notice == all);
     assert_eq!(world.nodes[laptop].events.iter().filter(is_told).count(), 1);
     assert!(!world.nodes[laptop].restored().awaits_own_files);
 
@@ -205,34 +212,30 @@ fn a_second_computer_gives_a_private_file_to_the_first() {
 }
 
 #[test]
-fn a_file_on_a_stick_comes_back_with_the_stick() {
-    let (mut world, stick, drawer, saved) = (camp(), ScratchDir::new(), ScratchDir::new(), ScratchDir::new());
-    let photo = stick.write("photo.jpg", 5_000);
-    offer(&mut world, ANN, &photo);
-    stop(&mut world, ANN);
-    stick.move_to("photo.jpg", &drawer.join("photo.jpg"));
-    let ann = come_back(&mut world, ANN, None);
-    let accept = format!("!accept 1 {}", saved.display());
-    run(&mut world, BOB, &accept);
-    assert_eq!([ann, BOB].map(|node| last_report(&world, node, 1).state), [FileState::Failed; 2]);
-
-    drawer.move_to("photo.jpg", &photo);
-    run(&mut world, BOB, &accept);
-    assert!(is_same(&saved.join("photo.jpg"), &photo));
-    assert!(last_report(&world, ann, 1).is_there());
-}
-
-#[test]
-fn the_user_opens_her_own_photo_once_its_stick_is_back() {
+fn a_file_that_an_earlier_release_has_sent_from_a_stick_is_copied_in_once_the_stick_is_back() {
     let (mut world, stick, drawer) = (camp(), ScratchDir::new(), ScratchDir::new());
-    let _home = Home::of(&mut world, ANN, 0);
-    let photo = stick.write("photo.jpg", 5_000);
+    let (former, photo) = (Home::of(&mut world, ANN, 0), stick.write("photo.jpg", 5_000));
     offer(&mut world, ANN, &photo);
+    let sent = FileReport {
+        path: Some(photo.clone()),
+        is_in_store: false,
+        modified_us: Some(1),
+        ..last_report(&world, ANN, 1)
+    };
+    stop(&mut world, ANN);
+    drop(former);
+    world.nodes[ANN].store.plant(JournalRecord::File(FileRecord::State(Box::new(sent))));
     stick.move_to("photo.jpg", &drawer.join("photo.jpg"));
-    assert!(open(&mut world, ANN, 1).lacks_source);
+    let (ann, home) = (come_back(&mut world, ANN, None), Home::new(0));
+    home.give(&mut world, ann);
+    stop(&mut world, ann);
+    assert_eq!(home.kept(), [0; 0]);
+
     drawer.move_to("photo.jpg", &photo);
-    world.pass(10 * SECOND);
-    assert_eq!(last_report(&world, ANN, 1).state, FileState::Complete);
+    let ann = come_back(&mut world, ann, None);
+    home.give(&mut world, ann);
+    assert_eq!(home.kept(), [5_000]);
+    assert!(photo.exists() && world.nodes[ann].restored().files[0].is_in_store);
 }
 
 #[test]
@@ -319,18 +322,20 @@ fn copies_that_a_crash_has_hidden_or_the_user_has_deleted_are_noticed_at_the_sta
     home.give(&mut world, bob);
     world.pass(10 * SECOND);
     assert_eq!(rows(&mut world, bob, "#camp"), [(1, FileState::Offered)]);
-    assert_eq!((home.kept(), home.cache.sizes()), (Vec::new(), [5_000].into()));
+    assert_eq!((home.kept(), home.cache.sizes()), (vec![5_000], [5_000].into()), "the unknown one stays");
 }
 
 #[test]
 #[ignore = "slow: .ci/run"]
-fn large_files_get_half_of_the_cache_and_a_quarter_each() {
+fn large_files_get_half_of_the_cache_alone_or_together() {
     let (mut world, files) = (camp(), ScratchDir::new());
     let home = Home::of(&mut world, BOB, 34_000_000);
-    for bytes in [8_000_001, 8_000_002, 8_000_003, 8_500_001] {
+    for bytes in [8_000_001, 8_000_002, 8_000_003, 17_000_001] {
         offer(&mut world, ANN, &files.write(&format!("{bytes}.mp4"), bytes));
     }
     assert_eq!(home.cache.sizes(), [8_000_002, 8_000_003].into());
+    offer(&mut world, ANN, &files.write("film.mp4", 17_000_000));
+    assert_eq!(home.cache.sizes(), [17_000_000].into());
 }
 
 #[test]

@@ -19,6 +19,7 @@ mod guards;
 mod invitation;
 mod journal;
 mod keep;
+mod keeping;
 mod known_users;
 mod lasting_files;
 mod lines;

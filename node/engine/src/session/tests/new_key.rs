@@ -256,7 +256,7 @@ fn a_new_key_keeps_the_display_name_and_gives_one_warning() {
 }
 
 /// Puts a person at a node whose clock is so many days ahead.
-fn set_clock(world: &mut SessionWorld, node: usize, days: i64) {
+pub(super) fn set_clock(world: &mut SessionWorld, node: usize, days: i64) {
     let session = &mut world.nodes[node].session;
     session.set_epoch(world.now, EPOCH.saturating_add_signed(days * DAY as i64));
     session.core.config.input_can_wait = false;

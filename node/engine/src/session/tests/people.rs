@@ -186,6 +186,21 @@ fn a_full_roster_drops_who_was_away_longest_and_says_so() {
 }
 
 #[test]
+#[ignore = "slow: .ci/run"]
+fn a_full_roster_drops_those_who_have_left_before_one_who_is_only_away() {
+    let mut world = camp();
+    stop(&mut world, CID);
+    for number in 1..ROSTER_MAX {
+        let user = enter(&mut world, &format!("user{number}"), ANN, None);
+        super::stories::run(&mut world, user, "!e camp");
+        stop(&mut world, user);
+    }
+    remove(&mut world, ANN, "bob");
+    let cid = come_back(&mut world, CID, None);
+    assert!(key(&world, cid) == key(&world, ANN));
+}
+
+#[test]
 #[ignore = "long: scripts/release-check"]
 fn the_founder_renews_a_full_charter_and_removes_again() {
     let mut world = camp();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::ops::{Deref, DerefMut};
+use std::rc::Rc;
 use std::time::Duration;
 
 use decury::base::id::{GroupName, Incarnation};
@@ -13,6 +14,7 @@ use decury::machine::{Machine as _, Wakeup};
 use decury_model::Origin;
 use decury_model::in_group;
 use decury_model::{Command, HostName, JournalRecord, Restored, SessionEvent, StoreReply, StoreTask};
+use decury_test_support::ScratchDir;
 use decury_tracker::protocol::figures::ReportedRun;
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::protocol::messages::TrackerAnswer;
@@ -22,7 +24,7 @@ use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine as _}
 use super::answered;
 use super::lines::{self, Line};
 use crate::rig::{NodeDisk, Rig};
-use crate::session::{SessionConfig, TrackerChoice};
+use crate::session::{FileFolders, SessionConfig, TrackerChoice};
 
 pub(super) struct SessionWorld {
     pub(super) now: Instant,
@@ -67,6 +69,8 @@ pub(super) struct SessionWorld {
 pub(super) struct SessionNode {
     rig: Rig,
     name: String,
+    /// The data directory for the files that it sends, unless the test gives it another.
+    home: Option<Rc<ScratchDir>>,
     /// The number of records that the session has made.
     records: u64,
     pub(super) disk: TestDisk,
@@ -206,6 +210,7 @@ impl SessionWorld {
         self.nodes.push(SessionNode {
             rig: Rig::start_from(config, store, restored, self.now),
             name: name.to_owned(),
+            home: None,
             records: 0,
             disk: TestDisk::Working,
             does_file_tasks: true,
@@ -243,7 +248,9 @@ impl SessionWorld {
     /// Starts a new node for the same user, with the records of the former one. It has not signed in yet.
     pub(super) fn restart(&mut self, former: usize) -> usize {
         let (name, store) = (self.nodes[former].name.clone(), self.nodes[former].store.clone());
-        self.add_with(&name, true, &[], store)
+        let node = self.add_with(&name, true, &[], store);
+        self.give_home(node, self.nodes[former].home.clone());
+        node
     }
 
     /// Starts a new node for the same user, at the address of the former one.
@@ -255,7 +262,27 @@ impl SessionWorld {
         it.rig = Rig::start(config, it.store.clone(), self.now);
         it.events.clear();
         (it.records, it.asleep) = (0, false);
+        self.give_home(node, self.nodes[node].home.clone());
         node
+    }
+
+    fn give_home(&mut self, node: usize, home: Option<Rc<ScratchDir>>) {
+        let Some(home) = home else { return };
+        let folders = FileFolders {
+            uploads: home.join("uploads"),
+            cache: home.join("cache"),
+            ..FileFolders::default()
+        };
+        let now = self.now;
+        self.nodes[node].session.set_file_folders(now, folders);
+        self.nodes[node].home = Some(home);
+    }
+
+    /// Gives a node that is about to send a file a data directory, unless it has one.
+    pub(super) fn prepare_to_send(&mut self, node: usize) {
+        if self.nodes[node].session.files.kept_folder().as_os_str().is_empty() {
+            self.give_home(node, Some(Rc::new(ScratchDir::new())));
+        }
     }
 
     pub(super) fn start_tracker(&mut self) {
@@ -312,10 +339,16 @@ impl SessionWorld {
     /// Types a line and returns its number. The session must accept input.
     pub(super) fn type_line(&mut self, node: usize, line: &str) -> u64 {
         assert!(self.nodes[node].session.wants_input(), "{line}");
+        if line.starts_with("!send ") {
+            self.prepare_to_send(node);
+        }
         self.nodes[node].rig.type_line(self.now, line.as_bytes()).unwrap()
     }
 
     pub(super) fn submit(&mut self, node: usize, command: Command) -> u64 {
+        if matches!(command, Command::SendFile { .. }) {
+            self.prepare_to_send(node);
+        }
         self.nodes[node].rig.submit(self.now, command)
     }
 

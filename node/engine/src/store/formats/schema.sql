@@ -4,7 +4,8 @@
 PRAGMA auto_vacuum = FULL;
 
 -- 'user' (the secret key), 'public_key' (to check it), 'current' (a group's name), 'port' (of the UDP socket),
--- 'history' (a limit below the stored size, of which the user has been warned), 'traces' (a rebuild is due).
+-- 'history' (a limit below the stored size, of which the user has been warned), 'trimmed' (a limit that has deleted messages),
+-- 'traces' and 'withdrawn' (a rebuild is due).
 CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 
 -- The conversations with groups (kind 0) and with single users (kind 1). `joined` gives the order in which this node has
@@ -132,10 +133,12 @@ CREATE TABLE heard (
 
 -- One offer for each message that has a file. Numbers are never reused: the fact 'last_file' has the highest. `message` is
 -- null until the user's own message is stored. Only then do `sender`, `kind` and `talk` count, which are as in `messages` and
--- `talks`. `rank` gives the order in lists, and `time` is the message's sort time. `class`: 0 is small, 1 the user's own, 2 large.
+-- `talks`. `rank` gives the order of arrival, and `time` that in lists (`OfferMessage::time`).
+-- `class`: 0 is small, 1 the user's own, 2 large.
 -- `state`: 0 is offered, 1 on its way, 2 complete, 3 cancelled, 4 failed. `path` is a place that the user has
 -- chosen, and `modified` when the file there was last changed, in microseconds since 1970. `genuine` is `KnownOffer::is_genuine`.
--- An offer is `gone` from the deletion of its message to the end of that transaction.
+-- An offer is `gone` from the deletion of its message to the end of that transaction. `only_here` marks the user's own
+-- until another node has the file.
 CREATE TABLE files (
     number INTEGER PRIMARY KEY,
     message INTEGER UNIQUE,
@@ -153,10 +156,17 @@ CREATE TABLE files (
     modified INTEGER,
     in_store INTEGER NOT NULL DEFAULT 0,
     genuine INTEGER NOT NULL DEFAULT 0,
-    gone INTEGER NOT NULL DEFAULT 0
+    gone INTEGER NOT NULL DEFAULT 0,
+    only_here INTEGER NOT NULL DEFAULT 0
 );
 
-CREATE INDEX file_hashes ON files (hash);
+CREATE INDEX file_hashes ON files (hash, genuine);
+
+CREATE INDEX file_order ON files (time);
+
+CREATE INDEX standing_files ON files (hash, class, time) WHERE state != 3 AND NOT gone AND (message IS NOT NULL OR state != 4);
+
+CREATE INDEX files_only_here ON files (number) WHERE only_here;
 
 CREATE INDEX file_ranks ON files (rank);
 
@@ -175,14 +185,15 @@ CREATE TRIGGER offer_moves AFTER UPDATE OF number ON messages BEGIN
     UPDATE files SET message = new.number WHERE message = old.number;
 END;
 
--- The copies in the data directory. `kept` says on which `Shelf`. `worth`: 0 has no offer, 1 is large and unopened, 2 small and
--- unopened, 3 opened, 4 the user's own. Within one worth, the lowest `rank` goes first.
+-- The copies in the data directory. `kept` says on which `Shelf`. `worth`: 0 is in the cache without an offer, 1 is large and
+-- unopened, 2 small and unopened, 3 opened, 4 the user's own, 5 kept without an offer. Within one worth, the lowest `rank` goes first.
 CREATE TABLE copies (
     hash BLOB PRIMARY KEY,
     bytes INTEGER NOT NULL,
     kept INTEGER NOT NULL,
     worth INTEGER NOT NULL,
-    rank INTEGER NOT NULL
+    rank INTEGER NOT NULL,
+    damaged INTEGER NOT NULL DEFAULT 0
 ) WITHOUT ROWID;
 
 CREATE INDEX copy_order ON copies (worth, rank);
@@ -190,15 +201,8 @@ CREATE INDEX copy_order ON copies (worth, rank);
 -- The bytes of all copies of each worth.
 CREATE TABLE room (worth INTEGER PRIMARY KEY, bytes INTEGER NOT NULL);
 
--- The paths at which the user has offered or saved a file (`UserPath`).
-CREATE TABLE paths (
-    number INTEGER PRIMARY KEY,
-    hash BLOB NOT NULL,
-    path TEXT NOT NULL,
-    bytes INTEGER NOT NULL,
-    modified INTEGER NOT NULL,
-    UNIQUE (hash, path)
-);
+-- The files that someone has deleted, until the disk has no copy of them.
+CREATE TABLE deleted_files (hash BLOB PRIMARY KEY) WITHOUT ROWID;
 
 -- For each member who is away, the first message of the group that the member's mailbox may lack.
 CREATE TABLE backlogs (

@@ -27,6 +27,7 @@ fn file(state: FileState, done: u64) -> Option<File> {
         preview: None,
         shape: None,
         is_in_store: false,
+        is_only_here: false,
         modified_us: None,
         name: "tide table.pdf".to_owned(),
         bytes: 240_000,

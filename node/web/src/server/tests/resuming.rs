@@ -40,8 +40,9 @@ impl TestServer {
         for seat in Vec::from_iter(self.server.seats.keys().copied()) {
             for line in self.server.seats[&seat].lines.clone() {
                 if let Command::LocateFile(number) = line.command {
-                    let absent = SessionEvent::Copies(CopyNews::Place(number, None));
-                    self.server.handle_event(seat, routing::split(7, absent).1.unwrap());
+                    let path = self.server.seats[&seat].snapshot.path_of(number);
+                    let place = SessionEvent::Copies(CopyNews::Place(number, path));
+                    self.server.handle_event(seat, routing::split(7, place).1.unwrap());
                 }
             }
         }

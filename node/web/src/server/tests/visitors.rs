@@ -360,7 +360,7 @@ fn refusal_of_upload(
 fn a_visitors_own_files_stay_and_an_upload_beyond_her_room_is_refused() {
     let home = ScratchDir::new();
     let (mut test, mut page) = visited(&home);
-    let room = FileRoom { own: 900 << 20, opened: 124 << 20, unopened: 32 << 20 };
+    let room = FileRoom { own: 900 << 20, opened: 124 << 20, unopened: 32 << 20, stray: 0 };
     test.visitor_gets(SessionEvent::Copies(CopyNews::Room(room)));
     assert_eq!(refusal_of_upload(&mut test, &mut page, "photo", 100 << 20), None);
     assert!(refusal_of_upload(&mut test, &mut page, "second", 100 << 20).unwrap().contains("on its way"));

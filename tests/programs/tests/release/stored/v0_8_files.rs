@@ -12,6 +12,7 @@ use super::whole::restore_backup;
 use super::{HOST, V0_8, WITH_CACHE, address};
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
+use crate::process;
 
 /// The path and the time of last change with which Ann has sent `by-path.txt`.
 const SENT_PATH: &str = "/tmp/decury-camp/by-path.txt";
@@ -65,12 +66,14 @@ fn an_upload_is_still_served() {
 }
 
 #[test]
-fn a_file_that_was_sent_by_its_path_is_still_served() {
+fn a_file_that_was_sent_by_its_path_is_copied_in_and_then_outlasts_its_original() {
     let world = TestWorld::new();
     let path = restore_ann_with_her_sent_file(&world);
-    let ann = world.node("ann", &["--no-tracker"]);
+    let mut ann = world.node("ann", &["--no-tracker"]);
+    process::wait_until("the copy", || listed(&mut ann, "by-path.txt")["path"] != path.to_str().unwrap());
+    assert_eq!(fs::read_to_string(&path).unwrap(), "by-path.txt\n");
+    fs::write(path, "the next report").unwrap();
     assert_saves(&world, &mut start_bob(&world, &ann, &["ann", "bob"]), "by-path.txt");
-    assert_eq!(fs::read_to_string(path).unwrap(), "by-path.txt\n");
 }
 
 #[test]
