@@ -5,6 +5,8 @@ use std::path::Path;
 
 /// The bytes that messages and files leave free, so that the user can still delete some. A small disk keeps a quarter.
 const SPARE: u64 = 64 << 20;
+/// The part of that which messages may take. So the message of the last file that has fitted is saved too.
+const FOR_MESSAGES: u64 = 1 << 20;
 
 /// The room on a disk, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,6 +28,10 @@ impl Room {
     /// Returns by how much so many more bytes would reach into the spare room.
     pub fn lacking(self, bytes: u64) -> u64 {
         bytes.saturating_add(self.spare).saturating_sub(self.free)
+    }
+
+    pub fn takes_messages(self) -> bool {
+        self.lacking(0) <= FOR_MESSAGES
     }
 }
 

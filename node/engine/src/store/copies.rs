@@ -136,7 +136,7 @@ impl Offers<'_> {
 
     /// Brings all that is known about a hash in line with its offers. It reads no more than one of each class.
     pub(super) fn review_content(self, hash: FileHash) -> Result<(), Error> {
-        let own = self.latest_offer(hash, FileClass::Own)?;
+        let own = self.latest_offer(hash, FileClass::Own)?.or(self.cancelled_own(hash)?);
         let others =
             self.latest_offer(hash, FileClass::Small)?.max(self.latest_offer(hash, FileClass::Large)?);
         let latest = own.max(others);
@@ -165,6 +165,13 @@ impl Offers<'_> {
             "SELECT max(time) FROM files INDEXED BY standing_files WHERE hash = ? AND class = ? AND {STANDING}"
         );
         self.db.prepare_cached(&sql)?.query_row(params![hash.0, class_column(class)], |row| row.get(0))
+    }
+
+    /// Returns the time of a message whose file the user no longer offers. She has not deleted it, so it stays hers.
+    fn cancelled_own(self, hash: FileHash) -> Result<Option<i64>, Error> {
+        let sql = "SELECT time FROM files INDEXED BY cancelled_files
+                   WHERE hash = ? AND state = 3 AND class = 1 AND message IS NOT NULL";
+        self.db.prepare_cached(sql)?.query_row([hash.0], |row| row.get(0)).optional()
     }
 
     /// Adds a copy's bytes to the room of its worth. With a `sign` of -1, it takes them away.

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserSecret;
 use decury_files::database::{DatabaseError, FilePlace, explain};
-use decury_files::room::{self, Room};
+use decury_files::room::Room;
 use decury_model::payload::{self, sync::Listed};
 use decury_model::records::journal_record::{ExportFormat, ExportRequest, StoreTrouble};
 use decury_model::session::store_task::Swept;
@@ -39,8 +39,6 @@ const MEMORY_PAGES: u32 = 1 << 18;
 const STATEMENTS: usize = 176;
 /// With this, only a commit needs room on the disk, so a preview works without any.
 pub(super) const NO_SPILLING: &str = "PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY";
-/// The bytes that other people's files give up for messages when the disk is full.
-const ROOM_TO_GO_ON: u64 = 8 << 20;
 
 /// Whether tasks add messages, and withdraw none.
 fn only_adds<'a>(tasks: impl Iterator<Item = &'a StoreTask>) -> bool {
@@ -72,6 +70,8 @@ pub struct Database {
     swept: Option<BTreeSet<Chat>>,
     /// Whether a batch has withdrawn a message since this was last taken.
     pub(super) has_withdrawn: bool,
+    /// Whether no write follows the next. Waiting messages then take the spare room rather than be lost.
+    pub(super) is_closing: bool,
 }
 
 impl Database {
@@ -150,6 +150,7 @@ impl Database {
             records: 0,
             swept: None,
             has_withdrawn: false,
+            is_closing: false,
         })
     }
 
@@ -283,8 +284,9 @@ impl Database {
         if let Some(place) = &self.place {
             place.check(&self.connection)?;
             // The spare room is there for deletions.
-            if !deletes && only_adds(tasks.clone().map(|(_, task)| task)) {
-                room::require(place.path(), 0).map_err(|error| failure(&error))?;
+            let must_spare = !deletes && !self.is_closing && only_adds(tasks.clone().map(|(_, task)| task));
+            if must_spare && Room::at(place.path()).is_some_and(|room| !room.takes_messages()) {
+                return Err(failure(&std::io::ErrorKind::StorageFull.into()));
             }
         }
         let answers =
@@ -298,7 +300,7 @@ impl Database {
         let room = self.place.as_ref().and_then(|place| Room::at(place.path()));
         let largest = Offers { db: &self.connection, me: self.me }.largest_conversation();
         StoreReply::Cramped {
-            lacking: room.map_or(0, |room| room.lacking(ROOM_TO_GO_ON)),
+            lacking: room.map_or(0, |room| room.lacking(0)),
             largest: largest.unwrap_or_default(),
         }
     }

@@ -94,6 +94,7 @@ impl Worker {
                 self.pause();
             }
         }
+        self.database.is_closing = true;
         if !self.waiting.is_empty() {
             self.write();
         }

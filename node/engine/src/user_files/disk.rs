@@ -194,6 +194,9 @@ fn describe(path: &Path, uploads: &Path, gauge: Gauge) -> io::Result<FoundFile> 
     }
     let upload = if uploads::has(uploads, path) {
         path.to_owned()
+    } else if uploads.is_symlink() && !uploads.exists() {
+        let why = translatable("the data directory's uploads are a link to a disk that is not there");
+        return Err(io::Error::other(why));
     } else if gauge(uploads).is_some_and(|room| room.lacking(metadata.len()) > 0) {
         let why = translatable("the disk of the data directory has no room for a copy of it");
         return Err(io::Error::other(why));

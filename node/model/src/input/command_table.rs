@@ -274,7 +274,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["cancel"],
         brief: "stop a file",
         usage: "!cancel N",
-        about: "stop getting or offering the file with this number, and drop its copy in the cache",
+        about: "stop getting or offering the file with this number. Its copy goes, unless the file is your own",
         example: "!cancel 3",
         is_for_visitors: true,
         ..parsed_by(|arguments| Ok(Command::CancelFile { number: arguments.file_number()? }))

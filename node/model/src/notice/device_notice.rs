@@ -57,8 +57,8 @@ impl Copied {
             }
             Some([]) => return warning(files),
             Some(names) => sentence!(
-                "these conversations and their files are only on your other computer, so make a backup there before \
-                 you give it up: {names}",
+                "the copying is over, but these conversations and their files are only on your other computer, so make \
+                 a backup there before you give it up: {names}",
                 names = names.join(", ")
             ),
             None => sentence!(

@@ -230,7 +230,7 @@ impl Notice {
                 plain(sentence!("no one has fetched {name} yet; that only works while you are running"))
             }
             Notice::FileDamaged { name } => warning(sentence!(
-                "your copy of {name} is damaged; it is replaced once someone who has the file is in reach"
+                "your copy of {name} is damaged or gone; it is replaced once someone who has the file is in reach, or you send it again"
             ))
             .lasts(UntilDismissed),
             Notice::StrayFilesDeleted => quiet(sentence!("the files without a message are deleted")),

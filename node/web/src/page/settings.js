@@ -115,7 +115,7 @@ function storageItems() {
 }
 
 function deleteStrayFiles() {
-  const text = t('These files are newer than your stored messages. They return to their messages when others bring those back. No one else may have them.');
+  const text = t('These files are newer than your stored messages. They return to their messages when others bring those back. You may have the only copies.');
   confirmFirst({ title: t('Delete the files without a message?'), text, yes: t('Delete') }, () => ask(JSON.stringify({ upkeep: 'delete_stray_files' })).catch(report));
 }
 

@@ -12,7 +12,7 @@ use crate::process::{Process, program};
 
 const MB: u64 = 1_000_000;
 
-/// A file system of 80 MB for Ann's data, which only her programs see.
+/// A file system of 64 MiB for Ann's data, which only her programs see. Messages leave a quarter of it free.
 struct SmallDisk<'a> {
     world: &'a TestWorld,
     holder: Process,
@@ -22,7 +22,7 @@ impl SmallDisk<'_> {
     fn new(world: &TestWorld) -> SmallDisk<'_> {
         fs::create_dir_all(world.data("disk")).unwrap();
         let mut unshare = Command::new("unshare");
-        let script = "mount -t tmpfs -o size=80m none disk && echo mounted && exec sleep 3600";
+        let script = "mount -t tmpfs -o size=64m none disk && echo mounted && exec sleep 3600";
         unshare.args(["--map-root-user", "--mount", "sh", "-c", script]).current_dir(world.data(""));
         let holder = world.spawn("disk", &mut unshare);
         holder.until("the mount", |said| said.lines.iter().any(|line| line == "mounted").then_some(()));
@@ -127,15 +127,28 @@ fn a_deletion_on_a_full_disk_says_that_it_is_not_saved_and_is_done_later() {
 #[cfg_attr(not(has_mounts), ignore = "needs a mount namespace")]
 fn a_store_is_not_rebuilt_without_room_and_the_next_start_does_it() {
     let world = TestWorld::new();
-    let (disk, mut ann) = disk_with(&world, 100, &"filler".repeat(10_000));
-    disk.leave_free(5 * MB);
+    let (disk, mut ann) = disk_with(&world, 200, &"filler".repeat(10_000));
+    disk.leave_free(20 * MB);
     assert_eq!(ask(&mut ann, "!erase small")["kind"], "erased");
     ann.notice("traces_remain");
     ann.types("later");
     assert_eq!(texts(&mut ann, "#small"), ["later"]);
     ann.kill();
-    disk.leave_free(20 * MB);
+    disk.leave_free(40 * MB);
     assert_eq!(texts(&mut disk.start(), "#small"), ["later"]);
+}
+
+#[test]
+#[cfg_attr(not(has_mounts), ignore = "needs a mount namespace")]
+fn messages_that_wait_for_room_take_the_spare_room_at_the_end() {
+    let world = TestWorld::new();
+    let (disk, mut ann) = disk_with(&world, 1, "first");
+    disk.leave_free(10 * MB);
+    ann.types("last");
+    ann.notice("largest_conversation");
+    ann.types("!q");
+    ann.ended();
+    assert_eq!(texts(&mut disk.start(), "#small"), ["earlier", "last"]);
 }
 
 #[test]

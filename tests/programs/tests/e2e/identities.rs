@@ -194,7 +194,7 @@ fn a_new_key_keeps_name_and_history_and_the_lost_computer_gets_nothing() {
 }
 
 #[test]
-fn after_a_move_the_users_own_file_comes_from_another_member() {
+fn after_a_move_the_user_saves_her_own_file_again() {
     let household = Household::new();
     let world = &household.world;
     let [mut ann, mut bob, _cid] = household.camp();

@@ -65,6 +65,11 @@ impl Core {
     ) -> Times {
         let &StoredMessage { id, from, .. } = message;
         let written = self.time_of_writing(id.sender, delivery.sent_at);
+        // A computer that writes alone may lack the messages above which a newcomer's floor lies. He must still get this one.
+        if from == self.config.name && !self.endpoint.has_company(group) {
+            let floors = self.rosters.entries(group).filter_map(|(_, entry)| entry.floor);
+            self.sort_times.note_past(Chat::Group(group), floors.max().unwrap_or(0).saturating_sub(1));
+        }
         let sort_time = self.sort_times.of_live(group, message, delivery.position.is_some(), written, today);
         if let Some((card, written)) = self.endpoint.stamp(id.sender.incarnation).zip(written) {
             let label = stamp::label(card, written, sort_time);

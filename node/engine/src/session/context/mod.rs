@@ -299,6 +299,10 @@ impl Core {
         self.effects.pop_front()
     }
 
+    pub(crate) fn has_unrouted_offer(&self) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Offer { .. }))
+    }
+
     /// Asks the tracker. An [`Answer`] with the returned number reaches the asker within a few seconds.
     pub(crate) fn ask(&mut self, asker: Asker, question: TrackerQuestion) -> u32 {
         let number = self.tracker.ask(self.now, question);

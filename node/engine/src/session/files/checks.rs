@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use decury::base::recent::Recent;
 use decury::base::time::Instant;
-use decury_model::records::files::{CopyNews, FileRecord, OfferChoice, Shelf};
-use decury_model::{FileHash, FileReport, JournalRecord, Notice, SessionEvent};
+use decury_model::records::files::{Content, CopyNews, FileRecord, OfferChoice, Shelf};
+use decury_model::{FileHash, FileReport, FileState, JournalRecord, Notice, SessionEvent};
 
 use super::Files;
 use super::task::{FilePlace, FileTask, Unread};
@@ -25,6 +25,8 @@ pub(super) struct Checks {
     /// When each copy that has proved sound in this run was last changed. It need not be read again while that holds.
     sound: Recent<FileHash, u64>,
     complained_at: Recent<FileHash, Instant>,
+    /// The lost originals of which the user has been told.
+    told: Recent<FileHash, ()>,
     /// The numbers of the files that a page waits to read, until the store has answered.
     pub(super) unlocated: BTreeSet<u32>,
     /// The same for those whose copies the disk checks.
@@ -36,6 +38,7 @@ impl Checks {
         Checks {
             sound: Recent::new(REMEMBERED_MAX),
             complained_at: Recent::new(REMEMBERED_MAX),
+            told: Recent::new(REMEMBERED_MAX),
             unlocated: BTreeSet::new(),
             locating: BTreeMap::new(),
         }
@@ -59,6 +62,22 @@ impl Checks {
         self.complained_at.insert(hash, now);
         self.sound.remove(&hash);
         Some(self.task(hash, place))
+    }
+
+    /// Tells the user once that a node wants a file of hers which has changed or moved before it could be copied in.
+    pub(super) fn report_lost(&mut self, core: &mut Core, content: &Content) {
+        let is_original = |file: &&FileReport| {
+            file.from == core.config.name
+                && file.state == FileState::Offered
+                && !file.is_in_store
+                && file.path.is_some()
+        };
+        if let Some(file) = content.offers.iter().map(|offer| &offer.file).find(is_original)
+            && self.told.get(&file.offer.hash).is_none()
+        {
+            self.told.insert(file.offer.hash, ());
+            core.notice(None, Notice::FileDamaged { name: file.offer.name.clone() });
+        }
     }
 }
 

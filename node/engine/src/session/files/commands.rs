@@ -84,7 +84,7 @@ impl Files {
         let Some(mut file) = self.chosen(core, re, number)? else { return Ok(()) };
         let me = core.config.name;
         let refusal = match file.state {
-            FileState::Offered if file.is_sent_by(me) && file.is_in_store => {
+            FileState::Offered if file.is_sent_by(me) && file.is_in_store && path.is_none() => {
                 Some(sentence!("this is your own file"))
             }
             // So far it is only opened.

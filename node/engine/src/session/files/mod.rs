@@ -225,10 +225,11 @@ impl Files {
         }
     }
 
-    /// Handles that the disk lacks so many bytes for messages. Other people's files make room, if they are enough.
-    pub(crate) fn handle_cramped(&mut self, core: &mut Core, lacking: u64) {
-        self.shelves.make_room(lacking);
+    /// Lets other people's files go for the bytes that messages lack. Returns false if they are too few, and stay.
+    pub(crate) fn make_room(&mut self, core: &mut Core, lacking: u64) -> bool {
+        let is_enough = self.shelves.make_room(lacking);
         self.shelves.advance(core);
+        is_enough
     }
 
     /// Ends all that this node does for an offer by itself. Its copy goes, unless another offer needs that.
@@ -471,8 +472,8 @@ impl Files {
     }
 
     /// Whether no file waits to be offered.
-    pub(crate) fn has_offered_all(&self) -> bool {
-        self.unoffered.is_empty()
+    pub(crate) fn has_offered_all(&self, core: &Core) -> bool {
+        self.unoffered.is_empty() && !core.has_unrouted_offer()
     }
 }
 
@@ -505,7 +506,7 @@ impl Part for Files {
 
     /// Whether no file waits to be offered, and no deleted one is still on the disk.
     fn is_idle(&self, _: &Core) -> bool {
-        self.has_offered_all() && self.shelves.is_idle()
+        self.unoffered.is_empty() && self.shelves.is_idle()
     }
 
     fn give_up(&mut self, core: &mut Core) {

@@ -92,6 +92,9 @@ impl Files {
         let (Some(place), Some((file, is_meant))) =
             (place.clone(), served(core, content, asker.node, asker.tag))
         else {
+            if place.is_none() && served(core, content, asker.node, asker.tag).is_some() {
+                self.checks.report_lost(core, content);
+            }
             // Without an answer, the node asks again.
             if is_lacking(core, content, asker, place.is_some()) {
                 say_lacking(core, content, asker);

@@ -329,7 +329,7 @@ impl Session {
         let is_joining = |group| !self.core.groups.is_member(group) && self.core.groups.get(group).is_some();
         let is_behind = matches!(chat, Chat::Group(group) if is_joining(group))
             || self.is_history_behind(chat)
-            || !self.files.has_offered_all();
+            || !self.files.has_offered_all(&self.core);
         if is_behind || !self.history.has_room() {
             return self.postpone(re, Command::Export { chat: Some(chat), format, path });
         }

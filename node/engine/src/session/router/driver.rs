@@ -160,8 +160,9 @@ impl Session {
                 self.erasures.handle_trouble(core, Some(trouble));
             }
             StoreReply::Cramped { lacking, largest } => {
-                self.files.handle_cramped(core, lacking);
-                if let Some((chat, bytes)) = largest {
+                if !self.files.make_room(core, lacking)
+                    && let Some((chat, bytes)) = largest
+                {
                     core.notice(None, Notice::LargestConversation { chat, bytes });
                 }
             }

@@ -122,6 +122,7 @@ impl Session {
             Effect::LeaveDue(group) => self.act_on(None, Some(group), GroupAction::Leave),
             Effect::Offer { re, chat: Chat::Group(group), offer, note } => {
                 self.act_on(re, Some(group), GroupAction::Send(group_codec::encode_offer(&offer, &note)));
+                self.waiting.put_before_deletion(re, Chat::Group(group));
             }
             Effect::Offer { re, chat: Chat::User(to), offer, note } => {
                 self.write(re, to, offer.encode(&note))

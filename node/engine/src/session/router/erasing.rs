@@ -17,7 +17,7 @@ use crate::session::queries::erasures::{AwaitedInventory, Erasing};
 impl Session {
     /// Deletes all that this computer has of a conversation, once the user's earlier lines are part of it.
     pub(super) fn erase(&mut self, re: Option<u64>, chat: Chat) {
-        if self.is_history_behind(chat) || !self.files.has_offered_all() {
+        if self.is_history_behind(chat) || !self.files.has_offered_all(&self.core) {
             return self.postpone(re, Command::Erase(chat));
         }
         let parts = self.parts_of(chat);

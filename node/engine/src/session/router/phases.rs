@@ -51,7 +51,7 @@ impl Session {
     /// The deletion of the account signs this node out, so all private messages and offers must be sent before.
     fn is_deletion_due(&self) -> bool {
         let is_wanted = self.deletion.is_deferred() && self.core.phase.is_writing();
-        is_wanted && self.private.is_idle(&self.core) && self.files.has_offered_all()
+        is_wanted && self.private.is_idle(&self.core) && self.files.has_offered_all(&self.core)
     }
 
     fn is_idle(&self) -> bool {

@@ -141,6 +141,18 @@ impl WaitingLines {
         }
     }
 
+    /// Moves the last line, if it has this number, in front of the deletion of its conversation.
+    ///
+    /// A deletion waits for the disk to read the files before it. So their offers come later, and must still go with it.
+    pub(super) fn put_before_deletion(&mut self, re: Option<u64>, chat: Chat) {
+        let deletes = |line: &WaitingLine| matches!(line, WaitingLine::Again(InputLine { command: Command::Erase(its), .. }) if *its == chat);
+        let is_waiting =
+            self.lines.back().is_some_and(|line| line.re() == re && line.group_message().is_some());
+        if is_waiting && let Some(place) = self.lines.iter().position(deletes) {
+            self.lines.make_contiguous()[place..].rotate_right(1);
+        }
+    }
+
     /// Gives up the messages that wait for a conversation, because the user deletes it.
     pub(super) fn drop_messages(&mut self, core: &mut Core, chat: Chat) {
         for line in self.take() {

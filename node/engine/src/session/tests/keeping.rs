@@ -332,3 +332,14 @@ fn the_screens_know_across_a_restart_which_files_no_one_else_has() {
     run(&mut world, BOB, &format!("!accept 1 {}", saved.display()));
     assert_eq!(timeline::open(&mut world, ann, "@bob").only_here, [""; 0]);
 }
+
+#[test]
+fn an_own_file_that_is_no_longer_offered_stays_until_its_message_is_deleted() {
+    let mut world = camp();
+    let home = Home::of(&mut world, ANN, 1 << 20);
+    offer(&mut world, ANN, &home.upload(5_000));
+    run(&mut world, ANN, "!cancel 1");
+    assert_eq!(home.kept(), [5_000]);
+    run(&mut world, ANN, "!erase #camp");
+    assert_eq!(home.kept(), [0; 0]);
+}

@@ -166,6 +166,8 @@ CREATE INDEX file_order ON files (time);
 
 CREATE INDEX standing_files ON files (hash, class, time) WHERE state != 3 AND NOT gone AND (message IS NOT NULL OR state != 4);
 
+CREATE INDEX cancelled_files ON files (hash) WHERE state = 3 AND class = 1 AND message IS NOT NULL;
+
 CREATE INDEX files_only_here ON files (number) WHERE only_here;
 
 CREATE INDEX file_ranks ON files (rank);

@@ -25,13 +25,15 @@ CREATE INDEX file_order ON files (time);
 
 CREATE INDEX standing_files ON files (hash, class, time) WHERE state != 3 AND NOT gone AND (message IS NOT NULL OR state != 4);
 
+CREATE INDEX cancelled_files ON files (hash) WHERE state = 3 AND class = 1 AND message IS NOT NULL;
+
 CREATE INDEX files_only_here ON files (number) WHERE only_here;
 
 ALTER TABLE copies ADD COLUMN damaged INTEGER NOT NULL DEFAULT 0;
 
 UPDATE copies SET worth = 5 WHERE worth = 0 AND kept;
 
-UPDATE copies SET worth = 4 WHERE worth = 3 AND hash IN (SELECT hash FROM files WHERE class = 1 AND state != 3 AND message IS NOT NULL);
+UPDATE copies SET worth = 4 WHERE worth = 3 AND hash IN (SELECT hash FROM files WHERE class = 1 AND message IS NOT NULL);
 
 UPDATE copies SET rank = min(rank, (SELECT coalesce(max(time), 0) FROM files WHERE files.hash = copies.hash)) WHERE worth IN (1, 2);
 

@@ -110,3 +110,14 @@ fn a_backup_is_restored_with_the_upload_and_the_opened_file() {
     assert_eq!(fs::read_to_string(opened["path"].as_str().unwrap()).unwrap(), "opened.txt\n");
     assert_saves(&world, &mut start_bob(&world, &ann, &["ann", "bob"]), "own.txt");
 }
+
+#[test]
+fn the_author_hears_of_an_original_that_has_changed_before_it_was_copied_in() {
+    let world = TestWorld::new();
+    fs::write(restore_ann_with_her_sent_file(&world), "the next report").unwrap();
+    let ann = world.node("ann", &["--no-tracker"]);
+    let mut bob = start_bob(&world, &ann, &["ann", "bob"]);
+    let number = listed(&mut bob, "by-path.txt")["number"].clone();
+    bob.types(&format!("!accept {number} {}", world.data("saved.txt").display()));
+    ann.notice("file_damaged");
+}
