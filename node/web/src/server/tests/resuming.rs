@@ -45,6 +45,8 @@ impl TestServer {
                     self.server.handle_event(seat, routing::split(7, place).1.unwrap());
                 }
             }
+            let lines = &mut self.server.seats.get_mut(&seat).unwrap().lines;
+            lines.retain(|line| !matches!(line.command, Command::LocateFile(_)));
         }
         while let Some((stream, task)) = self.server.poll_file_task() {
             self.server.handle_file_answer(stream, task.run());
