@@ -320,7 +320,7 @@ impl IncomingFile {
             return;
         }
         let is_author = is_authors(core, file, from) && file.from != core.config.name;
-        if is_author && tag.is_none() {
+        if is_author && tag.is_none() && !awaits_members(core, file) {
             self.note_denial(core, from);
         }
         self.give_up_source(core, sources);
@@ -354,7 +354,8 @@ impl IncomingFile {
         for &node in &self.senders {
             core.send_datagram(node, FilePacket::Spoiled { hash: file.offer.hash.0 }.encode_for(file));
         }
-        let has_other = candidates(core, file).iter().any(|node| !self.senders.contains(&node.incarnation));
+        let is_untried = |node: &NodeContact| !self.senders.contains(&node.incarnation);
+        let has_other = awaits_members(core, file) || candidates(core, file).iter().any(is_untried);
         // The author is under suspicion only if no one else has sent a piece.
         let others =
             BTreeSet::from_iter(self.senders.iter().copied().filter(|node| !is_authors(core, file, *node)));
@@ -426,6 +427,11 @@ impl IncomingFile {
 
 fn is_authors(core: &Core, file: &FileReport, node: Incarnation) -> bool {
     core.endpoint.name_of(node) == Some(file.from)
+}
+
+/// Whether this node is still returning to the file's group. The members that it is about to meet may have good copies.
+fn awaits_members(core: &Core, file: &FileReport) -> bool {
+    file.to.group().is_some_and(|group| core.is_in_use(group) && !core.groups.is_member(group))
 }
 
 fn candidate(core: &Core, file: &FileReport, node: Incarnation) -> Option<NodeContact> {
