@@ -3,7 +3,6 @@
 //! Its store is its own too, so its history and search cannot show the host's messages. It stays in its groups while the
 //! host runs, so a sleeping phone changes no view.
 
-use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -17,11 +16,8 @@ use decury_engine::store::data_dir::FILE_CACHE;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
 use decury_engine::user_files::{UserFiles, clear_uploads};
 use decury_files::private_file;
-use decury_model::groups::conversation::GroupIdentity;
 use decury_model::{Alerts, UPLOADS};
-use decury_model::{
-    Command, HostName, InputLine, Invitation, Notice, PeopleCommand, Program, Restored, SessionEvent,
-};
+use decury_model::{Command, HostName, InputLine, Invitation, Notice, Program, SessionEvent};
 use decury_web::{Connector, Guest, VISITOR_FILES};
 
 use super::config::session_config;
@@ -83,10 +79,11 @@ pub(super) fn run(
     mut driver: Driver,
     pages: Connector,
     guest: Guest,
+    home: PathBuf,
 ) -> Result<(), RunError> {
     let (name, fresh) = (guest.name, UserSecret::from_bytes(&random_bytes()?));
-    private_file::create_dir_all(&guest.home)?;
-    let file = is_kept.then(|| guest.home.join(STORE_FILE));
+    private_file::create_dir_all(&home)?;
+    let file = is_kept.then(|| home.join(STORE_FILE));
     let (store, mut restored) =
         Store::open(file.as_deref(), name, HistoryLimit::None, &fresh, wake(&driver))?;
     let args = options(host, &guest.invitations);
@@ -95,23 +92,23 @@ pub(super) fn run(
     config.input_can_wait = false;
     config.host = Some(host_key);
     let folders = FileFolders {
-        uploads: guest.home.join(UPLOADS),
-        cache: guest.home.join(FILE_CACHE),
+        uploads: home.join(UPLOADS),
+        cache: home.join(FILE_CACHE),
         cache_limit: host.file_cache().map(|limit| limit.min(CACHE_MAX)),
         quota: Some(VISITOR_FILES),
     };
     clear_uploads(&folders.uploads);
     restored.locate_files(&folders.uploads);
     pages.start(&restored);
-    let mut remembered = Remembered::read(&guest.home)?;
+    let mut remembered = Remembered::read(&home)?;
     let is_new_visitor = restored.user.key() == fresh.key();
     if is_new_visitor {
         remembered.notify.set(None, Alerts::All);
-        remembered.save(&guest.home);
+        remembered.save(&home);
     }
     config.alerts = remembered.notify.clone();
-    let settings = (remembered, guest.home.clone());
-    let mut visitor = Visitor { pages, first: first_commands(guest, &mut restored), shown: 0, settings };
+    let settings = (remembered, home.clone());
+    let mut visitor = Visitor { pages, first: guest.first_commands(&mut restored), shown: 0, settings };
     // The driver's own time is still that of before the store was opened.
     let now = driver.clock().now();
     let mut session = Session::new(config, restored, now);
@@ -152,31 +149,4 @@ fn options(host: &NodeArgs, invitations: &[Invitation]) -> NodeArgs {
     args.fault.clear();
     args.multicast = false;
     args
-}
-
-/// Returns the commands that a session must begin with. A stored group is forgotten, unless it is the host's or the host
-/// has moved on from it.
-fn first_commands(guest: Guest, restored: &mut Restored) -> Vec<Command> {
-    let Guest { display_name, invitations, predecessors, .. } = guest;
-    let mut current = BTreeSet::new();
-    restored.groups.retain(|place| {
-        let Some(invitation) = invitations.iter().find(|it| it.group == place.group) else { return false };
-        let charter = restored.facts.get(&place.group).and_then(|stored| stored.facts.charter.as_ref());
-        let has_followed = charter.zip(invitation.key).is_some_and(|(charter, key)| charter.fits(key));
-        if has_followed || place.key == invitation.key {
-            current.insert(place.group);
-            return true;
-        }
-        predecessors.get(&place.group).is_some_and(|it| it.is_same(&GroupIdentity::new(it.name, place.key)))
-    });
-    let mut commands = Vec::new();
-    if restored.people.iter().all(|person| person.key != restored.user.key()) {
-        commands.push(Command::People(PeopleCommand::Nick(Some(display_name))));
-    }
-    for invitation in invitations {
-        if !current.contains(&invitation.group) {
-            commands.push(Command::Accept { invitation: Box::new(invitation) });
-        }
-    }
-    commands
 }

@@ -216,9 +216,9 @@ fn serve_pages(
     driver: &Driver,
 ) -> Result<Pages, RunError> {
     let (host, is_kept) = (args.clone(), data.path().is_some());
-    let run = move |driver, connector, guest: Guest| {
+    let run = move |driver, connector, guest: Guest, home| {
         let (name, key) = (guest.name, *key.lock().unwrap_or_else(PoisonError::into_inner));
-        if let Err(error) = guest::run(&host, key, is_kept, driver, connector, guest) {
+        if let Err(error) = guest::run(&host, key, is_kept, driver, connector, guest, home) {
             log::error!("the session of the visitor {name} has ended: {error}");
         }
     };

@@ -8,19 +8,19 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::UserName;
 use decury::base::time::Instant;
 use decury::io::Driver;
 use decury_cli::status::print_status;
 use decury_files::{private_file, small_text};
+use decury_model::InputLine;
 use decury_model::base::wake::LoopWaker;
-use decury_model::groups::conversation::{Conversation, GroupIdentity};
-use decury_model::{Command, DisplayName, InputLine, Invitation};
 
 use super::connector::{self, Connector, Port};
 use super::reception::{Register, Visitor};
 use super::routing::OWN_LINE;
 use super::server::SeatId;
+use super::visits::{Guest, Steering, Visits};
 
 /// The file with the [`Register`]. No visitor's name has a `%`.
 const REGISTER: &str = "%register.json";
@@ -28,23 +28,8 @@ const REGISTER_MAX: u64 = 64 * 1024;
 /// Time after which a visitor's session that has failed starts again.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
-/// A session to run for a visitor.
-#[derive(Debug)]
-pub struct Guest {
-    /// The visitor's login name.
-    pub name: UserName,
-    /// The name at the door. The visitor may have chosen another one since.
-    pub display_name: DisplayName,
-    /// The host's invitation to each of the visitor's groups.
-    pub invitations: Vec<Invitation>,
-    /// The group that each of the host's groups continues, if any.
-    pub predecessors: BTreeMap<GroupName, GroupIdentity>,
-    /// The visitor's own directory.
-    pub home: PathBuf,
-}
-
-/// Runs a guest's session until its connector says that it must end.
-pub(crate) type RunGuest = Arc<dyn Fn(Driver, Connector, Guest) + Send + Sync>;
+/// Runs a guest's session, with its own directory, until its connector says that it must end.
+pub(crate) type RunGuest = Arc<dyn Fn(Driver, Connector, Guest, PathBuf) + Send + Sync>;
 
 /// The sessions of the visitors.
 pub struct Guests {
@@ -52,9 +37,7 @@ pub struct Guests {
     run: RunGuest,
     /// The register as it is on the disk.
     saved: Register,
-    /// The host's invitation to each of its groups.
-    invitations: BTreeMap<GroupName, Invitation>,
-    conversations: BTreeMap<GroupName, Conversation>,
+    pub(super) visits: Visits,
     running: BTreeMap<UserName, Running>,
     /// When each session that has failed may start again.
     retries: BTreeMap<UserName, Instant>,
@@ -65,42 +48,22 @@ pub struct Guests {
 struct Running {
     port: Port,
     thread: JoinHandle<()>,
-    /// The invitations that the session has got.
-    invitations: Vec<Invitation>,
+    /// What the session has been told.
+    guest: Guest,
     is_ending: bool,
 }
 
 impl Running {
-    /// Makes the session join and leave groups. Returns false if only a new session can follow these invitations.
-    fn follow(&mut self, wanted: Vec<Invitation>, conversations: &BTreeMap<GroupName, Conversation>) -> bool {
-        let mut commands = Vec::new();
-        for old in &self.invitations {
-            let is_same = |Conversation { identity, .. }: &Conversation| {
-                identity.is_same(&GroupIdentity::new(identity.name, old.key))
-            };
-            match wanted.iter().find(|new| new.group == old.group) {
-                None => commands.push(Command::Leave { group: Some(old.group) }),
-                // A session follows a removal by itself, but neither a new founder nor the host's socket.
-                Some(new) if new.key != old.key && !conversations.get(&old.group).is_some_and(is_same) => {
-                    return false;
-                }
-                Some(new) if new.addresses != old.addresses => return false,
-                Some(_) => {}
-            }
-        }
-        for new in &wanted {
-            if self.invitations.iter().all(|old| old.group != new.group) {
-                commands.push(Command::Accept { invitation: Box::new(new.clone()) });
-            }
-        }
+    fn follow(&mut self, Steering { commands, mut must_end }: Steering) {
         for command in commands {
-            if self.port.lines.try_send(InputLine { re: Some(OWN_LINE), command }).is_err() {
-                return false;
-            }
+            // A new session begins with what this one has missed.
+            must_end |= self.port.lines.try_send(InputLine { re: Some(OWN_LINE), command }).is_err();
             self.port.loop_waker.wake();
         }
-        self.invitations = wanted;
-        true
+        if must_end {
+            self.is_ending = true;
+            self.port.end();
+        }
     }
 }
 
@@ -112,8 +75,7 @@ impl Guests {
             directory,
             run,
             saved: Register::default(),
-            invitations: BTreeMap::new(),
-            conversations: BTreeMap::new(),
+            visits: Visits::default(),
             running: BTreeMap::new(),
             retries: BTreeMap::new(),
             is_closing: false,
@@ -154,11 +116,6 @@ impl Guests {
         self.directory.join(format!("@{name}"))
     }
 
-    pub(super) fn invite(&mut self, invitation: Invitation, conversation: Conversation) {
-        self.conversations.insert(invitation.group, conversation);
-        self.invitations.insert(invitation.group, invitation);
-    }
-
     pub(super) fn ports(&self) -> impl Iterator<Item = (SeatId, &Port)> {
         self.running.iter().map(|(name, running)| (Some(*name), &running.port))
     }
@@ -197,25 +154,21 @@ impl Guests {
                 continue;
             }
             if !running.is_ending {
-                // A former visitor leaves its last group too. If it only quit, the members would expect it back.
-                let has_followed = !self.is_closing
-                    && self
-                        .invitations_of(name)
-                        .is_none_or(|wanted| running.follow(wanted, &self.conversations));
-                if !has_followed || !is_admitted {
-                    running.is_ending = true;
-                    running.port.end();
-                }
+                let steering = match self.is_closing {
+                    true => Steering { commands: Vec::new(), must_end: true },
+                    false => self.visits.steer(&self.saved, &mut running.guest),
+                };
+                running.follow(steering);
             }
             self.running.insert(name, running);
         }
         self.retries.retain(|_, at| *at > now);
-        for visitor @ &Visitor { name, .. } in self.saved.visitors() {
+        for &Visitor { name, .. } in self.saved.visitors() {
             if self.is_closing || self.running.contains_key(&name) || self.retries.contains_key(&name) {
                 continue;
             }
-            let Some(invitations) = self.invitations_of(name) else { continue };
-            match self.start(visitor, invitations, waker.clone()) {
+            let Some(guest) = self.visits.guest(&self.saved, name) else { continue };
+            match self.start(guest, waker.clone()) {
                 Ok(running) => _ = self.running.insert(name, running),
                 Err(error) => {
                     log::error!("cannot start the session of the visitor {name}: {error}");
@@ -225,30 +178,14 @@ impl Guests {
         }
     }
 
-    /// Returns the invitations to a visitor's groups, once the host is in all of them.
-    fn invitations_of(&self, name: UserName) -> Option<Vec<Invitation>> {
-        self.saved.groups_of(name).iter().map(|group| self.invitations.get(group).cloned()).collect()
-    }
-
-    fn start(
-        &self,
-        visitor: &Visitor,
-        invitations: Vec<Invitation>,
-        waker: Arc<LoopWaker>,
-    ) -> io::Result<Running> {
+    fn start(&self, guest: Guest, waker: Arc<LoopWaker>) -> io::Result<Running> {
         let driver = Driver::new()?;
-        let ((connector, port), run) = (connector::pair(driver.waker(), waker), self.run.clone());
-        let predecessor = |(group, it): (&GroupName, &Conversation)| Some((*group, it.predecessor.clone()?));
-        let guest = Guest {
-            predecessors: self.conversations.iter().filter_map(predecessor).collect(),
-            name: visitor.name,
-            display_name: visitor.display_name.clone(),
-            invitations: invitations.clone(),
-            home: self.home(visitor.name),
-        };
-        let thread =
-            thread::Builder::new().name("visitor".to_owned()).spawn(move || run(driver, connector, guest))?;
-        Ok(Running { port, thread, invitations, is_ending: false })
+        let (connector, port) = connector::pair(driver.waker(), waker);
+        let (run, told, home) = (self.run.clone(), guest.clone(), self.home(guest.name));
+        let thread = thread::Builder::new()
+            .name("visitor".to_owned())
+            .spawn(move || run(driver, connector, told, home))?;
+        Ok(Running { port, thread, guest, is_ending: false })
     }
 
     /// Ends all sessions, because the program ends.
@@ -282,6 +219,8 @@ mod tests {
     use decury::base::address::Addresses;
     use decury::base::id::Incarnation;
     use decury::order::Order;
+    use decury_model::Invitation;
+    use decury_model::groups::conversation::{Conversation, GroupIdentity};
     use decury_test_support::ScratchDir;
 
     use super::*;
@@ -290,7 +229,7 @@ mod tests {
     fn open(scratch: &ScratchDir) -> Guests {
         let register = r#"{"visitors":[{"name":"pia","display_name":"Pia","group":"camp","secret":"s"}]}"#;
         fs::write(scratch.join(REGISTER), register).unwrap();
-        Guests::open(scratch.join(""), Arc::new(|_, _, _| {}))
+        Guests::open(scratch.join(""), Arc::new(|_, _, _, _| {}))
     }
 
     #[test]
@@ -310,7 +249,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut guests = open(&scratch);
         let camp = "camp".parse().unwrap();
-        guests.invite(
+        guests.visits.invite(
             Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None),
             Conversation { identity: GroupIdentity::new(camp, None), predecessor: None },
         );

@@ -5,7 +5,7 @@
 //! from `site`, which `texts` translates, and those of users by `transfer`. `page_socket` speaks
 //! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
-//! begins with. `guests` runs the visitors' sessions, and `visitor_rules` confines them. The page itself is in `page/`.
+//! begins with. `guests` runs the visitors' sessions as `visits` decides, and `visitor_rules` confines them. The page itself is in `page/`.
 //! Two pages have no session, and are services of the same server: `welcome` serves the first start, and `lesson` `decury lesson`.
 //!
 //! `docs/decisions/0022-the-page-speaks-json-mode.md` says why there is no framework, and
@@ -27,6 +27,7 @@ mod public_url;
 mod reception;
 mod request;
 mod response;
+pub mod rig;
 mod routing;
 mod self_signed;
 mod server;
@@ -38,6 +39,7 @@ mod thread;
 mod tls;
 mod transfer;
 mod visitor_rules;
+mod visits;
 pub mod welcome;
 
 use std::collections::BTreeSet;
@@ -57,7 +59,7 @@ use access::Access;
 pub use certificate::{BadCertificate, Certificate, FILE_MAX as CERTIFICATE_FILE_MAX};
 pub use connector::Connector;
 use connector::News;
-pub use guests::{Guest, Guests};
+pub use guests::Guests;
 use listener::Listener;
 pub use public_url::PublicUrl;
 use reception::Reception;
@@ -66,6 +68,7 @@ pub use server::VISITOR_FILES;
 use snapshot::Snapshot;
 use thread::PageThread;
 use tls::Secured;
+pub use visits::{Guest, Steering};
 
 /// Unwritten bytes of one page, above which it is disconnected: more than the largest answer to `!h` takes.
 const UNWRITTEN_MAX: usize = 20 * 1024 * 1024;
@@ -203,7 +206,7 @@ impl Pages {
         if let Some(connector) = self.connector() {
             connector.tell(News::Invitation(Box::new(invitation), Box::new(conversation)));
         } else if let Some((_, guests)) = &mut self.dormant {
-            guests.invite(invitation, conversation);
+            guests.visits.invite(invitation, conversation);
         }
     }
 

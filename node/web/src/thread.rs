@@ -164,7 +164,9 @@ impl PageThread {
                 }
                 News::Names(names) => self.server.inner.set_names(seat, *names),
                 News::Request(re, request) => self.handle_request(re, request),
-                News::Invitation(invitation, conversation) => self.guests.invite(*invitation, *conversation),
+                News::Invitation(invitation, conversation) => {
+                    self.guests.visits.invite(*invitation, *conversation)
+                }
                 News::OwnPage(ip) => self.serve_own_page(ip),
                 News::NewSecret(re, secret) => self.replace_secrets(re, &secret),
                 News::Closing => self.guests.close(),

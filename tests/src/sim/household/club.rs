@@ -67,15 +67,14 @@ impl HouseholdRun<'_> {
             self.introduce(tom);
         }
         self.run_line(founder, "!j club --secret".to_owned());
-        if self.rng.chance(1, 3) {
-            let host = self.pick(&toms);
-            let key = self.key_on(host);
-            self.diary.borrow_mut().visitors_host = Some(key);
-            club.others.push(self.setup.visitor());
-        }
+        let host = self.rng.chance(1, 3).then(|| self.pick(&toms));
         let mut newcomers = without(&club.members(), founder);
         newcomers.sort_by_cached_key(|_| self.rng.bits());
         self.invite_to_club(founder, &newcomers);
+        if let Some(host) = host {
+            self.admit_visitor(host, "club")?;
+            club.others.push(self.setup.visitor());
+        }
         self.talk(&club.members(), "namesakes")?;
         self.run_line(founder, format!("!admin {} #club", self.handle(founder, admin)));
         Ok(club)
@@ -102,6 +101,7 @@ impl HouseholdRun<'_> {
 
     /// Each of these writes in the club, and all of them must get it.
     fn talk(&mut self, hosts: &[HostId], promise: &'static str) -> Verdict {
+        self.wait(|run, diary| run.check_visit(diary))?;
         let texts = Vec::from_iter(hosts.iter().map(|&writer| self.write(writer, "!p #club ", "")));
         self.wait(|_, diary| {
             let has_all =
@@ -113,11 +113,6 @@ impl HouseholdRun<'_> {
     /// A Tom starts afresh or replaces his key, and all do what their screens say.
     fn change_a_key(&mut self, club: &mut Club) -> Verdict {
         let tom = self.pick(&self.setup.toms());
-        // A visit ends with its host's key, and only the program around a session moves it to a new founder.
-        if tom == club.founder || self.diary.borrow().visitors_host == Some(self.key_on(tom)) {
-            self.world.kill(self.setup.visitor());
-            club.others.truncate(1);
-        }
         let mut friends = without(&club.people, tom);
         friends.sort_by_cached_key(|_| self.rng.bits());
         if self.rng.chance(1, 2) {
@@ -140,6 +135,10 @@ impl HouseholdRun<'_> {
             self.wait(|_, diary| checks::has_text(diary, reader, text, "namesakes"))?;
         }
         self.world.run_for(Duration::from_secs(10));
+        // A visit ends with its host's key.
+        if !self.has_visitor() {
+            club.others.truncate(1);
+        }
         self.talk(&club.members(), "a new key")
     }
 

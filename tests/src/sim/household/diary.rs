@@ -5,9 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use decury::base::id::GroupName;
 use decury::base::id::{MessageId, UserName, ViewId};
+use decury::base::time::Instant;
 use decury::identity::UserKey;
 use decury_engine::rig::NodeDisk;
+use decury_engine::session::Session;
 use decury_model::messages::erasure::Erasure;
 use decury_model::payload::{self, extra::Extra};
 use decury_model::records::journal_record::HistoryEntry;
@@ -15,6 +18,7 @@ use decury_model::{
     Accepted, Arrival, Change, Chat, FileState, KeyNotice, Lifetime, Names, Notice, Origin, PeopleNotice,
     SessionEvent, Text,
 };
+use decury_web::rig::DoorRig;
 
 use super::deletions::Deletions;
 use super::folders::is_whole;
@@ -22,6 +26,7 @@ use super::meetings::{Meeting, Meetings};
 use super::notifications::Desktop;
 use super::setup::Setup;
 use super::texts::{marker, number_in, serial};
+use super::visits::Visit;
 use super::{Verdict, require};
 use crate::sim::HostId;
 use crate::sim::people::Reached;
@@ -53,6 +58,11 @@ pub(super) struct Written {
 /// One user's records.
 #[derive(Debug, Default)]
 pub(super) struct User {
+    /// The server that lets visitors in, and the time on this computer at its last event.
+    pub(super) doors: Option<DoorRig>,
+    door_time: Instant,
+    /// The groups that this run is in.
+    pub(super) groups: BTreeSet<GroupName>,
     /// The evening on which the founder has let the user in.
     pub(super) joined: Option<u32>,
     pub(super) is_removed: bool,
@@ -128,6 +138,31 @@ pub(super) struct User {
 }
 
 impl User {
+    /// Passes an event on to the doors, as the program around a session does.
+    pub(super) fn show_at_doors(&mut self, now: Instant, event: SessionEvent, session: &Session) {
+        let Some(doors) = &mut self.doors else { return };
+        self.door_time = now;
+        match event {
+            SessionEvent::Joined { group, .. } => {
+                self.groups.insert(group);
+                if let Some((invitation, conversation)) =
+                    session.invitation(group).zip(session.conversation(group))
+                {
+                    doors.invite(invitation, conversation);
+                }
+            }
+            SessionEvent::Left { group, .. } => _ = self.groups.remove(&group),
+            _ => {}
+        }
+        doors.show(now, event);
+    }
+
+    pub(super) fn knock(&mut self, name: &str) {
+        if let Some(doors) = &mut self.doors {
+            doors.knock(self.door_time, name);
+        }
+    }
+
     /// Returns a copy of the data, unless the disk is in the middle of a commit.
     pub(super) fn back_up(&self) -> Option<Backup> {
         Some(Backup { disk: self.disk.clone()?, meetings: self.meetings.clone(), texts: self.texts.clone() })
@@ -212,7 +247,7 @@ pub(super) struct Diary {
     pub(super) afresh: Option<HostId>,
     /// The computer on which each text was typed.
     pub(super) writers: BTreeMap<u64, HostId>,
-    pub(super) visitors_host: Option<UserKey>,
+    pub(super) visit: Option<Visit>,
     pub(super) reached: Reached,
     pub(super) ledger: Rc<RefCell<Ledger>>,
 }
@@ -242,6 +277,7 @@ impl Diary {
         user.texts.extend(texts);
         user.got.clear();
         user.handles.clear();
+        user.doors = None;
     }
 
     /// Notes that these computers are in step.

@@ -168,6 +168,7 @@ impl HouseholdRun<'_> {
             (0 | 5, _) if has_one_computer(NAMESAKE) => Some(Story::FreshStart),
             (1 | 6, _) if has_one_computer(FOUNDER) && self.people().len() > 3 => Some(Story::OldBackup),
             (2 | 7, _) => Some(Story::Club),
+            (0 | 1 | 5, _) => Some(Story::Visit),
             _ => None,
         }
     }

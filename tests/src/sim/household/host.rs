@@ -17,6 +17,7 @@ use decury_model::timeline::lines;
 use decury_model::{Chat, JournalRecord, Notification, SessionEvent, StoreReply, StoreTask};
 use decury_node::cli::DecuryArgs;
 use decury_node::runtime::config_of_options;
+use decury_web::rig::DoorRig;
 
 use super::Verdict;
 use super::diary::Diary;
@@ -70,23 +71,32 @@ pub(super) fn start(
     let mut disk = diary.borrow_mut().users[host.0].restored.take().unwrap_or_else(|| boot.node_disk());
     let epoch = Duration::from_secs((EPOCH + setup.clocks.get(host.0).unwrap_or(&0)).unsigned_abs());
     let epoch = epoch + diary.borrow().users[host.0].ahead;
-    let restored = disk.restart();
+    let mut restored = disk.restart();
     // The user's key may have changed.
     let random = Rng::from_seed(boot.seed ^ boot.incarnation().0).bits().to_le_bytes().repeat(4);
-    let keys = NodeKeys::new(&restored.user, boot.name, random.try_into().unwrap_or_default());
+    let random: [u8; 32] = random.try_into().unwrap_or_default();
+    let keys = NodeKeys::new(&restored.user, boot.name, random);
     let is_first_key =
         matches!(&boot.protection, Protection::Sealed(it) if it.certificate().user == restored.user.key());
     if !restored.retirements.is_empty() || !is_first_key {
         boot.protection = Protection::Sealed(Box::new(keys));
     }
     let is_messenger = setup.library != Some(host);
-    let config = SessionConfig {
+    let mut config = SessionConfig {
         is_messenger,
         epoch: epoch.as_micros() as u64,
         is_unattended: setup.always_on == Some(host) || host == setup.club_pi(),
-        host: if host == setup.visitor() { diary.borrow().visitors_host } else { None },
         ..config(&boot, &setup)
     };
+    let mut first = Vec::new();
+    if let Some(visit) = diary.borrow().visit.as_ref().filter(|_| host == setup.visitor()) {
+        config.host = Some(visit.host_key);
+        config.peers = vec![visit.host.address().into()];
+        config.trackers.clear();
+        first = visit.guest.clone().map(|guest| guest.first_commands(&mut restored)).unwrap_or_default();
+    }
+    let former = diary.borrow_mut().users[host.0].doors.take();
+    let doors = DoorRig::start(former.as_ref(), &restored, random, boot.now);
     let mut screens = Screens::new(&config, diary.borrow().ledger.clone());
     let is_new = setup.twin() == Some(host) && restored.highest.values().all(|highest| *highest == 0);
     let mut rig = Rig::start_from(config, disk, restored, boot.now);
@@ -98,6 +108,11 @@ pub(super) fn start(
     screens.folders = Some(folders);
     rig.session.set_bounds(HistoryBounds { store: setup.store, ..HistoryBounds::default() }, SENDERS_MAX);
     diary.borrow_mut().begin_run(&setup, host, rig.store.clone(), is_new);
+    diary.borrow_mut().users[host.0].doors = Some(doors);
+    diary.borrow_mut().users[host.0].groups.clear();
+    for command in first {
+        rig.submit(boot.now, command);
+    }
     let mut program = PersonHost::new(Member { setup, diary, host }, rig, screens, Rng::from_seed(boot.seed));
     program.epoch = epoch;
     Box::new(program)
@@ -119,6 +134,7 @@ impl Person for Member {
         self.judge(context, diary.check_authors(&self.setup, self.host, &event, session));
         let invitation = session.invitation(self.setup.group).map(|each| each.to_string());
         diary.users[self.host.0].invitation = invitation.unwrap_or_default();
+        diary.users[self.host.0].show_at_doors(context.now, event, session);
     }
 
     fn on_notification(&mut self, notification: &Notification, context: &mut HostContext<'_>) {

@@ -1,7 +1,7 @@
 //! Runs a year of a secret group whose members use `decury` as it comes, and are rarely together.
 //!
 //! On each *evening*, some users start their programs or open their laptops, write and end, often before sync has finished.
-//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `mishaps`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club` and other `endings`.
+//! A `year` is a `setup` and a list of stories: everyday `stories`, `files`, `albums`, `mishaps`, `regrets`, `strangers`, `lost_keys`, `corrections`, a `club`, `visits` and other `endings`.
 //! `host` runs a session, `answers` lets its user follow the screen, `diary` notes what each user has typed and got, `meetings` who
 //! has met whom, and `checks` has what must hold once members have met.
 
@@ -26,6 +26,7 @@ mod setup;
 mod stories;
 mod strangers;
 mod texts;
+mod visits;
 mod year;
 
 use std::cell::RefCell;
@@ -67,7 +68,7 @@ fn require(holds: bool, promise: &'static str, what: impl FnOnce() -> String) ->
 /// The number of runs in which each of the [`STORIES`] is sure to occur.
 const ALL_STORIES_WITHIN: u64 = 500;
 /// The stories, by the names under which they are counted. Each returns early if the household lacks its cast.
-const STORIES: [&str; 40] = [
+const STORIES: [&str; 41] = [
     "a Pi that joined first",
     "accomplices",
     "albums",
@@ -86,6 +87,7 @@ const STORIES: [&str; 40] = [
     "founders' new keys",
     "fresh starts",
     "full disks",
+    "hosts who leave",
     "interrupted downloads",
     "invitations from a second computer",
     "mail",
@@ -265,6 +267,7 @@ impl HouseholdRun<'_> {
             Story::Album => self.album(),
             Story::Mishap => self.mishap(),
             Story::Club => self.club(),
+            Story::Visit => self.host_leaves(),
             Story::WrongClock(laptop) => self.wrong_clock(laptop),
             Story::LateEdit => self.late_edit(),
             Story::SecondThoughts => self.second_thoughts(),
@@ -346,6 +349,7 @@ impl HouseholdRun<'_> {
             self.world.run_for(step);
             step = (step * 2).min(Duration::from_secs(8));
             self.own_up_to_lost_key();
+            self.tend_visit();
             let verdict = check(self, &self.diary.borrow());
             if verdict.is_ok() || self.world.now() >= until || self.world.violation().is_some() {
                 return verdict;
@@ -378,7 +382,8 @@ impl HouseholdRun<'_> {
 
     /// Starts or wakes only these.
     fn morning_of(&mut self, hosts: &[HostId]) {
-        for &host in hosts {
+        // A visitor's session is started by her host.
+        for &host in hosts.iter().filter(|host| **host != self.setup.visitor()) {
             if self.world.is_paused(host) {
                 self.count("laptops opened");
                 self.world.pause(host, Duration::ZERO);

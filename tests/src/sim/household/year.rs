@@ -39,6 +39,7 @@ pub(super) enum Story {
     SecondThoughts,
     Correction(HostId),
     Mishap,
+    Visit,
 }
 
 /// All that decides a run.

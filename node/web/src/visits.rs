@@ -1,0 +1,125 @@
+//! Decides which groups each visitor's session must be in. It has no I/O, and `guests` carries it out.
+
+use std::collections::BTreeMap;
+
+use decury::base::id::{GroupName, UserName};
+use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::{Command, DisplayName, Invitation, PeopleCommand, Restored};
+
+use super::reception::Register;
+
+/// A session to run for a visitor.
+#[derive(Clone, Debug)]
+pub struct Guest {
+    /// The visitor's login name.
+    pub name: UserName,
+    /// The name at the door. The visitor may have chosen another one since.
+    display_name: DisplayName,
+    /// The host's invitation to each of the visitor's groups.
+    pub invitations: Vec<Invitation>,
+    /// The group that each of the host's groups continues, if any.
+    predecessors: BTreeMap<GroupName, GroupIdentity>,
+}
+
+/// What a visitor's running session must do.
+#[derive(Debug, Default)]
+pub struct Steering {
+    pub commands: Vec<Command>,
+    /// Whether it must end after these commands. If the visit goes on, a new session follows.
+    pub must_end: bool,
+}
+
+/// The host's groups, as far as visitors need to know them.
+#[derive(Debug, Default)]
+pub(super) struct Visits {
+    /// The host's invitation to each group that it has entered in this run.
+    entered: BTreeMap<GroupName, (Invitation, Conversation)>,
+}
+
+impl Visits {
+    pub(super) fn invite(&mut self, invitation: Invitation, conversation: Conversation) {
+        self.entered.insert(invitation.group, (invitation, conversation));
+    }
+
+    /// Returns the invitations to a visitor's groups, once the host is in all of them.
+    fn invitations_of(&self, register: &Register, name: UserName) -> Option<Vec<Invitation>> {
+        let invitation = |group| Some(self.entered.get(&group)?.0.clone());
+        register.groups_of(name).into_iter().map(invitation).collect()
+    }
+
+    /// Returns the session that a visitor needs, if it can start now.
+    pub(super) fn guest(&self, register: &Register, name: UserName) -> Option<Guest> {
+        let visitor = register.visitors().iter().find(|visitor| visitor.name == name)?;
+        let invitations = self.invitations_of(register, name).filter(|all| !all.is_empty())?;
+        let mut predecessors = BTreeMap::new();
+        for (&group, (_, conversation)) in &self.entered {
+            predecessors.extend(conversation.predecessor.clone().map(|identity| (group, identity)));
+        }
+        Some(Guest { name, display_name: visitor.display_name.clone(), invitations, predecessors })
+    }
+
+    /// Makes a running session join and leave groups, and notes in `guest` what it has been told.
+    pub(super) fn steer(&self, register: &Register, guest: &mut Guest) -> Steering {
+        let Some(wanted) = self.invitations_of(register, guest.name) else { return Steering::default() };
+        let mut commands = Vec::new();
+        for old in &guest.invitations {
+            match wanted.iter().find(|new| new.group == old.group) {
+                // A former visitor leaves its last group too. If it only quit, the members would expect it back.
+                None => commands.push(Command::Leave { group: Some(old.group) }),
+                Some(new) if self.needs_new_session(old, new) => {
+                    return Steering { commands, must_end: true };
+                }
+                Some(_) => {}
+            }
+        }
+        for new in &wanted {
+            if guest.invitations.iter().all(|old| old.group != new.group) {
+                commands.push(Command::Accept { invitation: Box::new(new.clone()) });
+            }
+        }
+        guest.invitations = wanted;
+        Steering { commands, must_end: guest.invitations.is_empty() }
+    }
+
+    /// A session follows a removal by itself, but neither a new founder nor the host's socket.
+    fn needs_new_session(&self, old: &Invitation, new: &Invitation) -> bool {
+        let is_same_group = |(_, Conversation { identity, .. }): &(Invitation, Conversation)| {
+            identity.is_same(&GroupIdentity::new(identity.name, old.key))
+        };
+        let has_new_founder = new.key != old.key && !self.entered.get(&old.group).is_some_and(is_same_group);
+        has_new_founder || new.addresses != old.addresses
+    }
+}
+
+impl Guest {
+    /// Returns the commands that the session must begin with. A stored group is forgotten, unless it is the host's or the host
+    /// has moved on from it.
+    pub fn first_commands(self, restored: &mut Restored) -> Vec<Command> {
+        let Guest { display_name, invitations, predecessors, .. } = self;
+        let mut current = Vec::new();
+        restored.groups.retain(|place| {
+            let Some(invitation) = invitations.iter().find(|it| it.group == place.group) else {
+                return false;
+            };
+            let charter = restored.facts.get(&place.group).and_then(|stored| stored.facts.charter.as_ref());
+            let has_followed = charter.zip(invitation.key).is_some_and(|(charter, key)| charter.fits(key));
+            if has_followed || place.key == invitation.key {
+                current.push(place.group);
+                return true;
+            }
+            predecessors
+                .get(&place.group)
+                .is_some_and(|it| it.is_same(&GroupIdentity::new(it.name, place.key)))
+        });
+        let mut commands = Vec::new();
+        if restored.people.iter().all(|person| person.key != restored.user.key()) {
+            commands.push(Command::People(PeopleCommand::Nick(Some(display_name))));
+        }
+        for invitation in invitations {
+            if !current.contains(&invitation.group) {
+                commands.push(Command::Accept { invitation: Box::new(invitation) });
+            }
+        }
+        commands
+    }
+}
