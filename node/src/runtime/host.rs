@@ -181,6 +181,7 @@ impl User for Host {
     }
 
     fn transmit(&mut self, node: &mut MainLoop, now: Instant) {
+        self.pages.follow(node.session.stays());
         if node.session.is_over() {
             self.pages.close();
             self.local.close();
@@ -208,6 +209,7 @@ impl User for Host {
     }
 
     fn show(&mut self, node: &mut MainLoop, at: u64, mut event: SessionEvent) {
+        self.pages.follow(node.session.stays());
         self.note(node, &mut event);
         // The page's server answers a request to itself, and needs the number of the line for that.
         let own = match event {

@@ -11,6 +11,7 @@ use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
 use decury::io::Waker;
 use decury_model::base::wake::LoopWaker;
 use decury_model::groups::conversation::Conversation;
+use decury_model::groups::stay::Stays;
 use decury_model::timeline::{Request, ScreenId, Update};
 use decury_model::{
     DoorRequest, InputLine, Invitation, Language, Notification, Restored, ScreenNames, SessionEvent,
@@ -41,6 +42,8 @@ pub(super) enum News {
     Request(Option<u64>, DoorRequest),
     /// The host is in a group, and visitors join it with this invitation.
     Invitation(Box<Invitation>, Box<Conversation>),
+    /// The groups that the host has now, and those that she has left.
+    Stays(Stays),
     /// The host wants a page at this address from now on.
     OwnPage(IpAddr),
     /// The host has a new key, by the line with this number. The page has this secret from now on, and all others end.

@@ -10,20 +10,22 @@ use std::time::Duration;
 
 use decury::base::id::UserName;
 use decury::base::time::Instant;
-use decury::io::Driver;
+use decury::io::{Driver, random_u64};
 use decury_cli::status::print_status;
 use decury_files::{private_file, small_text};
 use decury_model::InputLine;
 use decury_model::base::wake::LoopWaker;
 
 use super::connector::{self, Connector, Port};
-use super::reception::{Register, Visitor};
+use super::reception::Register;
 use super::routing::OWN_LINE;
 use super::server::SeatId;
 use super::visits::{Guest, Steering, Visits};
 
 /// The file with the [`Register`]. No visitor's name has a `%`.
 const REGISTER: &str = "%register.json";
+/// A file in a visitor's directory which says that the visit has ended. Only this lets a start delete the directory.
+const ENDED: &str = "%ended";
 const REGISTER_MAX: u64 = 64 * 1024;
 /// Time after which a visitor's session that has failed starts again.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
@@ -94,11 +96,14 @@ impl Guests {
 
     /// Deletes the data of former visitors, which a crash can leave behind.
     fn delete_former(&self) {
-        let homes: Vec<PathBuf> =
-            self.saved.visitors().iter().map(|visitor| self.home(visitor.name)).collect();
+        let homes = Vec::from_iter(self.saved.names().into_iter().map(|name| self.home(name)));
         for entry in fs::read_dir(&self.directory).into_iter().flatten().flatten() {
-            if entry.file_name().to_string_lossy().starts_with('@') && !homes.contains(&entry.path()) {
-                delete(&entry.path());
+            let home = entry.path();
+            if homes.contains(&home) {
+                // The register was not saved after the mark, so the visit goes on.
+                _ = fs::remove_file(home.join(ENDED));
+            } else if home.join(ENDED).exists() {
+                delete(&home);
             }
         }
     }
@@ -126,18 +131,32 @@ impl Guests {
             return Ok(());
         }
         let before = std::mem::replace(&mut self.saved, register.clone());
-        for visitor in register.visitors().iter().filter(|visitor| before.groups_of(visitor.name).is_empty())
-        {
-            delete(&self.home(visitor.name));
+        private_file::create_dir_all(&self.directory)?;
+        for name in &register.names() - &before.names() {
+            self.clear_home(name)?;
         }
-        for visitor in before.visitors() {
-            if register.groups_of(visitor.name).is_empty() && !self.running.contains_key(&visitor.name) {
-                delete(&self.home(visitor.name));
+        for name in &before.names() - &register.names() {
+            if self.running.contains_key(&name) {
+                // Its session still has to leave the groups, and `update` deletes the data after that.
+                _ = fs::write(self.home(name).join(ENDED), "");
+            } else {
+                delete(&self.home(name));
             }
         }
-        private_file::create_dir_all(&self.directory)?;
         let text = serde_json::to_string_pretty(register)?;
         private_file::replace(&self.directory.join(REGISTER), |file, _| writeln!(file, "{text}"))
+    }
+
+    /// Empties the place of a new visitor's directory. Data that no one has deleted, such as after a lost register, moves aside.
+    fn clear_home(&self, name: UserName) -> io::Result<()> {
+        let home = self.home(name);
+        if home.join(ENDED).exists() {
+            delete(&home);
+        } else if home.exists() {
+            let random = random_u64().map_err(io::Error::other)?;
+            fs::rename(&home, self.directory.join(format!("%former-{name}-{random:x}")))?;
+        }
+        Ok(())
     }
 
     /// Starts and ends sessions until each admitted visitor has one.
@@ -163,7 +182,7 @@ impl Guests {
             self.running.insert(name, running);
         }
         self.retries.retain(|_, at| *at > now);
-        for &Visitor { name, .. } in self.saved.visitors() {
+        for name in self.saved.names() {
             if self.is_closing || self.running.contains_key(&name) || self.retries.contains_key(&name) {
                 continue;
             }
@@ -221,6 +240,7 @@ mod tests {
     use decury::order::Order;
     use decury_model::Invitation;
     use decury_model::groups::conversation::{Conversation, GroupIdentity};
+    use decury_model::groups::stay::Stay;
     use decury_test_support::ScratchDir;
 
     use super::*;
@@ -233,13 +253,15 @@ mod tests {
     }
 
     #[test]
-    fn no_data_of_a_former_visitor_stays() {
+    fn the_data_of_a_visitor_goes_once_her_visit_has_ended_and_not_for_a_missing_record() {
         let scratch = ScratchDir::new();
-        for home in ["@pia", "@gone"] {
+        for home in ["@pia", "@gone", "@unlisted"] {
             fs::create_dir(scratch.join(home)).unwrap();
         }
+        fs::write(scratch.join("@gone").join(ENDED), "").unwrap();
         let mut guests = open(&scratch);
         assert!(scratch.join("@pia").exists() && !scratch.join("@gone").exists());
+        assert!(scratch.join("@unlisted").exists());
         guests.save(&Register::default()).unwrap();
         assert!(!scratch.join("@pia").exists());
     }
@@ -249,6 +271,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut guests = open(&scratch);
         let camp = "camp".parse().unwrap();
+        guests.visits.set_stays([(camp, Stay::Lasting(0))].into());
         guests.visits.invite(
             Invitation::new(Incarnation(1), (camp, Order::Causal, None), &Addresses::new(), None),
             Conversation { identity: GroupIdentity::new(camp, None), predecessor: None },

@@ -52,6 +52,7 @@ use decury::base::id::GroupName;
 use decury::io::{Driver, Waker, random_bytes, random_u64};
 use decury_model::base::wake::LoopWaker;
 use decury_model::groups::conversation::Conversation;
+use decury_model::groups::stay::{self, Stay, Stays};
 use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, SessionEvent, english};
 use decury_tracker::tcp::Streams;
 
@@ -83,6 +84,8 @@ pub struct Pages {
     /// The port at which the thread listens.
     port: u16,
     is_closing: bool,
+    /// The user's groups, as the thread knows them.
+    stays: Stays,
     /// The groups whose links for visitors a former run has left working.
     pub join_links: BTreeSet<GroupName>,
 }
@@ -122,7 +125,10 @@ impl Pages {
     pub fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
         let join_links = guests.register().doors().collect();
         let dormant = Some((Box::new(Snapshot::restore(restored)), guests));
-        Pages { place, waker, dormant, running: None, port: 0, is_closing: false, join_links }
+        let mut pages =
+            Pages { place, waker, dormant, running: None, port: 0, is_closing: false, stays: Stays::new(), join_links };
+        pages.follow(&stay::restore(restored));
+        pages
     }
 
     /// Whether a former run has left browsers in the network that wait for this server.
@@ -199,6 +205,20 @@ impl Pages {
     /// Returns the queues to the thread, once it runs.
     pub fn connector(&self) -> Option<&Connector> {
         self.running.as_ref().map(|(connector, _)| connector)
+    }
+
+    /// Lets doors and visits follow the user's stays. Call this in every turn, and before each event.
+    pub fn follow(&mut self, stays: &Stays) {
+        if self.stays == *stays {
+            return;
+        }
+        self.stays.clone_from(stays);
+        self.join_links.retain(|group| matches!(stays.get(group), Some(Stay::Lasting(_))));
+        if let Some(connector) = self.connector() {
+            connector.tell(News::Stays(stays.clone()));
+        } else if let Some((_, guests)) = &mut self.dormant {
+            guests.visits.set_stays(stays.clone());
+        }
     }
 
     /// Notes the invitation with which visitors join one of the user's groups.

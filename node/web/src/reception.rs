@@ -123,6 +123,10 @@ impl Register {
         &self.visitors
     }
 
+    pub(super) fn names(&self) -> BTreeSet<UserName> {
+        self.visitors.iter().map(|visitor| visitor.name).collect()
+    }
+
     /// Returns a visitor's groups, that of the latest admission last.
     pub(super) fn groups_of(&self, name: UserName) -> Vec<GroupName> {
         self.visitors.iter().filter(|it| it.name == name).map(|it| it.group).collect()
@@ -131,6 +135,11 @@ impl Register {
     /// Returns the groups that browsers may ask to join.
     pub(super) fn doors(&self) -> impl Iterator<Item = GroupName> {
         self.doors.iter().map(|(group, _)| *group)
+    }
+
+    /// Returns the groups that have a door or a visitor.
+    pub(super) fn groups(&self) -> BTreeSet<GroupName> {
+        self.doors().chain(self.visitors.iter().map(|visitor| visitor.group)).collect()
     }
 
     pub(super) fn has_link(&self) -> bool {

@@ -7,6 +7,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury_model::groups::conversation::Conversation;
+use decury_model::groups::stay::Stays;
 use decury_model::{Command, Invitation, KeyNotice, Notice, Restored, SessionEvent};
 use decury_tracker::stream_machine::{StreamId, StreamMachine as _};
 use serde_json::json;
@@ -52,6 +53,10 @@ impl DoorRig {
         self.server.register()
     }
 
+    pub fn set_stays(&mut self, stays: &Stays) {
+        self.server.set_stays(&mut self.visits, stays.clone());
+    }
+
     /// Takes an event of the host's session.
     pub fn show(&mut self, now: Instant, event: SessionEvent) {
         match event {
@@ -93,8 +98,7 @@ impl DoorRig {
 
     /// Returns the groups that have a door or a visitor.
     pub fn open_groups(&self) -> BTreeSet<GroupName> {
-        let visited = self.register().visitors().iter().map(|visitor| visitor.group);
-        self.register().doors().chain(visited).collect()
+        self.register().groups()
     }
 
     pub fn groups_of(&self, visitor: UserName) -> Vec<GroupName> {

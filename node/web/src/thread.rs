@@ -110,6 +110,7 @@ impl PageThread {
             self.take_news(seat);
         }
         self.streams.receive(&mut self.driver, &mut self.server);
+        self.server.inner.follow_stays(&self.guests.visits);
         self.follow_register();
         let server = &mut self.server.inner;
         if let Ok(mut language) = self.host.flags.language.lock() {
@@ -167,6 +168,7 @@ impl PageThread {
                 News::Invitation(invitation, conversation) => {
                     self.guests.visits.invite(*invitation, *conversation)
                 }
+                News::Stays(stays) => self.server.inner.set_stays(&mut self.guests.visits, stays),
                 News::OwnPage(ip) => self.serve_own_page(ip),
                 News::NewSecret(re, secret) => self.replace_secrets(re, &secret),
                 News::Closing => self.guests.close(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use decury::base::id::{GroupName, UserName};
 use decury_model::groups::conversation::{Conversation, GroupIdentity};
+use decury_model::groups::stay::{Stay, Stays};
 use decury_model::{Command, DisplayName, Invitation, PeopleCommand, Restored};
 
 use super::reception::Register;
@@ -34,17 +35,46 @@ pub struct Steering {
 pub(super) struct Visits {
     /// The host's invitation to each group that it has entered in this run.
     entered: BTreeMap<GroupName, (Invitation, Conversation)>,
+    stays: Stays,
+}
+
+/// What the host's stay in a group means for its door and its visitors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standing {
+    Open,
+    /// The store does not know the group. No one comes in, but a missing record deletes no visitor's data.
+    Unknown,
+    Ended,
 }
 
 impl Visits {
+    /// Takes the host's present stays. Returns the groups that she has left since the last call, even if she is back.
+    pub(super) fn set_stays(&mut self, stays: Stays) -> Vec<GroupName> {
+        let before = std::mem::replace(&mut self.stays, stays);
+        let has_ended =
+            |(group, stay): &(GroupName, Stay)| *stay != Stay::Over && self.stays.get(group) != Some(stay);
+        let ended = Vec::from_iter(before.into_iter().filter(has_ended).map(|(group, _)| group));
+        self.entered.retain(|group, _| !ended.contains(group));
+        ended
+    }
+
+    pub(super) fn standing(&self, group: GroupName) -> Standing {
+        match self.stays.get(&group) {
+            Some(Stay::Lasting(_)) => Standing::Open,
+            Some(Stay::Over) => Standing::Ended,
+            None => Standing::Unknown,
+        }
+    }
+
     pub(super) fn invite(&mut self, invitation: Invitation, conversation: Conversation) {
         self.entered.insert(invitation.group, (invitation, conversation));
     }
 
-    /// Returns the invitations to a visitor's groups, once the host is in all of them.
+    /// Returns the invitations to a visitor's groups, once the host has entered all that she returns to.
     fn invitations_of(&self, register: &Register, name: UserName) -> Option<Vec<Invitation>> {
         let invitation = |group| Some(self.entered.get(&group)?.0.clone());
-        register.groups_of(name).into_iter().map(invitation).collect()
+        let groups = register.groups_of(name).into_iter();
+        groups.filter(|group| self.standing(*group) == Standing::Open).map(invitation).collect()
     }
 
     /// Returns the session that a visitor needs, if it can start now.

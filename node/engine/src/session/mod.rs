@@ -65,6 +65,7 @@ use decury::base::time::Instant;
 use decury::endpoint;
 use decury::group::HistoryBounds;
 use decury_model::groups::conversation::Conversation;
+use decury_model::groups::stay::Stays;
 use decury_model::records::journal_record;
 use decury_model::{Invitation, KeyNotice, Restored, SessionEvent};
 
@@ -368,6 +369,11 @@ impl Session {
     /// Returns what tells a group from another one with the same handle, such as its continuation.
     pub fn conversation(&self, group: GroupName) -> Option<Conversation> {
         self.core.conversation(group)
+    }
+
+    /// Returns the groups that the user belongs to, and those that she has left.
+    pub fn stays(&self) -> &Stays {
+        &self.core.stays.of
     }
 
     /// Returns the invitation for this node's visitors to a group that it is in. It names the group by its handle.

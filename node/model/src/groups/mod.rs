@@ -8,4 +8,5 @@ pub mod invitation;
 pub mod invitation_line;
 pub mod presence;
 pub mod roster;
+pub mod stay;
 pub mod subscription;

@@ -3,6 +3,7 @@
 use decury::base::id::{GroupName, UserName};
 use decury::base::time::Instant;
 use decury_model::base::line_number::LineNumber;
+use decury_model::groups::stay::Stays;
 use decury_model::{
     Command, DoorRequest, Encryption, ErrorCode, InputLine, Language, Notice, PeopleNotice, Sentence,
     SessionEvent, fold,
@@ -15,6 +16,7 @@ use tungstenite::protocol::frame::coding::CloseCode;
 use super::{Connection, HOST, PageServer, SeatId, Service, write};
 use crate::page_json;
 use crate::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
+use crate::visits::{Standing, Visits};
 
 /// The only message that a socket at the door may send.
 #[derive(Deserialize)]
@@ -130,11 +132,8 @@ impl<S: Service> PageServer<S> {
 
     /// Returns the visitors who have no page open.
     fn absent_visitors(&self) -> Vec<UserName> {
-        let mut names: Vec<UserName> = self.register().visitors().iter().map(|it| it.name).collect();
-        names.retain(|&name| self.streams(|it| it.seat() == Some(Some(name))).is_empty());
-        names.sort();
-        names.dedup();
-        names
+        let is_absent = |name: &UserName| self.streams(|it| it.seat() == Some(Some(*name))).is_empty();
+        self.register().names().into_iter().filter(is_absent).collect()
     }
 
     /// Returns the visitor who has this name. Of several, one who is absent from this group is the likeliest.
@@ -189,7 +188,7 @@ impl<S: Service> PageServer<S> {
     /// Sends the matching visitors away, and refuses the matching knocks.
     pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
         let absent = self.absent_visitors();
-        let admitted = Vec::from_iter(self.register().visitors().iter().map(|it| it.name));
+        let admitted = self.register().names();
         for visitor @ &Visitor { name, group, .. } in &self.reception.dismiss(matches) {
             if self.register().groups_of(name).is_empty() {
                 if absent.contains(&name) {
@@ -208,15 +207,32 @@ impl<S: Service> PageServer<S> {
         }
     }
 
-    /// Sends visitors away if an event ends their stay.
+    /// Takes the host's present stays. Doors and visits do not pass on to a later one, which may be in another group.
+    pub(crate) fn set_stays(&mut self, visits: &mut Visits, stays: Stays) {
+        for group in visits.set_stays(stays) {
+            self.close_door(group, true);
+        }
+        self.follow_stays(visits);
+    }
+
+    /// Ends the doors, knocks and visits whose groups the host does not have. Call this in every turn.
+    pub(crate) fn follow_stays(&mut self, visits: &Visits) {
+        for group in self.register().groups() {
+            match visits.standing(group) {
+                Standing::Open => {}
+                Standing::Unknown => self.close_door(group, false),
+                Standing::Ended => self.close_door(group, true),
+            }
+        }
+    }
+
+    /// Sends a visitor away who has left a group, or whom its admin has shut out.
     pub(super) fn watch(&mut self, seat: SeatId, event: &SessionEvent, is_typed: bool) {
         match (seat, event) {
-            (HOST, &SessionEvent::Left { group, .. }) if is_typed => self.close_door(group, true),
             (Some(name), &SessionEvent::Left { group, .. }) if is_typed => {
                 self.dismiss(None, |it, _| (it.group, it.name) == (group, name))
             }
             (HOST, SessionEvent::Notice { notice: Notice::People(notice), .. }) => match notice {
-                &PeopleNotice::Expelled(group, _) => self.close_door(group, true),
                 PeopleNotice::Removed(group, user) => {
                     self.dismiss(None, |it, _| (it.group, it.name) == (*group, *user))
                 }

@@ -142,6 +142,7 @@ impl User {
     pub(super) fn show_at_doors(&mut self, now: Instant, event: SessionEvent, session: &Session) {
         let Some(doors) = &mut self.doors else { return };
         self.door_time = now;
+        doors.set_stays(session.stays());
         match event {
             SessionEvent::Joined { group, .. } => {
                 self.groups.insert(group);

@@ -117,6 +117,10 @@ impl HouseholdRun<'_> {
             self.run_line(friend, format!("!j {invitation}"));
         }
         self.admit_visitor(host, "tent")?;
+        let has_second_group = self.rng.chance(1, 2);
+        if has_second_group {
+            self.admit_visitor(host, "boat")?;
+        }
         let welcome = self.write(friend, "!p #tent ", "");
         self.wait(|_, diary| checks::has_text(diary, visitor, welcome, "visitors"))?;
 
@@ -145,6 +149,10 @@ impl HouseholdRun<'_> {
         self.morning(&[host, friend]);
         self.wait(|_, diary| is_in(diary, host, "boat", true))?;
         self.wait(|run, diary| run.check_visit(diary))?;
+        if has_second_group {
+            let text = self.write(friend, "!p #boat ", "");
+            self.wait(|_, diary| checks::has_text(diary, visitor, text, "visitors"))?;
+        }
         self.count("hosts who leave");
         self.night();
         Ok(())

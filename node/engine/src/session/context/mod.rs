@@ -22,6 +22,7 @@ mod roster;
 mod secret_groups;
 mod shared_errors;
 mod sort_times;
+mod stays;
 mod strangers;
 mod subscriptions;
 mod visitors_pages;
@@ -107,6 +108,7 @@ pub(crate) struct Core {
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
     strangers: strangers::Strangers,
+    pub(crate) stays: stays::OwnStays,
     pub(crate) devices: own_nodes::OwnNodes,
     pub(crate) elsewhere: elsewhere::UnconfirmedElsewhere,
     pub(crate) offer_numbers: offer_numbers::OfferNumbers,
@@ -202,6 +204,7 @@ impl Core {
             sign_in_due: now + SIGN_IN_WITHIN,
             intake: intake::Intake::new(restored),
             strangers: strangers::Strangers::new(config.name, restored),
+            stays: stays::OwnStays::new(restored),
             devices: own_nodes::OwnNodes::default(),
             offer_numbers: offer_numbers::OfferNumbers::new(config.name, restored),
             elsewhere: elsewhere::UnconfirmedElsewhere::new(restored),
@@ -435,6 +438,7 @@ impl Core {
         self.timeline.handle_record(&record);
         self.rosters.handle_record(&record, &self.sort_times, &self.endpoint);
         self.conversations.handle_record(&record);
+        self.stays.handle_record(&record);
         self.elsewhere.handle_record(&record);
         self.strangers.handle_record(&record);
         self.offer_numbers.handle_record(&record);

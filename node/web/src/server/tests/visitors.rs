@@ -1,6 +1,7 @@
 //! The door, and everything that a visitor must not reach.
 
 use decury_model::Encryption;
+use decury_model::groups::stay::Stay;
 use decury_model::records::files::FileRoom;
 use decury_model::{DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, Notice, PeopleNotice};
 use decury_test_support::ScratchDir;
@@ -8,6 +9,7 @@ use serde_json::json;
 
 use super::resuming::check;
 use super::*;
+use crate::visits::Visits;
 
 impl TestServer {
     /// Executes a command of the host. Returns what the host's front ends get.
@@ -46,6 +48,18 @@ impl TestServer {
         self.types(&mut page, &json!({ "knock": person }).to_string());
         let answer = self.events(&mut page).pop().unwrap();
         (page, answer)
+    }
+
+    /// Tells the server that the host's stays have changed from one state to the other.
+    fn host_moves(&mut self, before: &[(&str, Stay)], after: &[(&str, Stay)]) {
+        let mut visits = Visits::default();
+        for stays in [before, after] {
+            self.server.set_stays(&mut visits, stays.iter().map(|&(group, stay)| (name(group), stay)).collect());
+        }
+    }
+
+    fn host_leaves_camp(&mut self) {
+        self.host_moves(&[("camp", Stay::Lasting(0))], &[("camp", Stay::Over)]);
     }
 
     fn visitor_gets(&mut self, event: SessionEvent) {
@@ -176,8 +190,30 @@ fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     let late = test.enter(&code);
     assert!(test.closes(&late).contains("wrong secret"));
     assert!(matches!(command_of(&mut test, &mut pia, "still here"), Command::Send { .. }));
-    test.happens(SessionEvent::Left { re: Some(2), group: name("camp") });
+    test.host_leaves_camp();
     assert!(test.closes(&pia).contains("denied") && !test.server.register().is_awaited());
+}
+
+#[test]
+fn doors_and_visits_follow_the_hosts_stays_and_no_event() {
+    let first = [("camp", Stay::Lasting(0))];
+    for (before, after, has_door, has_visitor) in [
+        (&first[..], &first[..], true, true),
+        // She has left on her other computer, or before a crash.
+        (&[("camp", Stay::Over)], &[("camp", Stay::Over)], false, false),
+        // The name now means another group.
+        (&first, &[("camp", Stay::Lasting(1))], false, false),
+        // Her store is new.
+        (&[], &[], false, true),
+    ] {
+        let home = ScratchDir::new();
+        let (mut test, _) = visited(&home);
+        // This is what quitting looks like.
+        test.happens(SessionEvent::Left { re: Some(2), group: name("camp") });
+        test.host_moves(before, after);
+        let register = test.server.register();
+        assert_eq!((register.doors().count() == 1, register.names().len() == 1), (has_door, has_visitor), "{after:?}");
+    }
 }
 
 #[test]
@@ -187,10 +223,7 @@ fn the_server_waits_a_week_for_a_page_that_has_missed_the_end_of_its_visit() {
         let (mut test, _) = visited(&home);
         let secret = test.server.register().visitors()[0].secret.clone();
         test.server.disconnect(Some(name("pia")));
-        test.happens(SessionEvent::Notice {
-            re: None,
-            notice: PeopleNotice::Expelled(name("camp"), name("ann")).into(),
-        });
+        test.host_leaves_camp();
         const DAY: u64 = 24 * 3_600 * 1_000_000;
         test.server.set_time(6 * DAY);
         assert!(!test.server.register().is_open() && test.server.register().is_awaited());
