@@ -146,15 +146,21 @@ test('the link opens my own page on my phone, until I end it', async (t) => {
   await heading(phone, 'This code no longer works');
 });
 
-test('a visitor whose browser has lost its storage gets her seat back', async (t) => {
+test('a visitor whose browser has lost its storage cannot type her name, and is back with one scan', async (t) => {
   const { node, page } = await host(t, '--join', 'lobby');
   const old = await visitor(page);
   node.types('!p pia psst');
-  const phone = await knock(await showCode(page), 'Pia');
-  await page.getByRole('status').getByText('Admit makes this person that visitor').waitFor();
+  const namesake = await knock(await showCode(page), 'Pia');
+  await namesake.getByRole('alert').getByText('ask the host for your personal code').waitFor();
+  await page.keyboard.press('Escape');
+  await button(page, 'Details').click();
+  await button(page.getByRole('dialog'), /Pia/).click();
+  await button(page, 'Show a personal code').click();
+  await heading(page, 'Personal code');
   await isAccessible(page);
-  await button(page, 'Admit').click();
-  await button(page, 'Someone else').waitFor({ state: 'detached' });
+  const phone = await world.page({ url: await page.locator('#invitation').textContent() }, PHONE);
+  await sees(phone, 'ann', 'Pia');
+  await phone.reload();
   await Promise.all([sees(phone, 'ann', 'Pia'), heading(old, 'Your visit has ended')]);
   await button(phone, /Show all conversations/).tap();
   await button(phone.getByRole('navigation'), /^ann/).tap();
@@ -169,8 +175,7 @@ test('one phone keeps its name in two groups, and leaves one of them', async (t)
   const board = async () => {
     await phone.goto('about:blank');
     await phone.goto(url);
-    await phone.getByRole('textbox', { name: 'Your name' }).fill('Pia');
-    await phone.keyboard.press('Enter');
+    await button(phone, 'Ask to join').tap();
     await button(page, 'Admit').click();
     await phone.getByRole('textbox', { name: 'Message #boat' }).waitFor();
     await sees(phone, 'ann', 'Pia');

@@ -57,6 +57,12 @@ fn knows_tracker(event: &SessionEvent) -> bool {
     }
 }
 
+/// Whether the doors may need the members' names anew. A request for a door may have started the server.
+fn may_change_members(event: &SessionEvent) -> bool {
+    use SessionEvent::{Door, Joined, Named, Notice, View};
+    matches!(event, Door { .. } | Joined { .. } | Named { .. } | Notice { .. } | View { .. })
+}
+
 pub(super) struct Host {
     pub(super) program: Program,
     /// The user's key, which the sessions of visitors name as their host's.
@@ -211,6 +217,7 @@ impl User for Host {
     fn show(&mut self, node: &mut MainLoop, at: u64, mut event: SessionEvent) {
         self.pages.follow(node.session.stays());
         self.note(node, &mut event);
+        let may_rename = may_change_members(&event);
         // The page's server answers a request to itself, and needs the number of the line for that.
         let own = match event {
             SessionEvent::Upkeep { re, task } => {
@@ -224,6 +231,9 @@ impl User for Host {
             event => self.local.show(at, event).and_then(|event| self.pages.show(at, event)),
         };
         self.output.show(at, own);
+        if may_rename && let Some(pages) = self.pages.connector() {
+            pages.set_members(node.session.member_names());
+        }
     }
 }
 

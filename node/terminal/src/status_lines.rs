@@ -271,6 +271,7 @@ impl StatusLines {
             SessionEvent::Entrance { group, url: Some(url), .. } => {
                 self.with_code(url, entrance(*group, url))
             }
+            SessionEvent::PersonalCode { user, url, .. } => self.with_code(url, personal_code(*user, url)),
             SessionEvent::Message(_)
             | SessionEvent::History { .. }
             | SessionEvent::Found { .. }
@@ -437,6 +438,11 @@ pub(super) fn entrance(group: Option<GroupName>, url: &str) -> Sentence {
         "\nthe connection is not encrypted, so the network can read all members' messages; --https prevents that"
     };
     sentence!("scan the code or open this address {what}: {url}\n{own}{network}")
+}
+
+pub(super) fn personal_code(user: UserName, url: &str) -> Sentence {
+    let rule = "it works once, within ten minutes; whoever uses it gets the private messages, and the former browser is shut out";
+    sentence!("let {user} scan the code or open this address: {url}\n{rule}")
 }
 
 pub(super) fn place(chat: Chat) -> Sentence {

@@ -3,11 +3,13 @@
 //! If the queue of events is full, the session does not wait: its pages are disconnected, connect again, and read the
 //! history.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use crossbeam_channel::{Receiver, Sender, bounded, unbounded};
+use decury::base::id::GroupName;
 use decury::io::Waker;
 use decury_model::base::wake::LoopWaker;
 use decury_model::groups::conversation::Conversation;
@@ -44,6 +46,8 @@ pub(super) enum News {
     Invitation(Box<Invitation>, Box<Conversation>),
     /// The groups that the host has now, and those that she has left.
     Stays(Stays),
+    /// The names that the door of each group refuses.
+    Members(BTreeMap<GroupName, Vec<String>>),
     /// The host wants a page at this address from now on.
     OwnPage(IpAddr),
     /// The host has a new key, by the line with this number. The page has this secret from now on, and all others end.
@@ -191,6 +195,13 @@ impl Connector {
         // A thread that is far behind makes do with the names that it has.
         if self.news.len() < NAMES {
             self.tell(News::Names(Box::new(names)));
+        }
+    }
+
+    /// Tells the thread what the members of the host's groups are called.
+    pub fn set_members(&self, members: BTreeMap<GroupName, Vec<String>>) {
+        if self.news.len() < NAMES {
+            self.tell(News::Members(members));
         }
     }
 

@@ -125,8 +125,16 @@ impl Pages {
     pub fn new(place: PagePlace, guests: Guests, restored: &Restored, waker: Waker) -> Pages {
         let join_links = guests.register().doors().collect();
         let dormant = Some((Box::new(Snapshot::restore(restored)), guests));
-        let mut pages =
-            Pages { place, waker, dormant, running: None, port: 0, is_closing: false, stays: Stays::new(), join_links };
+        let mut pages = Pages {
+            place,
+            waker,
+            dormant,
+            running: None,
+            port: 0,
+            is_closing: false,
+            stays: Stays::new(),
+            join_links,
+        };
         pages.follow(&stay::restore(restored));
         pages
     }

@@ -157,7 +157,7 @@ fn about_notice(snapshot: &Snapshot, notice: &Notice, language: Language) -> Pag
         Lifetime::UntilDismissed => fields.insert("stays".to_owned(), json!(true)),
         Lifetime::Passing | Lifetime::Standing => None,
     };
-    if let Notice::People(PeopleNotice::Knock(.., name) | PeopleNotice::KnockAgain(.., name, _)) = notice {
+    if let Notice::People(PeopleNotice::Knock(.., name)) = notice {
         fields.insert("display_name".to_owned(), json!(name));
     }
     match notice {
@@ -171,9 +171,6 @@ fn about_notice(snapshot: &Snapshot, notice: &Notice, language: Language) -> Pag
         Notice::Upkeep(UpkeepNotice::Replaced(bytes)) => fields.insert("bytes".to_owned(), json!(bytes)),
         _ => None,
     };
-    if let Notice::People(PeopleNotice::KnockAgain(.., seat)) = notice {
-        fields.insert("seat".to_owned(), json!(seat));
-    }
     fields
 }
 

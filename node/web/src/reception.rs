@@ -1,10 +1,9 @@
 //! Decides who comes in from the network: the codes that visitors scan, those who have knocked, the admitted ones, and the
 //! link to the user's own page. It has no I/O.
 //!
-//! A visitor's only credential is a secret in the browser, which is lost with its storage or the host's address. So
-//! someone who knocks under a visitor's name waits under a new login name, and the host may give the old seat back. The
-//! notice names the new one, so a script that admits every knock gives no one's private messages away. Seats never
-//! expire, because that would delete messages.
+//! A visitor's only credential is a secret in the browser. A typed name never opens an account: one who has lost the secret gets
+//! a personal code from the host, and she knocks with the secret to join a second group. Seats never expire, because that would
+//! delete messages.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -15,7 +14,7 @@ use decury::base::limits::MEMBERS_MAX;
 use decury::base::time::Instant;
 use decury::identity::SecretRng;
 use decury_model::{Argument, BadShortText, Language, Sentence, english, sentence};
-use decury_model::{DisplayName, ErrorCode, fold};
+use decury_model::{DisplayName, ErrorCode, fold, looks};
 use serde::{Deserialize, Serialize};
 
 use super::access::is_same;
@@ -26,7 +25,7 @@ const VISITORS_MAX: usize = 18;
 const WAITING_MAX: usize = 12;
 /// The number of knocks in [`ANSWER_WITHIN`], so that no one can keep ringing the host's bell.
 const KNOCKS_MAX: usize = 30;
-/// Time after which a knock is forgotten.
+/// Time after which a knock or a personal code is forgotten.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(600);
 /// How long a former visitor's page may ask, in microseconds. It would take a port that is closed for a computer that is off.
 const TOLD_WITHIN: u64 = 7 * 24 * 3_600 * 1_000_000;
@@ -66,20 +65,15 @@ pub(crate) struct Visitor {
 #[derive(Debug)]
 struct Waiting {
     visitor: Visitor,
-    /// The admitted visitor whose name this person has typed.
-    seat: Option<UserName>,
     until: Instant,
 }
 
-/// The result of `!admit`.
+/// A code that gives a visitor a new secret. No restart keeps it.
 #[derive(Debug)]
-pub(super) struct Admission {
-    pub(super) group: GroupName,
-    pub(super) name: UserName,
-    /// The login name with which the person has waited.
-    pub(super) knocked_as: UserName,
-    /// Whether the visitor's previous secrets have stopped working.
-    pub(super) replaces_browser: bool,
+struct PersonalCode {
+    name: UserName,
+    code: String,
+    until: Instant,
 }
 
 /// What a secret opens.
@@ -92,6 +86,8 @@ pub(super) enum Entry {
     /// The wait for the answer to a knock.
     Knock(GroupName, UserName),
     Visitor(UserName),
+    /// The right to replace a visitor's secret.
+    Personal(UserName),
 }
 
 /// The ways in, and who has taken them.
@@ -99,6 +95,7 @@ pub(super) enum Entry {
 pub(super) struct Reception {
     register: Register,
     waiting: Vec<Waiting>,
+    personal: Vec<PersonalCode>,
     /// The times of the latest knocks.
     knocks: VecDeque<Instant>,
     rng: SecretRng,
@@ -149,7 +146,13 @@ impl Register {
 
 impl Reception {
     pub(super) fn new(register: Register, seed: [u8; 32]) -> Reception {
-        Reception { register, waiting: Vec::new(), knocks: VecDeque::new(), rng: SecretRng::from_seed(seed) }
+        Reception {
+            register,
+            waiting: Vec::new(),
+            personal: Vec::new(),
+            knocks: VecDeque::new(),
+            rng: SecretRng::from_seed(seed),
+        }
     }
 
     pub(super) fn register(&self) -> &Register {
@@ -171,7 +174,8 @@ impl Reception {
         let all = (link.iter().map(|secret| (secret, Entry::Link)))
             .chain(doors.iter().map(|(group, code)| (code, Entry::Door(*group))))
             .chain(self.callers().map(|it| (&it.secret, Entry::Knock(it.group, it.name))))
-            .chain(visitors.iter().map(|it| (&it.secret, Entry::Visitor(it.name))));
+            .chain(visitors.iter().map(|it| (&it.secret, Entry::Visitor(it.name))))
+            .chain(self.personal.iter().map(|it| (&it.code, Entry::Personal(it.name))));
         all.filter(|(secret, _)| is_same(secret, guess)).map(|(_, entry)| entry).next()
     }
 
@@ -218,21 +222,32 @@ impl Reception {
         }
     }
 
-    /// Notes that a person wants to join. `is_taken` knows the login names of all others, and `seat` is the
-    /// visitor that this person may be.
+    /// Notes that a new person wants to join under a name. `members` are the names in the group, and `is_taken` knows the
+    /// login names of all others.
     pub(super) fn knock(
         &mut self,
         now: Instant,
         group: GroupName,
-        name: &str,
-        seat: Option<UserName>,
+        typed: &str,
+        members: &[String],
         is_taken: impl Fn(UserName) -> bool,
     ) -> Result<Visitor, Refusal> {
         let display_name: DisplayName =
-            name.parse().map_err(|bad: BadShortText| (ErrorCode::BadName, bad.to_sentence()))?;
-        self.knocks.retain(|at| now.since(*at) < ANSWER_WITHIN);
-        if self.waiting.len() >= WAITING_MAX || self.knocks.len() >= KNOCKS_MAX {
-            return Err((ErrorCode::Busy, sentence!("too many people have asked to join; try again later")));
+            typed.parse().map_err(|bad: BadShortText| (ErrorCode::BadName, bad.to_sentence()))?;
+        // A refusal counts too, or the holder of a code could try out all names.
+        self.count_knock(now)?;
+        let visitors = self.everyone().flat_map(|it| [it.name.as_str(), it.display_name.as_str()]);
+        if members
+            .iter()
+            .map(String::as_str)
+            .chain(visitors)
+            .any(|other| is_alike(other, display_name.as_str()))
+        {
+            let text = sentence!(
+                "someone here has this name. If that is you, ask the host for your personal code; otherwise add something, \
+                 such as your surname"
+            );
+            return Err((ErrorCode::NameTaken, text));
         }
         let login = display_name
             .login()
@@ -243,10 +258,66 @@ impl Reception {
         let name = names.filter_map(|name| name.parse().ok()).find(is_free);
         let name = name
             .ok_or((ErrorCode::NameTaken, sentence!("too many people have this name; choose another one")))?;
-        let visitor = Visitor { name, display_name, group, secret: self.secret() };
+        Ok(self.wait(now, group, name, display_name))
+    }
+
+    /// Notes that the visitor with this secret wants to join a further group.
+    pub(super) fn knock_as_visitor(
+        &mut self,
+        now: Instant,
+        group: GroupName,
+        secret: &str,
+    ) -> Result<Visitor, Refusal> {
+        self.count_knock(now)?;
+        let known = self.register.visitors.iter().find(|it| is_same(&it.secret, secret)).cloned();
+        let Visitor { name, display_name, .. } = known
+            .ok_or((ErrorCode::NoSuchUser, sentence!("your earlier visit has ended; type your name")))?;
+        // `!admit` names only the person, so it must be clear what she asks for.
+        if self.is_waiting(name) {
+            return Err((ErrorCode::Busy, sentence!("you have asked already; wait for the answer")));
+        }
+        Ok(self.wait(now, group, name, display_name))
+    }
+
+    fn count_knock(&mut self, now: Instant) -> Result<(), Refusal> {
+        self.knocks.retain(|at| now.since(*at) < ANSWER_WITHIN);
+        if self.waiting.len() >= WAITING_MAX || self.knocks.len() >= KNOCKS_MAX {
+            return Err((ErrorCode::Busy, sentence!("too many people have asked to join; try again later")));
+        }
         self.knocks.push_back(now);
-        self.waiting.push(Waiting { visitor: visitor.clone(), seat, until: now + ANSWER_WITHIN });
-        Ok(visitor)
+        Ok(())
+    }
+
+    fn wait(&mut self, now: Instant, group: GroupName, name: UserName, display_name: DisplayName) -> Visitor {
+        let visitor = Visitor { name, display_name, group, secret: self.secret() };
+        self.waiting.push(Waiting { visitor: visitor.clone(), until: now + ANSWER_WITHIN });
+        visitor
+    }
+
+    /// Returns a new personal code for a visitor. Her secrets work until someone uses it.
+    pub(super) fn personal_code(&mut self, now: Instant, name: UserName) -> String {
+        let code = self.secret();
+        self.personal.retain(|it| it.name != name);
+        self.personal.push(PersonalCode { name, code: code.clone(), until: now + ANSWER_WITHIN });
+        code
+    }
+
+    /// Spends a visitor's personal code, and returns the secret that replaces all her earlier ones.
+    pub(super) fn renew(&mut self, name: UserName) -> String {
+        let secret = self.secret();
+        self.personal.retain(|it| it.name != name);
+        for visitor in self.register.visitors.iter_mut().filter(|it| it.name == name) {
+            visitor.secret.clone_from(&secret);
+        }
+        secret
+    }
+
+    pub(super) fn expire_personal_codes(&mut self, now: Instant) {
+        self.personal.retain(|it| now < it.until);
+    }
+
+    pub(super) fn is_waiting(&self, name: UserName) -> bool {
+        self.callers().any(|it| it.name == name)
     }
 
     fn callers(&self) -> impl Iterator<Item = &Visitor> {
@@ -267,10 +338,8 @@ impl Reception {
         if let Some(visitor) = self.everyone().find(|it| it.name.as_str() == typed) {
             return Ok(visitor.name);
         }
-        let is_alike = |it: &Visitor| fold(it.display_name.as_str()) == fold(typed);
-        let waiting = self.waiting.iter().filter(|it| is_alike(&it.visitor));
-        let mut names: BTreeSet<UserName> = waiting.map(|it| it.seat.unwrap_or(it.visitor.name)).collect();
-        names.extend(self.register.visitors.iter().filter(|it| is_alike(it)).map(|it| it.name));
+        let is_named = |it: &&Visitor| fold(it.display_name.as_str()) == fold(typed);
+        let names = BTreeSet::from_iter(self.everyone().filter(is_named).map(|it| it.name));
         match &Vec::from_iter(names)[..] {
             &[name] => Ok(name),
             [] => {
@@ -289,53 +358,23 @@ impl Reception {
         }
     }
 
-    /// Returns the people that an answer for this name concerns: those who ask for its seat, or else its owner.
-    pub(super) fn concerned(&self, name: UserName) -> Vec<UserName> {
-        let asking = self.waiting.iter().filter(|it| it.seat == Some(name));
-        let asking: Vec<UserName> = asking.map(|it| it.visitor.name).collect();
-        if asking.is_empty() { vec![name] } else { asking }
-    }
-
-    /// Admits the person who waits with this name, or for its seat, if there is room beside the group's `members`.
+    /// Admits the person who waits with this name, if there is room beside the group's `members`. Returns that group.
     /// `absent` are the visitors without an open page.
     pub(super) fn admit(
         &mut self,
         name: UserName,
         members: impl Fn(GroupName) -> Vec<UserName>,
         absent: &[UserName],
-    ) -> Result<Admission, Refusal> {
-        let concerned = self.concerned(name);
-        let [knocked_as] = concerned[..] else {
-            let logins = joined(&concerned, " and ");
-            return Err((
-                ErrorCode::BadCommand,
-                Sentence::advising(
-                    sentence!("{logins} ask for the seat of {name}"),
-                    sentence!("!deny all but one first"),
-                ),
-            ));
-        };
-        let groups = self.register.groups_of(name);
-        let Some(place) = self.callers().position(|it| it.name == knocked_as) else {
-            let group =
-                *groups.last().ok_or((ErrorCode::NoSuchUser, sentence!("{name} has not asked to join")))?;
-            return Ok(Admission { group, name, knocked_as, replaces_browser: false });
-        };
-        let group = self.waiting[place].visitor.group;
-        let replaces_browser = groups.contains(&group);
-        if !replaces_browser {
-            self.check_room(group, &self.waiting[place].visitor.display_name, &members(group), absent)?;
+    ) -> Result<GroupName, Refusal> {
+        let place = self.callers().position(|it| it.name == name);
+        let place = place.ok_or((ErrorCode::NoSuchUser, sentence!("{name} has not asked to join")))?;
+        let Visitor { group, ref display_name, .. } = self.waiting[place].visitor;
+        if !self.register.groups_of(name).contains(&group) {
+            self.check_room(group, display_name, &members(group), absent)?;
         }
-        let visitor = Visitor { name, ..self.waiting.remove(place).visitor };
-        let visitors = &mut self.register.visitors;
-        if replaces_browser {
-            visitors.retain(|it| (it.name, it.group) != (name, group));
-            for other in visitors.iter_mut().filter(|it| it.name == name) {
-                other.secret.clone_from(&visitor.secret);
-            }
-        }
-        visitors.push(visitor);
-        Ok(Admission { group, name, knocked_as, replaces_browser })
+        self.register.visitors.retain(|it| (it.name, it.group) != (name, group));
+        self.register.visitors.push(self.waiting.remove(place).visitor);
+        Ok(group)
     }
 
     fn check_room(
@@ -371,9 +410,12 @@ impl Reception {
     /// Removes the matching people. `matches` learns whether each is admitted, and when its wait ends if not.
     pub(super) fn dismiss(&mut self, matches: impl Fn(&Visitor, Option<Instant>) -> bool) -> Vec<Visitor> {
         let mut gone: Vec<Visitor> = self.register.visitors.extract_if(.., |it| matches(it, None)).collect();
-        // The host was offered a seat that no longer exists.
-        let is_void = |it: &Waiting| it.seat.is_some_and(|seat| self.register.groups_of(seat).is_empty());
-        let refused = self.waiting.extract_if(.., |it| is_void(it) || matches(&it.visitor, Some(it.until)));
+        // A former visitor's code or knock would open the account of whoever gets her login name next.
+        let former = &BTreeSet::from_iter(gone.iter().map(|it| it.name)) - &self.register.names();
+        self.personal.retain(|it| !former.contains(&it.name));
+        let is_refused =
+            |it: &mut Waiting| former.contains(&it.visitor.name) || matches(&it.visitor, Some(it.until));
+        let refused = self.waiting.extract_if(.., is_refused);
         gone.extend(refused.map(|it| it.visitor));
         gone
     }
@@ -395,10 +437,16 @@ impl Reception {
         self.register.untold.retain(|(_, at)| at.abs_diff(now) < TOLD_WITHIN);
     }
 
-    /// Returns when the first wait ends.
+    /// Returns when the first wait or personal code ends.
     pub(super) fn timeout(&self) -> Option<Instant> {
-        self.waiting.iter().map(|it| it.until).min()
+        self.waiting.iter().map(|it| it.until).chain(self.personal.iter().map(|it| it.until)).min()
     }
+}
+
+/// Whether a reader could take one name for the other.
+fn is_alike(one: &str, other: &str) -> bool {
+    let others = looks(other);
+    looks(one).iter().any(|look| others.contains(look))
 }
 
 fn joined(names: &[UserName], between: &str) -> String {

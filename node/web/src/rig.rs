@@ -76,7 +76,7 @@ impl DoorRig {
         self.visits.invite(invitation, conversation);
     }
 
-    /// Lets a browser scan the last code that the host has shown, and type a name.
+    /// Lets a browser scan the last code that the host has shown, and type a name. A visitor's browser knocks with its secret.
     pub fn knock(&mut self, now: Instant, name: &str) {
         let mut code = String::new();
         while let Some(line) = self.server.poll_line(HOST) {
@@ -88,7 +88,9 @@ impl DoorRig {
         }
         let mut socket = PageSocket::at(Role::Client);
         socket.send(code);
-        socket.send(json!({ "knock": name }).to_string());
+        let known = self.register().visitors().iter().find(|visitor| visitor.name.as_str() == name);
+        let knock = known.map_or(json!({ "knock": name }), |visitor| json!({ "secret": visitor.secret }));
+        socket.send(knock.to_string());
         self.connections += 1;
         let stream = StreamId(2 * self.connections + 1);
         self.server.handle_opened(now, stream, ADDRESS);

@@ -79,6 +79,8 @@ pub struct PageServer<S = Infallible> {
     /// A server that has one has no seats.
     pub(super) service: Option<S>,
     reception: Reception,
+    /// The names of the members of the host's groups, which no one can take at the door.
+    pub(super) members: BTreeMap<GroupName, Vec<String>>,
     connections: BTreeMap<StreamId, Connection>,
     seats: BTreeMap<SeatId, Seat>,
     actions: VecDeque<StreamAction>,
@@ -175,6 +177,7 @@ impl<S: Service> PageServer<S> {
             site,
             service,
             reception,
+            members: BTreeMap::new(),
             connections: BTreeMap::new(),
             seats: BTreeMap::new(),
             actions: VecDeque::new(),
@@ -612,6 +615,7 @@ impl<S: Service> StreamMachine for PageServer<S> {
     fn handle_stream_timeout(&mut self, now: Instant) {
         let is_late = |connection: &Connection| connection.until().is_some_and(|until| until <= now);
         self.dismiss(None, |_, until| until.is_some_and(|until| until <= now));
+        self.reception.expire_personal_codes(now);
         // A slow browser is no intruder: its page may connect again.
         self.close_where(CloseCode::Again, "the secret did not come in time", is_late);
         self.test_silent_pages(now);
@@ -639,13 +643,14 @@ impl<S: Service> StreamMachine for PageServer<S> {
 }
 
 impl Connection {
-    /// Returns the user whose page this is, or will be after the answer to a knock.
+    /// Returns the user whose page this is.
     fn seat(&self) -> Option<SeatId> {
-        match self {
-            Connection::Page(page) => Some(page.seat),
-            Connection::Caller { name, .. } => name.map(Some),
-            Connection::Browser(_) | Connection::Stranger { .. } | Connection::Client(_) => None,
-        }
+        if let Connection::Page(page) = self { Some(page.seat) } else { None }
+    }
+
+    /// Returns the group and the login name with which this socket has knocked.
+    fn knock(&self) -> Option<(GroupName, UserName)> {
+        if let &Connection::Caller { group, name, .. } = self { Some((group, name?)) } else { None }
     }
 
     fn as_page(&mut self) -> Option<&mut Page> {

@@ -169,6 +169,7 @@ impl PageThread {
                     self.guests.visits.invite(*invitation, *conversation)
                 }
                 News::Stays(stays) => self.server.inner.set_stays(&mut self.guests.visits, stays),
+                News::Members(members) => self.server.inner.members = members,
                 News::OwnPage(ip) => self.serve_own_page(ip),
                 News::NewSecret(re, secret) => self.replace_secrets(re, &secret),
                 News::Closing => self.guests.close(),

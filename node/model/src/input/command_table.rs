@@ -583,7 +583,8 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["admit"],
         brief: "admit a visitor",
         usage: "!admit NAME",
-        about: "admit a person who wants to join from a browser, or a member who has not got the group's new key",
+        about: "admit a person who wants to join from a browser, or a member who has not got the group's new key. For a \
+                visitor who is admitted already, show a QR code that brings her account to another browser",
         example: "!admit pia",
         ..parsed_by(|arguments| arguments.door(DoorRequest::Admit))
     },

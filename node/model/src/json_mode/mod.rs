@@ -93,6 +93,7 @@ fn kind(event: &SessionEvent) -> &'static str {
         SessionEvent::Titled { .. } => "topic",
         SessionEvent::Entrance { group: Some(_), .. } => "visitors",
         SessionEvent::Entrance { group: None, .. } => "link",
+        SessionEvent::PersonalCode { .. } => "personal_code",
         SessionEvent::Found { .. } => "history",
         SessionEvent::Faults { .. } => "fault",
         SessionEvent::Refused { .. } => "error",
@@ -165,6 +166,9 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
         SessionEvent::Entrance { group, url, .. } => {
             object.optional("group", *group);
             object.field("qr", url.as_deref().and_then(qr_code::rows)).field("url", url);
+        }
+        SessionEvent::PersonalCode { user, url, .. } => {
+            object.field("user", user).field("qr", qr_code::rows(url)).field("url", url);
         }
         SessionEvent::File { file: report, .. } => file(object, report),
         SessionEvent::Files { files, .. } => object.list("files", files, file),

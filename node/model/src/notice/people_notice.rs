@@ -39,9 +39,6 @@ pub enum PeopleNotice {
     Secured(GroupName, Vec<UserName>),
     /// A person in a browser wants to join a group.
     Knock(GroupName, UserName, DisplayName),
-    /// The same under the name of a visitor, the last field. Admitting that one gives the person this visitor's seat.
-    #[strum(serialize = "knock")]
-    KnockAgain(GroupName, UserName, DisplayName, UserName),
     /// Phones reach this computer at another address than before, or at none.
     PageAddress(Option<IpAddr>),
     /// A visitor is admitted. The last field is the name at the door, if the session does not know the person yet.
@@ -81,9 +78,8 @@ impl PeopleNotice {
     /// Returns the group and the user that the notice concerns.
     pub(super) fn about(&self) -> (Option<GroupName>, Option<UserName>) {
         use PeopleNotice::{
-            Admin, Admitted, Blocked, CharterFull, Denied, Erased, Expelled, KeysFull, Knock, KnockAgain,
-            LeftOut, LetIn, NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull, Secured,
-            TracesRemain, Visitor,
+            Admin, Admitted, Blocked, CharterFull, Denied, Erased, Expelled, KeysFull, Knock, LeftOut, LetIn,
+            NewKey, Nick, NotCarriedOver, PageAddress, Removed, RosterFull, Secured, TracesRemain, Visitor,
         };
         match *self {
             Nick(..) | PageAddress(_) | TracesRemain(_) => (None, None),
@@ -96,7 +92,6 @@ impl PeopleNotice {
             | Expelled(group, user)
             | Admin(group, user)
             | Knock(group, user, _)
-            | KnockAgain(group, user, ..)
             | Admitted(group, user, _)
             | Visitor { group, user, .. }
             | RosterFull(group, user)
@@ -181,18 +176,6 @@ impl PeopleNotice {
             PeopleNotice::Knock(group, user, name) => plain(sentence!("{name} wants to join {group}"))
                 .typing(english!("answer with !admit {user:#} or !deny {user:#}"))
                 .lasts(Standing),
-            PeopleNotice::KnockAgain(group, user, name, seat) => plain(sentence!(
-                "{name} wants to join {group}, and has the name of one of your visitors"
-            ))
-            .typing(english!(
-                "If it is the same person, !admit {seat:#} gives the seat back, with its groups and private \
-                 messages; otherwise answer with !admit {user:#} or !deny {user:#}"
-            ))
-            .clicking(
-                sentence!("Admit makes this person that visitor, with the groups and private messages. Someone else \
-                 joins as a new visitor"),
-            )
-            .lasts(Standing),
             PeopleNotice::PageAddress(Some(ip)) => {
                 plain(sentence!("phones now reach this computer at {ip}, and must scan a new code"))
                     .typing(english!("!visitors on or !link shows it"))

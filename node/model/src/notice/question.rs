@@ -56,11 +56,6 @@ impl Notice {
                     choice(names, sentence!("Deny"), format!("!deny {user}")),
                 ]
             }
-            Notice::People(PeopleNotice::KnockAgain(_, user, _, seat)) => vec![
-                choice(names, sentence!("Admit"), format!("!admit {seat}")),
-                choice(names, sentence!("Someone else"), format!("!admit {user}")),
-                choice(names, sentence!("Deny"), format!("!deny {user}")),
-            ],
             Notice::Membership(MembershipNotice::Continued(group, user)) => {
                 vec![choice(names, sentence!("Follow"), format!("!follow #{group} {user}"))]
             }
@@ -132,9 +127,8 @@ mod tests {
         let [bob, cid, marked] = ["bob", "cid", "bob~7f3a91c2"].map(|name| name.parse().unwrap());
         let (group, name) = ("camp".parse().unwrap(), "Bob".parse::<crate::DisplayName>().unwrap());
         let claim = Claim { user: marked, code: "123".to_owned(), is_revocable: true };
-        let questions: [Notice; 15] = [
-            PeopleNotice::Knock(group, bob, name.clone()).into(),
-            PeopleNotice::KnockAgain(group, bob, name, cid).into(),
+        let questions: [Notice; 14] = [
+            PeopleNotice::Knock(group, bob, name).into(),
             PeopleNotice::LeftOut(group, bob).into(),
             MembershipNotice::Continued(group, bob).into(),
             MembershipNotice::SuccessorAsked { group, heir: bob, others: vec![cid] }.into(),

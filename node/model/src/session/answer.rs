@@ -14,6 +14,7 @@ macro_rules! re_of {
             | SessionEvent::Door { re, .. }
             | SessionEvent::Upkeep { re, .. }
             | SessionEvent::Entrance { re, .. }
+            | SessionEvent::PersonalCode { re, .. }
             | SessionEvent::Sent { re, .. }
             | SessionEvent::PrivateSent { re, .. }
             | SessionEvent::File { re, .. }
@@ -67,6 +68,7 @@ impl SessionEvent {
             SessionEvent::Current { .. }
             | SessionEvent::Talking { .. }
             | SessionEvent::Entrance { .. }
+            | SessionEvent::PersonalCode { .. }
             | SessionEvent::Files { .. }
             | SessionEvent::Groups { .. }
             | SessionEvent::Users { .. }

@@ -138,6 +138,13 @@ pub enum SessionEvent {
         group: Option<GroupName>,
         url: Option<String>,
     },
+    /// A visitor can get back into her account at this address, once and for a short time.
+    PersonalCode {
+        /// The input line that this answers.
+        re: Option<u64>,
+        user: UserName,
+        url: String,
+    },
     /// This node's message has its id and is being sent.
     Sent {
         /// The input line that this answers.
@@ -314,7 +321,7 @@ pub enum SessionEvent {
 pub enum DoorRequest {
     /// Let browsers ask to join a group, or no longer.
     Visitors(GroupName, Option<Encryption>),
-    /// Admit the person with this login name or display name.
+    /// Admit the person with this login name or display name. One who is admitted already gets a personal code.
     Admit(String),
     /// Refuse such a person, or send such a visitor away.
     Deny(String),

@@ -183,9 +183,8 @@ pub struct Standing {
     /// The user concerned.
     #[cfg_attr(test, ts(type = "string | null"))]
     pub user: Option<UserName>,
-    /// For a person who asks to join: the name that they have typed, and the visitor who has that name already.
-    #[cfg_attr(test, ts(type = "[string, string | null] | null"))]
-    pub knock: Option<(String, Option<UserName>)>,
+    /// For a person who asks to join: the name that they have typed.
+    pub knock: Option<String>,
     /// The new keys that the user can trust, each as its name for `!trust` and the code to compare.
     #[cfg_attr(test, ts(type = "[string, string][]"))]
     pub codes: Vec<(UserName, String)>,

@@ -80,10 +80,7 @@ impl StandingNotices {
             chat: notice.group().map(Chat::Group),
             user: notice.user(),
             knock: match notice {
-                Notice::People(PeopleNotice::Knock(.., name)) => Some((name.to_string(), None)),
-                Notice::People(PeopleNotice::KnockAgain(.., name, seat)) => {
-                    Some((name.to_string(), Some(*seat)))
-                }
+                Notice::People(PeopleNotice::Knock(.., name)) => Some(name.to_string()),
                 _ => None,
             },
             codes: match notice {
@@ -196,13 +193,9 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             (before.chat, before.source) == (now.chat, now.source)
         }
         (Notice::PeerSilent { address, .. }, Notice::PeerMet { address: met, .. }) => address == met,
-        (
-            Notice::People(PeopleNotice::KnockAgain(.., seat)),
-            Notice::People(PeopleNotice::Admitted(_, user, _)),
-        ) if seat == user => true,
         (Notice::PeerSuspected { .. }, Notice::PeerBack { .. })
         | (
-            Notice::People(PeopleNotice::Knock(..) | PeopleNotice::KnockAgain(..)),
+            Notice::People(PeopleNotice::Knock(..)),
             Notice::People(PeopleNotice::Admitted(..) | PeopleNotice::Denied(..)),
         )
         | (Notice::KeptOut { .. }, Notice::KeptOut { .. })

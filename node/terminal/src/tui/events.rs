@@ -11,7 +11,7 @@ use super::overlay::{Action, Kind, Menu, Overlay, Question};
 use super::requests::Asked;
 use super::{App, Output, menus};
 use crate::nearby_lines::NO_ONE_NEARBY;
-use crate::status_lines::entrance;
+use crate::status_lines::{entrance, personal_code};
 
 impl App {
     /// Handles an event that happened at `at` (microseconds since 1970).
@@ -179,6 +179,9 @@ impl App {
                 if !is_answer && (is_routine(notice) || notice.lifetime() == Lifetime::InDetails) => {}
             (SessionEvent::Entrance { group, url: Some(url), .. }, _) => {
                 self.show_code(&entrance(*group, url), url)
+            }
+            (SessionEvent::PersonalCode { user, url, .. }, _) => {
+                self.show_code(&personal_code(*user, url), url)
             }
             (_, None) | (SessionEvent::Current { .. } | SessionEvent::Talking { .. }, _) => {}
             (SessionEvent::Joined { .. } | SessionEvent::Titled { .. }, _) => {}

@@ -209,22 +209,13 @@ pub(super) fn comparison(state: &State, notice: &Notice, code: &str) -> Menu {
 
 /// Describes the person who asks to join, if the notice is about one.
 fn knock(state: &State, notice: &Standing) -> Option<String> {
-    let (name, seat) = notice.knock.as_ref()?;
-    let group = state.label(notice.chat?);
-    Some(match *seat {
-        None => format!("{name} wants to join {group}."),
-        Some(seat) => format!(
-            "{name} wants to join {group}, and has the name of your visitor {}. Admit makes this person that \
-             visitor, with the groups and private messages.",
-            state.name(seat)
-        ),
-    })
+    Some(format!("{} wants to join {}.", notice.knock.as_ref()?, state.label(notice.chat?)))
 }
 
 /// Returns the item of the main menu that leads to a question.
 fn answering(state: &State, notice: &Standing) -> (String, Action) {
     let label = match (&notice.knock, notice.user) {
-        (Some((name, _)), _) => format!("Answer {name}"),
+        (Some(name), _) => format!("Answer {name}"),
         (None, Some(user)) => format!("Answer the question about {}", state.name(user)),
         (None, None) => "Answer the question".to_owned(),
     };

@@ -111,7 +111,7 @@ impl State {
 
     /// Returns the notices about people in a browser who wait for an answer, each with the name that they have typed.
     pub(super) fn knocks(&self) -> impl Iterator<Item = (&Standing, &str)> {
-        self.scene.notices.iter().filter_map(|notice| Some((notice, notice.knock.as_ref()?.0.as_str())))
+        self.scene.notices.iter().filter_map(|notice| Some((notice, notice.knock.as_deref()?)))
     }
 
     /// Converts microseconds since 1970. An author's clock may show anything.

@@ -1,7 +1,7 @@
 // Shows the answers to typed commands that ask for something.
 
 import { showDeviceCode, showVerifyCode } from './computers.js';
-import { showLink, showVisitors } from './invite.js';
+import { showLink, showPersonalCode, showVisitors } from './invite.js';
 import { t } from './language.js';
 import { plainEvent } from './markup.js';
 import { ORDER_NAMES, named, titled, visitorMark } from './names.js';
@@ -71,6 +71,7 @@ export function showAnswer(answer, isVisitor) {
   if (event === 'help') showHelp(answer, isVisitor);
   else if (event === 'visitors') showVisitors({ url, qr, group });
   else if (event === 'link') showLink({ url, qr });
+  else if (event === 'personal_code') showPersonalCode(/** @type {any} */ (answer));
   else if (kind === 'device_code') showDeviceCode(code);
   else if (kind === 'verify_code') showVerifyCode(/** @type {any} */ (answer));
   else if (kind === 'notify') notice({ kind, text: answer.page_text });

@@ -5,7 +5,7 @@ import { askWhoIs, compareCodes } from './computers.js';
 import { $, make } from './dom.js';
 import { exportChat } from './download.js';
 import { askToErase, isErasable } from './erasing.js';
-import { canInvite, invite, inviteButton } from './invite.js';
+import { canInvite, invite, inviteButton, showPersonalCode } from './invite.js';
 import { sentence, sentences, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { ORDER_NAMES, avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
@@ -164,9 +164,19 @@ function showPerson(chat, user) {
       Boolean(groupOf(chat)?.roles?.appointable.includes(user)) && [t('Make admin'), () => confirmFirst(appointment, () => run(`!admin ${user} ${chat}`))],
     ),
     recognising(user),
+    canGetCode(user) && action(t('Show a personal code'), () => showCodeOf(user)),
     blocking(user),
     !me.host && removing(chat, user),
   ], () => showDetails(chat));
+}
+
+/** @param {string} user While she knocks at another group, the same command would admit her there. */
+const canGetCode = (user) => isOwnVisitor(user) && knockedHere.has(user) && !scene.notices.some((notice) => notice.knock && notice.user === user);
+
+/** @param {string} user */
+async function showCodeOf(user) {
+  const answer = await command(`!admit ${user}`);
+  if (answer?.url) showPersonalCode(answer);
 }
 
 /** @param {string} user */

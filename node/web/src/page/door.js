@@ -5,7 +5,7 @@ import { t } from './language.js';
 import { knock } from './link.js';
 import { avatar } from './names.js';
 import { readersOfVisitor } from './privacy.js';
-import { isScanned } from './secrets.js';
+import { anySecret, isScanned } from './secrets.js';
 import { capitalised } from './words.js';
 
 /** @typedef {{ group: string, title?: string | null, host?: string | null, knocked: boolean }} Door */
@@ -44,33 +44,44 @@ export function showDoor(event) {
   const [title, host] = [event.title ?? `#${event.group}`, event.host ?? t('the host')];
   const [, makeReaders] = readersOfVisitor(host);
   document.title = title;
-  showOutside(`${event.group} ${event.knocked}`, () => [
+  showOutside(`${event.group} ${event.knocked} ${Boolean(anySecret())}`, () => [
     avatar(`#${event.group}`, title),
     make('h2', {}, event.knocked ? t('Waiting for {host} to let you in', { host }) : t('Join {group}', { group: title })),
-    event.knocked ? make('p', {}, t('The conversation opens here by itself.')) : nameForm(),
+    event.knocked ? make('p', {}, t('The conversation opens here by itself.')) : knockForm(),
     makeReaders(),
   ]);
 }
 
-function nameForm() {
+/** A visitor of another group keeps her name, and types none. */
+function knockForm() {
+  const secret = anySecret();
   const name = make('input', { dir: 'auto', required: '', autocomplete: 'given-name', enterkeyhint: 'go' });
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    if (name.value.trim()) complain({ text: knock(name.value.trim()) ? '' : t('waiting for the connection') });
+    if (!secret && !name.value.trim()) return;
+    const isSent = knock(secret ? { secret } : { knock: name.value.trim() });
+    complain({ text: isSent ? '' : t('waiting for the connection') });
   };
-  return make('form', { onsubmit }, make('label', {}, t('Your name'), name), make('p', { class: 'wrong', role: 'alert' }), make('button', { class: 'main' }, t('Ask to join')));
+  const field = !secret && make('label', {}, t('Your name'), name);
+  return make('form', { onsubmit }, field, make('p', { class: 'wrong', role: 'alert' }), make('button', { class: 'main' }, t('Ask to join')));
+}
+
+/**
+ * Says why a knock was not passed on. If the browser's secret has turned out to be void, the form asks for a name again.
+ * @param {{ text: string }} error
+ */
+export function showRefusal(error) {
+  if (door) showDoor(door);
+  complain(error);
 }
 
 export function showKnocked() {
   if (door) showDoor({ ...door, knocked: true });
 }
 
-/**
- * Says why a knock was not passed on.
- * @param {{ text: string }} error
- */
-export function complain({ text }) {
+/** @param {{ text: string }} error */
+function complain({ text }) {
   $('#door .wrong')?.replaceChildren(capitalised(text));
 }
 
@@ -100,7 +111,7 @@ async function askAgain() {
 }
 
 export function showRefused() {
-  if (isScanned) showEnd(t('This code no longer works'), t('Scan a new one at the computer that showed it.'));
+  if (isScanned) showEnd(t('This code no longer works'), t('Scan a new one at the computer that showed it. If you have been a visitor there, ask for your personal code.'));
   else showEnd(t('Open this page at its new address'), t('Start Decury again by its icon, or at the address that it prints. Unsent text waits there. As a visitor, scan the host’s code.'));
 }
 

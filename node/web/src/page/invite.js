@@ -130,6 +130,19 @@ export function showVisitors({ url, qr, group }) {
 }
 
 /**
+ * Shows the answer to `!admit` for a visitor who is in already.
+ * @param {{ user: string, url: string, qr?: string[] | null }} answer
+ */
+export function showPersonalCode({ user, url, qr }) {
+  showSheet(t('Personal code'), () => [
+    qr && qrCode(qr),
+    paragraph(t('With this code, {name} gets back in from a new browser. It works once, within ten minutes.', { name: named(user) }), 'centred'),
+    copyable(url),
+    paragraph(t('Whoever uses it gets the private messages of {name}, and the former browser is shut out.', { name: named(user) }), 'wrong'),
+  ]);
+}
+
+/**
  * Shows the answer to `!link`.
  * @param {Entrance} entrance
  */

@@ -6,6 +6,7 @@ import { forgetSecret, hasVisitEnded, keepSecret, nextSecret, noteVisits, replac
 
 /** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string }} Failure */
 /** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
+/** @typedef {{ knock: string } | { secret: string }} Knock A new person's name, or the secret of a visitor of another group. */
 /** @typedef {'refused' | 'denied' | 'elsewhere'} End Why no further attempt follows. */
 
 /**
@@ -53,8 +54,8 @@ let socket = null;
 let secret = '';
 /** The group at whose door the page is. */
 let door = '';
-/** The name in a knock that has no answer yet. */
-let knocking = '';
+/** @type {Knock | undefined} One that has no answer yet. */
+let knocking;
 let isIn = false;
 let lineCount = 0;
 let mark = 0;
@@ -146,12 +147,14 @@ function receive(event) {
       return drop();
     }
     case 'error':
-      knocking = '';
+      if (knocking && 'secret' in knocking && event.code === 'no_such_user') forgetSecret(knocking.secret);
+      knocking = undefined;
       break;
     case 'knocked':
-      knocking = '';
+    case 'returned':
+      knocking = undefined;
       secret = event.secret;
-      keepSecret(door, secret);
+      keepSecret(event.group ?? door, secret);
       break;
     case 'welcome':
     case 'ready':
@@ -231,12 +234,12 @@ document.addEventListener('visibilitychange', doubt);
 
 /**
  * Asks the host to let a visitor in. Returns whether there is a connection; otherwise the next one carries the knock.
- * @param {string} name
+ * @param {Knock} message
  */
-export function knock(name) {
-  knocking = name;
+export function knock(message) {
+  knocking = message;
   if (!door || isIn) return false;
-  socket?.send(JSON.stringify({ knock: name }));
+  socket?.send(JSON.stringify(message));
   return true;
 }
 

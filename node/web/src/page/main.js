@@ -2,7 +2,7 @@
 
 import { drawAttachments, loadAttachments } from './attachments.js';
 import { offerNotifications } from './attention.js';
-import { complain, hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefused } from './door.js';
+import { hideDoor, isAwaitingNode, showDenied, showDoor, showElsewhere, showKnocked, showRefusal, showRefused } from './door.js';
 import { drawDraft, typedElsewhere } from './drafts.js';
 import { unsent } from './erasing.js';
 import { drawHeader } from './header.js';
@@ -115,7 +115,7 @@ const INSIDE = {
 };
 
 /** @type {Record<string, (event: any) => void>} */
-const OUTSIDE = { door: showDoor, knocked: showKnocked, error: complain };
+const OUTSIDE = { door: showDoor, knocked: showKnocked, error: showRefusal };
 
 /**
  * Every page learns of a knock, but only the one that admits the visitor gets the answer.

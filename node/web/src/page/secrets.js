@@ -94,6 +94,9 @@ export function keepSecret(group, secret) {
 /** @param {string} group */
 export const secretFor = (group) => visits().find((visit) => visit.group === group)?.secret;
 
+/** Returns a secret that this browser has got as a visitor of any group. */
+export const anySecret = () => visits()[0]?.secret;
+
 /** Returns the group whose code is in the address, if this browser has been admitted to it. */
 export const scannedGroup = () => visits().find((visit) => visit.code === code)?.group;
 

@@ -6,7 +6,7 @@ use decury_model::base::line_number::LineNumber;
 use decury_model::groups::stay::Stays;
 use decury_model::{
     Command, DoorRequest, Encryption, ErrorCode, InputLine, Language, Notice, PeopleNotice, Sentence,
-    SessionEvent, fold,
+    SessionEvent,
 };
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
@@ -15,13 +15,17 @@ use tungstenite::protocol::frame::coding::CloseCode;
 
 use super::{Connection, HOST, PageServer, SeatId, Service, write};
 use crate::page_json;
-use crate::reception::{ANSWER_WITHIN, Admission, Entry, Refusal, Visitor};
+use crate::reception::{ANSWER_WITHIN, Entry, Refusal, Visitor};
 use crate::visits::{Standing, Visits};
 
 /// The only message that a socket at the door may send.
 #[derive(Deserialize)]
-struct Knock {
-    knock: String,
+#[serde(untagged)]
+enum Knock {
+    /// A visitor of another group names her secret.
+    Visitor { secret: String },
+    /// A new person types a name.
+    Newcomer { knock: String },
 }
 
 impl<S: Service> PageServer<S> {
@@ -102,31 +106,31 @@ impl<S: Service> PageServer<S> {
 
     fn admit_visitor(&mut self, now: Instant, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
         let name = self.reception.find(typed)?;
+        if !self.reception.is_waiting(name) {
+            let code = self.reception.personal_code(now, name);
+            self.report(SessionEvent::PersonalCode {
+                re,
+                user: name,
+                url: self.access.url_for_others(&code, false),
+            });
+            return Ok(());
+        }
         let absent = self.absent_visitors();
         let at_door = self.reception.name_at_door(name);
         let members =
             |group| self.seats.get(&HOST).map(|host| host.snapshot.members(group)).unwrap_or_default();
-        let Admission { group, name, knocked_as, replaces_browser } =
-            self.reception.admit(name, members, &absent)?;
-        if replaces_browser {
-            self.shut_out(name);
-        }
-        for connection in self.connections.values_mut() {
-            if let Connection::Caller { name: Some(caller), .. } = connection
-                && *caller == knocked_as
-            {
-                *caller = name;
-            }
-        }
+        let group = self.reception.admit(name, members, &absent)?;
         self.update_groups(name);
         self.notify(re, PeopleNotice::Admitted(group, name, at_door));
         self.let_in(now, name);
         Ok(())
     }
 
+    /// Refuses a person's knock. Only without one does this end her visit.
     fn deny(&mut self, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
-        let concerned = self.reception.concerned(self.reception.find(typed)?);
-        self.dismiss(re, |it, _| concerned.contains(&it.name));
+        let name = self.reception.find(typed)?;
+        let is_waiting = self.reception.is_waiting(name);
+        self.dismiss(re, |it, until| it.name == name && until.is_some() == is_waiting);
         Ok(())
     }
 
@@ -136,20 +140,6 @@ impl<S: Service> PageServer<S> {
         self.register().names().into_iter().filter(is_absent).collect()
     }
 
-    /// Returns the visitor who has this name. Of several, one who is absent from this group is the likeliest.
-    fn namesake(&self, group: GroupName, typed: &str) -> Option<UserName> {
-        let typed = fold(typed.trim());
-        let absent = self.absent_visitors();
-        let has_name = |it: &&Visitor| {
-            let current = self.seats.get(&Some(it.name)).and_then(|seat| seat.snapshot.own_name());
-            let mut names =
-                [it.name.as_str(), it.display_name.as_str()].into_iter().chain(current.as_deref());
-            names.any(|name| fold(name) == typed)
-        };
-        let namesakes = self.register().visitors().iter().filter(has_name);
-        namesakes.min_by_key(|it| (it.group != group, !absent.contains(&it.name))).map(|it| it.name)
-    }
-
     /// Gives a seat the groups that the register has for it.
     fn update_groups(&mut self, name: UserName) {
         if let Some(seat) = self.seats.get_mut(&Some(name)) {
@@ -157,24 +147,34 @@ impl<S: Service> PageServer<S> {
         }
     }
 
-    /// Closes a person's sockets, whose secrets have stopped working.
-    fn shut_out(&mut self, name: UserName) {
+    /// Closes sockets whose secrets have stopped working.
+    fn shut_out(&mut self, matches: impl Fn(&Connection) -> bool) {
         self.flush();
-        for stream in self.streams(|it| it.seat() == Some(Some(name))) {
+        for stream in self.streams(matches) {
             self.say(stream, &json!({ "event": "denied" }));
             self.close(stream, CloseCode::Policy, "denied");
         }
     }
 
-    /// Turns the sockets that wait for a visitor's session into pages, if it runs.
+    /// Turns the sockets whose knocks are answered into pages, if the visitor's session runs.
     pub(super) fn let_in(&mut self, now: Instant, name: UserName) {
-        if self.seats.contains_key(&Some(name)) {
-            for stream in
-                self.streams(|it| matches!(it, Connection::Caller { name: its, .. } if *its == Some(name)))
-            {
+        if !self.seats.contains_key(&Some(name)) {
+            return;
+        }
+        for group in self.register().groups_of(name) {
+            for stream in self.streams(|it| it.knock() == Some((group, name))) {
                 self.admit(now, stream, Some(name), false);
             }
         }
+    }
+
+    /// Gives a visitor's account to the browser that has her personal code.
+    fn bring_back(&mut self, now: Instant, stream: StreamId, name: UserName) {
+        let secret = self.reception.renew(name);
+        self.shut_out(|it| it.seat() == Some(Some(name)));
+        let group = self.register().groups_of(name).pop();
+        self.say(stream, &json!({ "event": "returned", "group": group, "secret": secret }));
+        self.handle_secret(now, stream, &secret);
     }
 
     /// Ends a group's code, and refuses those who wait. With `is_final`, its visitors go too.
@@ -189,17 +189,18 @@ impl<S: Service> PageServer<S> {
     pub(super) fn dismiss(&mut self, re: Option<u64>, matches: impl Fn(&Visitor, Option<Instant>) -> bool) {
         let absent = self.absent_visitors();
         let admitted = self.register().names();
+        let before = self.register().visitors().to_vec();
         for visitor @ &Visitor { name, group, .. } in &self.reception.dismiss(matches) {
+            self.shut_out(|it| it.knock() == Some((group, name)));
             if self.register().groups_of(name).is_empty() {
                 if absent.contains(&name) {
                     self.reception.note_untold(visitor, self.unix_us);
                 }
-                self.shut_out(name);
+                self.shut_out(|it| it.seat() == Some(Some(name)));
                 self.seats.remove(&Some(name));
-            } else {
+            } else if before.contains(visitor) {
                 // The pages start anew, with the secret of a group that is left.
                 self.update_groups(name);
-                self.flush();
                 self.disconnect(Some(name));
             }
             let at_door = (!admitted.contains(&name)).then(|| visitor.display_name.clone());
@@ -259,6 +260,7 @@ impl<S: Service> PageServer<S> {
                 return self.admit(now, stream, Some(name), false);
             }
             Some(Entry::Visitor(_)) => return self.close(stream, CloseCode::Again, "the host is starting"),
+            Some(Entry::Personal(name)) => return self.bring_back(now, stream, name),
             Some(Entry::Door(group)) => (group, None),
             Some(Entry::Knock(group, name)) => (group, Some(name)),
         };
@@ -275,12 +277,18 @@ impl<S: Service> PageServer<S> {
 
     /// Handles a message from a socket that has a group's code.
     pub(super) fn handle_knock(&mut self, now: Instant, stream: StreamId, group: GroupName, message: &str) {
-        let Ok(Knock { knock }) = serde_json::from_str(message) else {
-            return self.close(stream, CloseCode::Policy, "expected a knock");
+        let knocked = match serde_json::from_str(message) {
+            Ok(Knock::Visitor { secret }) => self.reception.knock_as_visitor(now, group, &secret),
+            Ok(Knock::Newcomer { knock }) => {
+                let mut names = self.members.get(&group).cloned().unwrap_or_default();
+                // These are the host's name and the visitors', who may have changed theirs since they knocked.
+                names.extend(self.seats.values().filter_map(|seat| seat.snapshot.own_name()));
+                let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
+                self.reception.knock(now, group, &knock, &names, is_taken)
+            }
+            Err(_) => return self.close(stream, CloseCode::Policy, "expected a knock"),
         };
-        let seat = self.namesake(group, &knock);
-        let is_taken = |name| self.seats.get(&HOST).is_some_and(|host| host.snapshot.knows(name));
-        match self.reception.knock(now, group, &knock, seat, is_taken) {
+        match knocked {
             Err((code, text)) => {
                 let text = text.worded(&self.language_of(stream));
                 self.say(stream, &json!({ "event": "error", "code": code, "text": text }))
@@ -290,11 +298,7 @@ impl<S: Service> PageServer<S> {
                     (*its, *until) = (Some(name), now + ANSWER_WITHIN);
                 }
                 self.say(stream, &json!({ "event": "knocked", "secret": secret }));
-                let notice = match seat {
-                    Some(seat) => PeopleNotice::KnockAgain(group, name, display_name, seat),
-                    None => PeopleNotice::Knock(group, name, display_name),
-                };
-                self.notify(None, notice);
+                self.notify(None, PeopleNotice::Knock(group, name, display_name));
             }
         }
     }

@@ -116,7 +116,7 @@ impl<S: Service> PageServer<S> {
         match self.reception.entry(secret) {
             Some(Entry::Link) => Some(HOST),
             Some(Entry::Visitor(name)) => Some(Some(name)),
-            Some(Entry::Door(_) | Entry::Knock(..)) => None,
+            Some(Entry::Door(_) | Entry::Knock(..) | Entry::Personal(_)) => None,
             None => self.access.opens(secret).then_some(HOST),
         }
     }

@@ -177,9 +177,13 @@ fn a_visitor_of_two_groups_is_one_user_also_after_a_restart() {
     let world = TestWorld::new();
     let mut ann = world.node("ann", &HOST);
     ask(&mut ann, "!j camp --secret");
-    admit(&mut ann, "Pia", "pia");
+    let (_, first) = admit(&mut ann, "Pia", "pia");
     ask(&mut ann, "!j boat --secret");
-    let (_, secret) = admit(&mut ann, "Pia", "pia2");
+    let entrance = ask(&mut ann, "!visitors on");
+    let mut page = connect(&ann, secret_of(&entrance));
+    page.types(&json!({ "secret": first }).to_string());
+    let secret = page.event(|event| event["event"] == "knocked")["secret"].as_str().unwrap().to_owned();
+    assert_eq!(ask(&mut ann, "!admit pia")["kind"], "admitted");
     ann.sees("boat", &["ann", "pia"]);
     ann.types("!q");
     assert_eq!(ann.ended().code, Some(0));
@@ -194,6 +198,47 @@ fn a_visitor_of_two_groups_is_one_user_also_after_a_restart() {
     assert_eq!(pia.event(|event| event["re"] == 1)["code"], "not_allowed");
     pia.types("!p #boat hello");
     assert_eq!(ann.hears("boat", "pia", "hello")["display_name"], "Pia");
+}
+
+#[test]
+fn a_founder_who_leaves_after_the_question_about_her_successor_takes_her_visitor_and_her_door_along() {
+    let world = TestWorld::new();
+    let [mut ann, mut bob] = ["ann", "bob"].map(|name| world.node(name, &HOST));
+    ask(&mut ann, "!j camp --secret");
+    ask(&mut bob, &format!("!j {}", crate::identities::invitation(&mut ann)));
+    let (mut pia, secret) = admit(&mut ann, "Pia", "pia");
+    let entrance = ask(&mut ann, "!visitors on");
+    bob.sees("camp", &["ann", "bob", "pia"]);
+    assert_eq!(ask(&mut ann, "!e camp")["kind"], "successor_asked");
+    ann.types("!admin bob");
+    pia.event(|event| event["event"] == "denied");
+    bob.sees("camp", &["bob"]);
+    for secret in [&secret, secret_of(&entrance)] {
+        assert_eq!(connect(&ann, secret).closed(), "wrong secret");
+    }
+}
+
+#[test]
+fn the_door_refuses_the_name_of_a_member_who_is_away() {
+    let world = TestWorld::new();
+    let [mut ann, mut bob] = ["ann", "bob"].map(|name| world.node(name, &HOST));
+    ask(&mut ann, "!j camp --secret");
+    ask(&mut bob, "!nick Robert");
+    ask(&mut bob, &format!("!j {}", crate::identities::invitation(&mut ann)));
+    bob.types("hello");
+    assert_eq!(ann.hears("camp", "bob", "hello")["display_name"], "Robert");
+    for mut node in [bob, ann] {
+        node.types("!q");
+        node.ended();
+    }
+    let mut ann = world.node("ann", &HOST);
+    ann.sees("camp", &["ann"]);
+    let entrance = ask(&mut ann, "!visitors on camp");
+    for name in ["robert", "Bob"] {
+        let mut page = connect(&ann, secret_of(&entrance));
+        page.types(&json!({ "knock": name }).to_string());
+        assert_eq!(page.event(|event| event["event"] == "error")["code"], "name_taken");
+    }
 }
 
 const NEW_KEY: &str = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=camp";

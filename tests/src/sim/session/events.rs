@@ -78,6 +78,7 @@ impl SessionHost {
             | SessionEvent::Copies(_)
             | SessionEvent::Upkeep { .. }
             | SessionEvent::Entrance { .. }
+            | SessionEvent::PersonalCode { .. }
             | SessionEvent::Nearby { .. }
             | SessionEvent::Stored { .. }
             | SessionEvent::Progress { .. }

@@ -41,9 +41,7 @@ fn summary(core: &Core, notice: &Notice) -> Option<Sentence> {
     let name = |user| core.screen_names().name(user);
     let place = |group| place(&core.screen_names(), group);
     Some(match *notice {
-        Notice::People(
-            PeopleNotice::Knock(group, _, ref visitor) | PeopleNotice::KnockAgain(group, _, ref visitor, _),
-        ) => {
+        Notice::People(PeopleNotice::Knock(group, _, ref visitor)) => {
             sentence!("{name} wants to join {group}", name = visitor, group = place(group))
         }
         Notice::People(PeopleNotice::LeftOut(group, user)) => {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use decury::base::id::GroupName;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 use decury_model::messages::rows::{Key, Receipt};
@@ -37,6 +38,23 @@ impl Session {
     /// Returns what screens call people and groups now.
     pub fn screen_names(&self) -> ScreenNames {
         self.core.screen_names()
+    }
+
+    /// Returns the login names and the chosen names of each group's members, also of those who are away.
+    pub fn member_names(&self) -> BTreeMap<GroupName, Vec<String>> {
+        let core = &self.core;
+        let mut members = BTreeMap::<_, Vec<_>>::new();
+        for group in core.rosters.groups() {
+            let names = members.entry(group).or_default();
+            for (key, entry) in core.rosters.entries(group) {
+                if !entry.has_left || core.rosters.is_here(group, key) {
+                    let chosen = core.people.get(key).and_then(|person| person.display_name.as_ref());
+                    names.push(entry.name.to_string());
+                    names.extend(chosen.map(ToString::to_string));
+                }
+            }
+        }
+        members
     }
 
     /// Says whether anything shows notifications at present. Otherwise the session works none out.

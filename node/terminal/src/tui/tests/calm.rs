@@ -110,7 +110,7 @@ fn only_danger_looks_like_a_warning() {
         .scene
         .notices
         .push(Standing { kind: Notice::TrackerLost.kind(), ..standing(2, None, "no tracker") });
-    stage.knocks("zoe", "Zoë", None);
+    stage.knocks("zoe", "Zoë");
     stage.key(KeyCode::Escape);
     assert!(!has_warning(&stage));
     for danger in [

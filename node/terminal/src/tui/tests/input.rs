@@ -359,11 +359,11 @@ fn the_menu_offers_the_choices_of_a_standing_question() {
 }
 
 #[test]
-fn the_host_is_told_before_a_visitor_gets_her_seat_back() {
+fn a_knock_rings_and_its_question_stays_until_it_is_answered() {
     let mut stage = Stage::after(0);
-    stage.knocks("pia2", "Pia", Some(user("pia")));
+    stage.knocks("pia", "Pia");
     assert_eq!(stage.outputs, [Output::Bell]);
-    stage.shows("Admit makes this person that visitor");
+    stage.shows("Pia wants to join");
     stage.types("\t\r");
     let admit = decury_model::DoorRequest::Admit("pia".to_owned());
     assert_eq!(*stage.last_command(), Command::People(PeopleCommand::Door(admit)));

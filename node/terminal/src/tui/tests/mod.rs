@@ -235,13 +235,10 @@ impl Stage {
         MessageId { sender: member(from), count: self.counts[&user(from)] }
     }
 
-    fn knocks(&mut self, login: &str, name: &str, seat: Option<UserName>) {
-        let knock = Some((name.to_owned(), seat));
+    fn knocks(&mut self, login: &str, name: &str) {
+        let knock = Some(name.to_owned());
         let (camp, name) = ("camp".parse().unwrap(), name.parse().unwrap());
-        let notice = Notice::from(match seat {
-            None => decury_model::PeopleNotice::Knock(camp, user(login), name),
-            Some(seat) => decury_model::PeopleNotice::KnockAgain(camp, user(login), name, seat),
-        });
+        let notice = Notice::from(decury_model::PeopleNotice::Knock(camp, user(login), name));
         self.scene.notices.push(Standing {
             user: Some(user(login)),
             knock,

@@ -113,7 +113,7 @@ fn overlays_fit_a_usual_terminal() {
     compare(&stage, "invitation");
     stage.types("\t");
     assert!(stage.screen().replace('\n', "").starts_with(&invitation));
-    stage.knocks("zoe", "Zoë", None);
+    stage.knocks("zoe", "Zoë");
     compare(&stage, "knock");
     let before = stage.lines.len();
     stage.types("\r");

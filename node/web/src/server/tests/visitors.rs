@@ -26,7 +26,11 @@ impl TestServer {
     }
 
     fn secret_for(&mut self, request: DoorRequest) -> String {
-        let [SessionEvent::Entrance { url: Some(url), .. }] = &self.host_asks(request)[..] else { panic!() };
+        let [SessionEvent::Entrance { url: Some(url), .. } | SessionEvent::PersonalCode { url, .. }] =
+            &self.host_asks(request)[..]
+        else {
+            panic!()
+        };
         url.split_once('#').unwrap().1.to_owned()
     }
 
@@ -54,7 +58,8 @@ impl TestServer {
     fn host_moves(&mut self, before: &[(&str, Stay)], after: &[(&str, Stay)]) {
         let mut visits = Visits::default();
         for stays in [before, after] {
-            self.server.set_stays(&mut visits, stays.iter().map(|&(group, stay)| (name(group), stay)).collect());
+            self.server
+                .set_stays(&mut visits, stays.iter().map(|&(group, stay)| (name(group), stay)).collect());
         }
     }
 
@@ -178,7 +183,7 @@ fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     let mut eager = test.enter(&code);
     test.types(&mut eager, "!h camp");
     assert!(test.closes(&eager).contains("expected a knock"));
-    let (mut waiting, _) = test.knock("Ann");
+    let (mut waiting, _) = test.knock("Änn");
     assert!(
         matches!(&test.reports()[..], [SessionEvent::Notice { notice, .. }] if notice.user() == Some(name("ann2")))
     );
@@ -212,7 +217,11 @@ fn doors_and_visits_follow_the_hosts_stays_and_no_event() {
         test.happens(SessionEvent::Left { re: Some(2), group: name("camp") });
         test.host_moves(before, after);
         let register = test.server.register();
-        assert_eq!((register.doors().count() == 1, register.names().len() == 1), (has_door, has_visitor), "{after:?}");
+        assert_eq!(
+            (register.doors().count() == 1, register.names().len() == 1),
+            (has_door, has_visitor),
+            "{after:?}"
+        );
     }
 }
 
@@ -301,43 +310,88 @@ fn notice(re: Option<u64>, notice: PeopleNotice) -> SessionEvent {
 }
 
 #[test]
-fn a_visitor_without_her_secret_gets_her_seat_back_even_in_a_full_group() {
+fn a_personal_code_brings_a_visitor_back_once_even_in_a_full_group() {
     let home = ScratchDir::new();
-    let (mut test, old) = visited(&home);
+    let (mut test, mut old) = visited(&home);
     let old_secret = test.server.register().visitors()[0].secret.clone();
-    for number in 0..8 {
+    for number in 2..10 {
         test.knock(&format!("p{number}"));
         test.host_asks(DoorRequest::Admit(format!("p{number}")));
     }
-    let (mut new, _) = test.knock("PIA");
-    let knock = PeopleNotice::KnockAgain(name("camp"), name("pia2"), name("PIA"), name("pia"));
-    assert_eq!(test.reports(), [notice(None, knock)]);
-    assert_eq!(test.events(&mut new), [Value::Null; 0]);
-    let answer = test.host_asks(DoorRequest::Admit("Pia".to_owned()));
-    assert_eq!(answer, [notice(Some(1), PeopleNotice::Admitted(name("camp"), name("pia"), None))]);
+    let code = test.secret_for(DoorRequest::Admit("Pia".to_owned()));
+    assert!(matches!(command_of(&mut test, &mut old, "showing it changes nothing"), Command::Send { .. }));
+    let mut new = test.enter(&code);
+    let events = test.events(&mut new);
+    assert_eq!(names(&events), ["returned", "ready"]);
     assert!(matches!(command_of(&mut test, &mut new, "hello"), Command::Send { .. }));
     assert!(test.closes(&old).contains("denied"));
-    let late = test.enter(&old_secret);
-    assert!(test.closes(&late).contains("wrong secret"));
-    assert_eq!(test.server.register().visitors().len(), 9);
+    for spent in [&old_secret, &code] {
+        let late = test.enter(spent);
+        assert!(test.closes(&late).contains("wrong secret"));
+    }
+    let mut tab = test.enter(events[0]["secret"].as_str().unwrap());
+    assert_eq!(names(&test.events(&mut tab)), ["ready"]);
 }
 
 #[test]
-fn a_namesake_takes_nothing_from_a_visitor() {
+fn a_personal_code_ends_after_ten_minutes_and_with_its_visit() {
+    let home = ScratchDir::new();
+    let (mut test, _) = visited(&home);
+    let late = test.secret_for(DoorRequest::Admit("pia".to_owned()));
+    test.server.handle_stream_timeout(test.now + crate::reception::ANSWER_WITHIN);
+    let page = test.enter(&late);
+    assert!(test.closes(&page).contains("wrong secret"));
+    let former = test.secret_for(DoorRequest::Admit("pia".to_owned()));
+    test.host_asks(DoorRequest::Deny("pia".to_owned()));
+    test.knock("Pia");
+    test.host_asks(DoorRequest::Admit("pia".to_owned()));
+    let page = test.enter(&former);
+    assert!(test.closes(&page).contains("wrong secret"));
+}
+
+#[test]
+fn the_door_refuses_the_name_of_a_visitor_or_a_member() {
     let home = ScratchDir::new();
     let (mut test, mut pia) = visited(&home);
-    test.knock("Pia");
-    let (third, _) = test.knock("Pia");
-    let ambiguous = test.host_asks(DoorRequest::Admit("pia".to_owned())).pop();
-    assert!(
-        matches!(ambiguous, Some(SessionEvent::Error { text, .. }) if text.to_string().contains("pia2 and pia3"))
-    );
-    test.host_asks(DoorRequest::Admit("pia2".to_owned()));
-    test.host_asks(DoorRequest::Deny("pia".to_owned()));
-    assert!(test.closes(&third).contains("denied"));
-    let visitors = test.server.register().visitors().iter().map(|it| it.name.as_str());
-    assert_eq!(Vec::from_iter(visitors), ["pia", "pia2"]);
+    test.server.members = [(name("camp"), vec!["bob".to_owned(), "Bob Miller".to_owned()])].into();
+    test.knock("Tom");
+    // The third has Cyrillic letters.
+    for taken in ["Pia", "PIA", "Ріа", "Ann", "Bob", "bob  miller", "tom"] {
+        let (_, answer) = test.knock(taken);
+        assert_eq!(answer["code"], "name_taken", "{taken}");
+        assert_eq!(test.reports(), []);
+    }
+    assert_eq!(test.knock_at("private", "Pia").1["code"], "name_taken");
+    assert_eq!(test.knock_at("private", "Bob").1["event"], "knocked");
+    assert_eq!(test.knock("Pia Weber").1["event"], "knocked");
+    test.reports();
     assert!(matches!(command_of(&mut test, &mut pia, "hello"), Command::Send { .. }));
+}
+
+#[test]
+fn a_visitor_knocks_at_a_second_group_with_her_secret_and_a_refusal_leaves_her_the_first() {
+    let home = ScratchDir::new();
+    let (mut test, mut pia) = visited(&home);
+    let secret = test.server.register().visitors()[0].secret.clone();
+    let code = test.secret_for(DoorRequest::Visitors(name("private"), Some(Encryption::Optional)));
+    let knock = |test: &mut TestServer, secret: &str| {
+        let mut page = test.enter(&code);
+        test.types(&mut page, &json!({ "secret": secret }).to_string());
+        let answer = test.events(&mut page).pop().unwrap();
+        (page, answer)
+    };
+    assert_eq!(knock(&mut test, &code).1["code"], "no_such_user");
+    let (refused, _) = knock(&mut test, &secret);
+    assert_eq!(
+        test.reports(),
+        [notice(None, PeopleNotice::Knock(name("private"), name("pia"), name("Pia")))]
+    );
+    test.host_asks(DoorRequest::Deny("pia".to_owned()));
+    assert!(test.closes(&refused).contains("denied"));
+    assert!(matches!(command_of(&mut test, &mut pia, "still here"), Command::Send { .. }));
+    let (mut admitted, _) = knock(&mut test, &secret);
+    test.host_asks(DoorRequest::Admit("pia".to_owned()));
+    assert_eq!(test.events(&mut admitted)[0]["visits"], json!(["camp", "private"]));
 }
 
 #[test]
