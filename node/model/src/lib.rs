@@ -67,7 +67,7 @@ pub use records::arrival::Arrival;
 pub use records::journal_record::{HistoryPart, JournalRecord, Restored};
 pub use records::review::Review;
 pub use sentence::{Argument, Naming, Sentence, translatable};
-pub use session::api::{DoorRequest, Encryption, GroupSummary, MemberSummary, SessionEvent, UserSummary};
+pub use session::api::{DoorRequest, GroupSummary, MemberSummary, SessionEvent, UserSummary};
 pub use session::command::{
     Command, DeviceCommand, FaultChange, InputLine, Management, PeopleCommand, Response,
 };

@@ -398,6 +398,12 @@ impl NodeArgs {
         self.background == Some(Background::Transient)
     }
 
+    /// Whether a browser on this computer reaches the page with plain HTTP. The first page has no certificate and no proxy.
+    pub(crate) fn has_page_on_loopback(&self) -> bool {
+        let is_reached = |addr: SocketAddr| addr.ip().is_loopback() || addr.ip().is_unspecified();
+        self.web.is_none_or(is_reached) && self.web_cert.is_none() && self.web_url.is_none()
+    }
+
     /// Returns the size of the file cache, if this run uses that.
     pub(crate) fn file_cache(&self) -> Option<u64> {
         self.file_cache.or((self.program == Program::Decury).then_some(FILE_CACHE))

@@ -105,10 +105,7 @@ fn show_on_desktop(args: &NodeArgs, title: &str, body: &str) {
 pub(super) fn run_without_user(args: &NodeArgs) -> Option<ExitCode> {
     let Some(NodeCommand::Task(command)) = &args.command else { return None };
     let done = match *command {
-        // The first page has no certificate and no proxy.
-        TaskCommand::Open
-            if args.program == Program::Decury && args.web_cert.is_none() && args.web_url.is_none() =>
-        {
+        TaskCommand::Open if args.program == Program::Decury && args.has_page_on_loopback() => {
             open_first(args)
         }
         TaskCommand::Stop => match remembered::home(args).map(|home| welcome::stop(&home)) {

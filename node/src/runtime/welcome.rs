@@ -131,9 +131,10 @@ fn serve(args: &mut NodeArgs, directory: &Path) -> Result<bool, RunError> {
     Ok(args.name.is_some())
 }
 
-/// Listens where the node will serve the page: at the address of `--web`, or else at the usual port of this computer.
+/// Listens on loopback, where the node will serve the page: at the port of `--web`, or else at the usual one.
 fn listen(streams: &mut Streams, asked: Option<SocketAddr>) -> Result<SocketAddr, RunError> {
-    let wanted = asked.unwrap_or((Ipv4Addr::LOCALHOST, 0).into());
+    let port = asked.map_or(0, |asked| asked.port());
+    let wanted = asked.filter(|asked| asked.ip().is_loopback()).unwrap_or((Ipv4Addr::LOCALHOST, port).into());
     if wanted.port() == 0
         && let Ok(bound) = streams.listen((wanted.ip(), USUAL_PORT).into())
     {

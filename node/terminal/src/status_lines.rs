@@ -431,18 +431,28 @@ pub(super) fn entrance(group: Option<GroupName>, url: &str) -> Sentence {
         }
         None => (Sentence::words("to talk as you"), "whoever has this address acts as you, until !link off"),
     };
-    let network = if url.starts_with("https:") {
-        "\nthe connection is encrypted. If the browser warns of the certificate, go on: that stops listeners, but no attacker \
-         who redirects traffic"
-    } else {
-        "\nthe connection is not encrypted, so the network can read all members' messages; --https prevents that"
-    };
-    sentence!("scan the code or open this address {what}: {url}\n{own}{network}")
+    sentence!(
+        "scan the code or open this address {what}: {url}\n{own}{warning}",
+        warning = browsers_warning(url)
+    )
 }
 
 pub(super) fn personal_code(user: UserName, url: &str) -> Sentence {
     let rule = "it works once, within ten minutes; whoever uses it gets the private messages, and the former browser is shut out";
-    sentence!("let {user} scan the code or open this address: {url}\n{rule}")
+    sentence!(
+        "let {user} scan the code or open this address: {url}\n{rule}{warning}",
+        warning = browsers_warning(url)
+    )
+}
+
+/// Says what a phone will ask about a self-signed certificate.
+fn browsers_warning(url: &str) -> &'static str {
+    match url.starts_with("https:") {
+        true => {
+            "\nif the phone warns that the connection is not private, press Advanced or Show Details, and go on"
+        }
+        false => "",
+    }
 }
 
 pub(super) fn place(chat: Chat) -> Sentence {

@@ -21,7 +21,7 @@ pub(super) struct Access {
     /// The address at which phones reach this server.
     nearby: Option<WebOrigin>,
     is_secure: bool,
-    /// Whether the server speaks HTTPS beside plain HTTP, with a self-signed certificate.
+    /// Whether the server has a self-signed certificate for the network, and speaks plain HTTP on loopback.
     pub(super) has_both_schemes: bool,
     public: Option<PublicUrl>,
     secret: String,
@@ -64,7 +64,8 @@ impl Access {
 
     /// Returns the page's address with its secret. A browser never sends the part after `#`.
     pub(super) fn url(&self) -> String {
-        self.url_at(self.own.first(), &self.secret)
+        let is_secure = |own: &WebOrigin| self.is_secure || own.ip().is_some_and(|ip| !ip.is_loopback());
+        self.url_at(self.own.first().map(|own| own.with_security(is_secure(own))).as_ref(), &self.secret)
     }
 
     /// Notes the address at which phones reach this server, if there is one.
@@ -73,14 +74,9 @@ impl Access {
     }
 
     /// Returns the address at which a browser in the network names this secret.
-    pub(super) fn url_for_others(&self, secret: &str, is_https: bool) -> String {
+    pub(super) fn url_for_others(&self, secret: &str) -> String {
         let origin = self.nearby.as_ref().or(self.own.first());
-        self.url_at(origin.map(|origin| origin.with_security(self.is_secure || is_https)).as_ref(), secret)
-    }
-
-    /// Whether browsers in the network get an address with HTTPS in any case.
-    pub(super) fn is_encrypted(&self) -> bool {
-        self.public.as_ref().map_or(self.is_secure, |public| public.origin.is_secure)
+        self.url_at(origin.map(|origin| origin.with_security(true)).as_ref(), secret)
     }
 
     fn url_at(&self, own: Option<&WebOrigin>, secret: &str) -> String {
@@ -103,11 +99,19 @@ impl Access {
         is_address || self.own.contains(origin)
     }
 
+    /// Reads a header `Host` that names this server. If it has no port, that depends on the scheme.
+    fn own_origin(&self, host: &str) -> Option<WebOrigin> {
+        let schemes = [self.is_secure, self.is_secure || self.has_both_schemes];
+        schemes
+            .into_iter()
+            .filter_map(|is_secure| WebOrigin::new(is_secure, host))
+            .find(|origin| self.is_own(origin))
+    }
+
     /// Whether the header `Host` names this server. A proxy may drop or replace the port of the public address.
     pub(super) fn allows_host(&self, host: &str) -> bool {
         let public = self.public.as_ref().map(|public| &public.origin);
-        WebOrigin::new(self.is_secure, host).is_some_and(|origin| self.is_own(&origin))
-            || public.is_some_and(|public| public.has_name(host))
+        self.own_origin(host).is_some() || public.is_some_and(|public| public.has_name(host))
     }
 
     /// Whether the header `Origin` names the page at this host, or at its public address.
@@ -124,8 +128,7 @@ impl Access {
     /// Returns the origins of the socket for a content security policy, each after a space. Before Safari 15.4, `'self'`
     /// does not cover them. A policy cannot name an IPv6 address.
     pub(super) fn socket_sources(&self, host: Option<&str>) -> String {
-        let own = host.and_then(|host| WebOrigin::new(self.is_secure, host)).filter(|own| self.is_own(own));
-        let mut own = Vec::from_iter(own);
+        let mut own = Vec::from_iter(host.and_then(|host| self.own_origin(host)));
         if self.has_both_schemes {
             own.extend(own.first().map(|plain| plain.with_security(true)));
         }
@@ -190,6 +193,16 @@ mod tests {
         let everywhere = at("0.0.0.0:8000");
         assert!(everywhere.allows_host("localhost:8000") && !everywhere.allows_host("0.0.0.0:8000"));
         assert!(!at("192.0.2.7:8000").allows_host("localhost:8000"));
+    }
+
+    #[test]
+    fn every_address_beyond_loopback_has_https() {
+        assert!(at("192.0.2.7:8000").url().starts_with("https://192.0.2.7:8000/#"));
+        let mut access = at("0.0.0.0:443");
+        access.has_both_schemes = true;
+        access.set_nearby("192.0.2.7:443".parse().ok());
+        assert_eq!(access.url_for_others("code"), "https://192.0.2.7/#code");
+        assert!(access.allows_origin("https://192.0.2.7", "192.0.2.7"));
     }
 
     #[test]

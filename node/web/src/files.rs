@@ -31,6 +31,7 @@ static FILES: &[(&str, &[u8])] = files![
     "emoji.js",
     "entries.js",
     "erasing.js",
+    "fetch-socket.js",
     "files.js",
     "forwarding.js",
     "groups.js",

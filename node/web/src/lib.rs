@@ -3,7 +3,7 @@
 //! A thread of its own serves it, so no browser can delay the protocol. The thread runs `server`, a state machine
 //! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, with the page's own files
 //! from `site`, which `texts` translates, and those of users by `transfer`. `page_socket` speaks
-//! WebSocket, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
+//! WebSocket or `fetch_socket`, `tls` encrypts, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions as `visits` decides, and `visitor_rules` confines them. The page itself is in `page/`.
 //! Two pages have no session, and are services of the same server: `welcome` serves the first start, and `lesson` `decury lesson`.
@@ -14,6 +14,7 @@
 mod access;
 mod certificate;
 mod connector;
+mod fetch_socket;
 mod files;
 mod guests;
 mod head;
@@ -68,7 +69,7 @@ use server::PageServer;
 pub use server::VISITOR_FILES;
 use snapshot::Snapshot;
 use thread::PageThread;
-use tls::Secured;
+use tls::{PlainHttp, Secured};
 pub use visits::{Guest, Steering};
 
 /// Unwritten bytes of one page, above which it is disconnected: more than the largest answer to `!h` takes.
@@ -148,10 +149,15 @@ impl Pages {
     pub fn serve(&mut self) -> io::Result<OwnPage> {
         let PagePlace { addr, public, advertised, port, secret, certificate, uploads } = &self.place;
         let is_secure = certificate.is_some();
+        let plain_http = match (certificate, public) {
+            (Some(_), _) => PlainHttp::NoOne,
+            (None, Some(_)) => PlainHttp::Anyone,
+            (None, None) => PlainHttp::Loopback,
+        };
         let driver = Driver::new()?;
         let mut streams = Streams::new(&driver)?;
         streams.set_unwritten_max(UNWRITTEN_MAX);
-        let mut listener = Listener::new(&mut streams, *addr, *port, public.is_some() && !is_secure)?;
+        let mut listener = Listener::new(&mut streams, *addr, *port, plain_http == PlainHttp::Anyone)?;
         let bound = listener.bound;
         let mut access = Access::new(bound, public.clone(), secret, is_secure);
         let url = access.url();
@@ -169,8 +175,10 @@ impl Pages {
         let waker = LoopWaker::new(move || of_poll.wake());
         let (connector, host) = connector::pair(self.waker.clone(), waker.clone());
         connector.tell(News::Start(snapshot));
-        let server = PageServer::for_sessions(access, Reception::new(guests.register().clone(), seed));
-        let server = Secured::new(server, certificate.as_ref().map(Certificate::config));
+        let mut reception = Reception::new(guests.register().clone(), seed);
+        reception.upgrade_register(plain_http == PlainHttp::Loopback);
+        let server = PageServer::for_sessions(access, reception);
+        let server = Secured::new(server, certificate.as_ref().map(Certificate::config), plain_http);
         let thread = PageThread {
             look_at: driver.now(),
             certificate: certificate.clone(),
@@ -289,17 +297,14 @@ impl Pages {
     }
 }
 
-/// Says where the page is, and which part of the way to it others can read.
+/// Says where the page is, and which part of the way through the user's own proxy others can read.
 fn greeting(url: &str, bound: SocketAddr, public: Option<&PublicUrl>, is_secure: bool) -> Vec<String> {
     let mut lines = vec![format!("open {url} in your browser")];
-    if is_secure {
-        return lines;
-    }
-    lines.extend(public.map(|_| format!("the proxy must pass requests and WebSockets on to {bound}")));
-    let reader = match public {
-        Some(public) if public.origin.is_secure => (!bound.ip().is_loopback()).then_some("the proxy"),
-        Some(_) => Some("your browser"),
-        None => (!bound.ip().is_loopback()).then_some("your browser"),
+    let Some(public) = public.filter(|_| !is_secure) else { return lines };
+    lines.push(format!("the proxy must pass requests and WebSockets on to {bound}"));
+    let reader = match public.origin.is_secure {
+        true => (!bound.ip().is_loopback()).then_some("the proxy"),
+        false => Some("your browser"),
     };
     lines.extend(reader.map(|reader| {
         format!(
@@ -322,10 +327,13 @@ impl Drop for Pages {
 
 /// Reads a request as the page's server does, for the fuzzer. Returns the response, if one follows at once.
 pub fn answer_request(bytes: &[u8]) -> Option<Vec<u8>> {
+    _ = request::redirect(bytes);
     let access = Access::new(([127, 0, 0, 1], 80).into(), None, &[0; 32], false);
     match request::answer(&access, &files::SITE, bytes) {
-        request::HttpAnswer::Whole(response) => Some(response.encode(0)),
+        request::HttpAnswer::Whole(response) => Some(response.encode(None)),
         request::HttpAnswer::Socket { response, .. } => Some(response),
-        request::HttpAnswer::Later | request::HttpAnswer::Transfer(_) => None,
+        request::HttpAnswer::Later | request::HttpAnswer::Fetch(..) | request::HttpAnswer::Transfer(_) => {
+            None
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! One WebSocket without I/O: bytes go in, messages come out, and the other way round.
+//! One socket without I/O: bytes go in, messages come out, and the other way round.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -8,17 +8,25 @@ use tungstenite::protocol::frame::coding::CloseCode;
 use tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tungstenite::{Error, Message, WebSocket};
 
+use super::fetch_socket::FetchSocket;
 use super::page_files::PART_MAX;
 use super::request::SocketOptions;
 
 /// The longest message from a page: a part of a file, with the line before it. A longer one ends the socket.
 pub(super) const PAGE_MESSAGE_MAX: usize = PART_MAX + 1024;
 
-/// A WebSocket to a page.
+/// A socket to a page.
 #[derive(Debug)]
 pub(super) struct PageSocket {
-    inner: WebSocket<SocketBytes>,
+    transport: Transport,
     pub(super) options: SocketOptions,
+}
+
+#[derive(Debug)]
+enum Transport {
+    WebSocket(Box<WebSocket<SocketBytes>>),
+    /// It carries only text.
+    Fetch(FetchSocket),
 }
 
 /// The bytes on both sides of the protocol.
@@ -40,30 +48,41 @@ pub(super) enum Heard {
 }
 
 impl PageSocket {
-    /// Creates the server's end.
-    pub(super) fn new() -> PageSocket {
-        PageSocket::at(Role::Server)
-    }
-
-    /// Creates one end.
+    /// Creates one end of a WebSocket.
     pub(super) fn at(role: Role) -> PageSocket {
         let config = WebSocketConfig::default()
             .read_buffer_size(4 * 1024)
             .max_message_size(Some(PAGE_MESSAGE_MAX))
             .max_frame_size(Some(PAGE_MESSAGE_MAX));
-        let inner = WebSocket::from_raw_socket(SocketBytes::default(), role, Some(config));
-        PageSocket { inner, options: SocketOptions::default() }
+        let socket = WebSocket::from_raw_socket(SocketBytes::default(), role, Some(config));
+        PageSocket { transport: Transport::WebSocket(Box::new(socket)), options: SocketOptions::default() }
     }
 
-    /// Takes bytes that have arrived.
+    pub(super) fn over_fetch(socket: FetchSocket, options: SocketOptions) -> PageSocket {
+        PageSocket { transport: Transport::Fetch(socket), options }
+    }
+
+    pub(super) fn as_fetch(&mut self) -> Option<&mut FetchSocket> {
+        if let Transport::Fetch(socket) = &mut self.transport { Some(socket) } else { None }
+    }
+
+    /// Takes bytes that have arrived on the socket's own connection.
     pub(super) fn handle_bytes(&mut self, bytes: &[u8]) {
-        self.inner.get_mut().arrived.extend(bytes);
+        if let Transport::WebSocket(socket) = &mut self.transport {
+            socket.get_mut().arrived.extend(bytes);
+        }
     }
 
     /// Returns the next message that has arrived.
     pub(super) fn poll(&mut self) -> Heard {
+        let socket = match &mut self.transport {
+            Transport::WebSocket(socket) => socket,
+            Transport::Fetch(socket) => {
+                return socket.arrived.pop_front().map_or(Heard::Nothing, Heard::Text);
+            }
+        };
         loop {
-            match self.inner.read() {
+            match socket.read() {
                 Ok(Message::Text(text)) => return Heard::Text(text.as_str().to_owned()),
                 Ok(Message::Binary(bytes)) => return Heard::Bytes(bytes.into()),
                 Ok(Message::Ping(_) | Message::Pong(_) | Message::Close(_) | Message::Frame(_)) => {}
@@ -79,27 +98,44 @@ impl PageSocket {
 
     /// Sends text. After the end it is dropped.
     pub(super) fn send(&mut self, text: String) {
-        _ = self.inner.send(Message::text(text));
+        match &mut self.transport {
+            Transport::WebSocket(socket) => _ = socket.send(Message::text(text)),
+            Transport::Fetch(socket) => socket.send(&text),
+        }
     }
 
     /// Sends bytes. After the end they are dropped.
     pub(super) fn send_bytes(&mut self, bytes: Vec<u8>) {
-        _ = self.inner.send(Message::binary(bytes));
+        match &mut self.transport {
+            Transport::WebSocket(socket) => _ = socket.send(Message::binary(bytes)),
+            Transport::Fetch(_) => debug_assert!(false, "such a page can ask for neither gzip nor files"),
+        }
     }
 
-    /// Sends a ping, which every client of a WebSocket answers by itself.
+    /// Sends a ping, which every client answers by itself.
     pub(super) fn ping(&mut self) {
-        _ = self.inner.send(Message::Ping(Vec::new().into()));
+        match &mut self.transport {
+            Transport::WebSocket(socket) => _ = socket.send(Message::Ping(Vec::new().into())),
+            Transport::Fetch(socket) => socket.ping(),
+        }
     }
 
     /// Says why the server closes the socket.
     pub(super) fn close(&mut self, code: CloseCode, reason: &'static str) {
-        _ = self.inner.close(Some(CloseFrame { code, reason: reason.into() }));
-        _ = self.inner.flush();
+        match &mut self.transport {
+            Transport::WebSocket(socket) => {
+                _ = socket.close(Some(CloseFrame { code, reason: reason.into() }));
+                _ = socket.flush();
+            }
+            Transport::Fetch(socket) => socket.close(code.into(), reason),
+        }
     }
 
     pub(super) fn take_bytes(&mut self) -> Vec<u8> {
-        std::mem::take(&mut self.inner.get_mut().leaving)
+        std::mem::take(match &mut self.transport {
+            Transport::WebSocket(socket) => &mut socket.get_mut().leaving,
+            Transport::Fetch(socket) => &mut socket.leaving,
+        })
     }
 }
 

@@ -36,12 +36,14 @@ pub(super) type Refusal = (ErrorCode, Sentence);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Register {
+    /// Whether its secrets were all made since phones have had to use HTTPS. Releases up to 0.8.0 lack this.
+    is_sealed: bool,
     /// The code of each group that browsers may ask to join.
     doors: Vec<(GroupName, String)>,
     link: Option<String>,
     visitors: Vec<Visitor>,
-    /// The codes, of doors and of the link, that were shown with a self-signed certificate.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    /// From those releases: the codes, of doors and of the link, that were shown only with HTTPS.
+    #[serde(skip_serializing)]
     encrypted: BTreeSet<String>,
     /// The secrets of former visitors whose pages were not connected when the visits ended, each with that time. They open nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -187,13 +189,26 @@ impl Reception {
         }
     }
 
-    /// Whether there is such a code, and it is one for HTTPS.
-    pub(super) fn is_encrypted(&self, door: Option<GroupName>) -> bool {
-        self.code(door).is_some_and(|code| self.register.encrypted.contains(code))
+    /// Ends the secrets of an earlier release that may have crossed the network in plain text. The visitors keep their accounts.
+    ///
+    /// With the user's own certificate or proxy, the way has not changed, and `was_plain` is false.
+    pub(super) fn upgrade_register(&mut self, was_plain: bool) {
+        if self.register.is_sealed || !self.register.is_open() {
+            return;
+        }
+        self.register.is_sealed = true;
+        let encrypted = std::mem::take(&mut self.register.encrypted);
+        if was_plain {
+            self.register.doors.retain(|(_, code)| encrypted.contains(code));
+            self.register.link.take_if(|code| !encrypted.contains(code));
+            for name in self.register.names() {
+                self.renew(name);
+            }
+        }
     }
 
-    /// Returns such a code, which is created if there is none. Once it is one for HTTPS, it stays so.
-    pub(super) fn open(&mut self, door: Option<GroupName>, is_https: bool) -> String {
+    /// Returns such a code, which is created if there is none.
+    pub(super) fn open(&mut self, door: Option<GroupName>) -> String {
         if let Some(code) = self.code(door) {
             return code.clone();
         }
@@ -205,17 +220,13 @@ impl Reception {
             }
             None => self.register.link = Some(code.clone()),
         }
-        if is_https {
-            self.register.encrypted.insert(code.clone());
-        }
+        // Each visit begins with a code.
+        self.register.is_sealed = true;
         code
     }
 
     /// Ends such a code.
     pub(super) fn close(&mut self, door: Option<GroupName>) {
-        if let Some(code) = self.code(door).cloned() {
-            self.register.encrypted.remove(&code);
-        }
         match door {
             Some(group) => self.register.doors.retain(|(its, _)| *its != group),
             None => self.register.link = None,

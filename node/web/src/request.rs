@@ -7,7 +7,9 @@ use tungstenite::handshake::server::{Request, create_response, write_response};
 use tungstenite::http::Uri;
 
 use super::access::Access;
+use super::fetch_socket::FetchRequest;
 use super::head::Head;
+use super::public_url::WebOrigin;
 use super::response::HttpResponse;
 use super::site::{Edition, INDEX, Site, SiteFile, is_code};
 use super::transfer::{Resource, Transfer};
@@ -29,6 +31,8 @@ pub(super) enum HttpAnswer {
         request_len: usize,
         options: SocketOptions,
     },
+    /// It stands in for a WebSocket.
+    Fetch(FetchRequest, SocketOptions),
     /// It is about a user's file. Its secret is not checked yet.
     Transfer(Transfer),
 }
@@ -42,6 +46,17 @@ pub(super) struct SocketOptions {
     pub(super) takes_gzip: bool,
     /// A page names it. `Accept-Language` does not count, or programs that run in a browser would get other words.
     pub(super) language: Language,
+}
+
+impl SocketOptions {
+    fn of(target: &Uri, head: &Head<'_>) -> SocketOptions {
+        let has = |word| target.query().is_some_and(|query| query.split('&').any(|it| it == word));
+        SocketOptions {
+            is_lean: has("lean"),
+            takes_gzip: has("gzip"),
+            language: head.named_language().unwrap_or_default(),
+        }
+    }
 }
 
 /// Answers a request, as far as it has arrived.
@@ -64,6 +79,23 @@ pub(super) fn answer(access: &Access, site: &Site, bytes: &[u8]) -> HttpAnswer {
         response.is_head |= request.method == Some("HEAD");
     }
     answer
+}
+
+/// Returns the only answer that plain HTTP gets from the network, once the request is complete.
+pub(super) fn redirect(bytes: &[u8]) -> Option<HttpResponse> {
+    let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+    let mut request = httparse::Request::new(&mut headers);
+    if request.parse(bytes) == Ok(httparse::Status::Partial) && bytes.len() < REQUEST_MAX {
+        return None;
+    }
+    let head = Head { request: &request, method: request.method.unwrap_or_default(), len: bytes.len() };
+    let origin = head.values("host").first().and_then(|host| WebOrigin::new(false, host));
+    let text = "Open this address with https:// in front.";
+    Some(match (origin, request.path.filter(|path| path.starts_with('/'))) {
+        (Some(origin), Some(path)) => HttpResponse::plain("307 Temporary Redirect", text)
+            .header("Location", format!("{}{path}", origin.with_security(true))),
+        _ => HttpResponse::plain("400 Bad Request", text),
+    })
 }
 
 fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAnswer {
@@ -89,9 +121,18 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
     let origins = head.values("origin");
     let is_own = matches!((&origins[..], host), ([origin], Some(host)) if access.allows_origin(origin, host));
     let foreign = || refuse("403 Forbidden", "Only Decury's own page may connect here.");
+    // A browser names no origin when a page reads from its own.
+    let is_foreign = !is_own && !origins.is_empty();
+    if access.paths(target.path()).any(|path| path == "/lines") {
+        let options = SocketOptions { takes_gzip: false, ..SocketOptions::of(&target, head) };
+        return match FetchRequest::new(head) {
+            _ if is_foreign => foreign(),
+            Ok(request) => HttpAnswer::Fetch(request, options),
+            Err(refusal) => HttpAnswer::Whole(refusal),
+        };
+    }
     if let Some(resource) = access.paths(target.path()).find_map(Resource::at) {
-        // A browser names no origin when a page reads from its own.
-        if !is_own && !origins.is_empty() {
+        if is_foreign {
             return foreign();
         }
         return Transfer::new(resource, head).map_or_else(HttpAnswer::Whole, HttpAnswer::Transfer);
@@ -102,11 +143,7 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
     }
     for path in access.paths(target.path()) {
         if path == "/socket" {
-            return if is_own {
-                upgrade(bytes, head.named_language().unwrap_or_default())
-            } else {
-                foreign()
-            };
+            return if is_own { upgrade(bytes, SocketOptions::of(&target, head)) } else { foreign() };
         }
         // The page names its files relative to a path that ends with a slash.
         if path.is_empty() {
@@ -167,13 +204,11 @@ fn as_page(mut response: HttpResponse, edition: &Edition, file: &SiteFile, socke
 }
 
 /// Accepts a WebSocket.
-fn upgrade(bytes: &[u8], language: Language) -> HttpAnswer {
+fn upgrade(bytes: &[u8], options: SocketOptions) -> HttpAnswer {
     let other = || {
         refuse("400 Bad Request", "This address is for Decury's own page. A proxy must pass WebSockets on.")
     };
     let Ok(Some((request_len, request))) = Request::try_parse(bytes) else { return other() };
-    let has = |word| request.uri().query().is_some_and(|query| query.split('&').any(|it| it == word));
-    let options = SocketOptions { is_lean: has("lean"), takes_gzip: has("gzip"), language };
     let mut response = Vec::new();
     match create_response(&request).and_then(|accepted| write_response(&mut response, &accepted)) {
         Ok(()) => HttpAnswer::Socket { response, request_len, options },

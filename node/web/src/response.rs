@@ -17,8 +17,8 @@ pub struct HttpResponse {
     /// Each header with its line end.
     headers: String,
     content: Vec<u8>,
-    /// For `HEAD`, this may be the length of content that was not read.
-    pub(super) length: u64,
+    /// For `HEAD`, this may be the length of content that was not read. Without one, the content ends with the connection.
+    pub(super) length: Option<u64>,
     pub(super) cache_control: &'static str,
     /// The content security policy. By default, content can do nothing if a browser opens it as a page.
     pub(super) policy: Option<String>,
@@ -32,7 +32,7 @@ impl HttpResponse {
         HttpResponse {
             status,
             headers: format!("Content-Type: {media_type}\r\n"),
-            length: content.len() as u64,
+            length: Some(content.len() as u64),
             content,
             cache_control: "no-store",
             policy: Some("default-src 'none'; sandbox; frame-ancestors 'none'".to_owned()),
@@ -50,18 +50,19 @@ impl HttpResponse {
         self
     }
 
-    /// `unix_us` is the time in microseconds since 1970.
-    pub(super) fn encode(self, unix_us: u64) -> Vec<u8> {
+    /// `unix_us` is the time in microseconds since 1970, if it is known.
+    pub(super) fn encode(self, unix_us: Option<u64>) -> Vec<u8> {
         let HttpResponse { status, headers, content, cache_control, policy, is_head, length, keeps_alive } =
             self;
-        let date = Timestamp::from_microsecond(unix_us.cast_signed())
-            .and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now));
+        let now = unix_us.and_then(|unix_us| Timestamp::from_microsecond(unix_us.cast_signed()).ok());
+        let date = now.and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now).ok());
         let date = date.map(|date| format!("Date: {date}\r\n")).unwrap_or_default();
+        let length = length.map(|it| format!("Content-Length: {it}\r\n")).unwrap_or_default();
         let policy = policy.map(|it| format!("Content-Security-Policy: {it}\r\n")).unwrap_or_default();
         // HTTP/1.1 keeps a connection by default.
         let connection = if keeps_alive { "" } else { "Connection: close\r\n" };
         let mut bytes = format!(
-            "HTTP/1.1 {status}\r\n{date}{headers}Content-Length: {length}\r\n{policy}\
+            "HTTP/1.1 {status}\r\n{date}{headers}{length}{policy}\
              {HEADERS}Cache-Control: {cache_control}\r\n{connection}\r\n"
         )
         .into_bytes();

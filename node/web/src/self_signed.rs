@@ -1,4 +1,4 @@
-//! The certificate of `--https`. It is made once and kept, because a browser remembers its user's consent for one certificate.
+//! The certificate for phones. It is made once and kept, because a browser remembers its user's consent for one certificate.
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -12,11 +12,6 @@ use super::certificate::Certificate;
 
 /// The file with the certificate and its key, among the visitors. No visitor's name has a `%`.
 const FILE: &str = "%certificate.pem";
-
-/// Whether a directory has a certificate, which phones may be using.
-pub(super) fn exists(directory: &Path) -> bool {
-    directory.join(FILE).exists()
-}
 
 /// Deletes the certificate in a directory. Returns whether there was one.
 pub(super) fn delete(directory: &Path) -> io::Result<bool> {

@@ -462,6 +462,10 @@ impl<S: Service> PageServer<S> {
 
     /// Handles the messages that have arrived on a socket.
     fn read(&mut self, now: Instant, stream: StreamId) {
+        if let Some(Connection::Page(page)) = self.connections.get_mut(&stream) {
+            page.heard_at = now;
+            page.is_pinged = false;
+        }
         while let Some(socket) = self.connections.get_mut(&stream).and_then(Connection::socket) {
             match socket.poll() {
                 Heard::Text(text) => self.handle_text(now, stream, &text),
@@ -597,10 +601,6 @@ impl<S: Service> StreamMachine for PageServer<S> {
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        if let Some(Connection::Page(page)) = self.connections.get_mut(&stream) {
-            page.heard_at = now;
-            page.is_pinged = false;
-        }
         match self.connections.get_mut(&stream).and_then(Connection::socket) {
             Some(socket) => socket.handle_bytes(bytes),
             None => self.handle_http(now, stream, bytes),

@@ -13,7 +13,7 @@ use decury::machine::Wakeup;
 use decury_cli::status::print_status;
 use decury_files::download_dir;
 use decury_model::base::wake::LoopWaker;
-use decury_model::{DoorRequest, Encryption, ErrorCode, PeopleNotice, sentence};
+use decury_model::{DoorRequest, ErrorCode, PeopleNotice, sentence};
 use decury_tracker::tcp::Streams;
 
 use super::certificate::Certificate;
@@ -22,7 +22,7 @@ use super::guests::Guests;
 use super::listener::Listener;
 use super::self_signed;
 use super::server::{HOST, PageDirectories, PageServer, SeatId};
-use super::tls::Secured;
+use super::tls::{PlainHttp, Secured};
 
 /// Time for the last events to leave, and for the visitors' sessions to end, when the node ends.
 const END_WITHIN: Duration = Duration::from_millis(300);
@@ -57,10 +57,10 @@ impl PageThread {
     }
 
     fn serve(&mut self) -> io::Result<()> {
-        if self_signed::exists(self.guests.directory())
+        if !self.listener.bound.ip().is_loopback()
             && let Err(error) = self.offer_https()
         {
-            log::error!("phones that use HTTPS cannot connect: {error}");
+            log::error!("browsers in the network cannot connect: {error}");
         }
         while !self.host.has_ended() {
             self.turn()?;
@@ -179,10 +179,13 @@ impl PageThread {
 
     fn handle_request(&mut self, re: Option<u64>, request: DoorRequest) {
         let mut is_unreachable = false;
-        if let DoorRequest::Visitors(_, Some(way)) | DoorRequest::Link(Some(way)) = request {
-            if way == Encryption::Required
-                && let Err(error) = self.require_https()
-            {
+        let shows_code = match &request {
+            &DoorRequest::Visitors(_, is_on) | &DoorRequest::Link(is_on) => is_on,
+            DoorRequest::Admit(typed) => self.server.inner.gets_personal_code(typed),
+            DoorRequest::Deny(_) => false,
+        };
+        if shows_code {
+            if let Err(error) = self.offer_https() {
                 let text = sentence!("cannot serve the page over HTTPS: {error}");
                 return self.server.inner.report_error(re, ErrorCode::WebUnavailable, text);
             }
@@ -218,17 +221,9 @@ impl PageThread {
         }
     }
 
-    fn require_https(&mut self) -> io::Result<()> {
-        let access = &self.server.inner.access;
-        if access.is_public() && !access.is_encrypted() {
-            return Err(io::Error::other("--web-url names an address with plain HTTP"));
-        }
-        if access.is_public() { Ok(()) } else { self.offer_https() }
-    }
-
-    /// Accepts HTTPS with a self-signed certificate, unless there is a certificate already.
+    /// Accepts HTTPS with a self-signed certificate, unless there is a certificate already, or a proxy.
     fn offer_https(&mut self) -> io::Result<()> {
-        if self.server.certificate.is_none() {
+        if self.server.certificate.is_none() && self.server.plain_http == PlainHttp::Loopback {
             self.server.certificate = Some(self_signed::open(self.guests.directory())?);
             self.server.inner.access.has_both_schemes = true;
         }

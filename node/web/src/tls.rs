@@ -1,6 +1,8 @@
 //! HTTPS: puts TLS between the connections and the page's server, without I/O of its own.
+//!
+//! This is the one place that keeps plain HTTP from the network. Such a request never reaches the server, and gets a redirect.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{Read as _, Write as _};
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -10,55 +12,65 @@ use decury::machine::Wakeup;
 use decury_tracker::stream_machine::{StreamAction, StreamId, StreamMachine};
 use rustls::{ServerConfig, ServerConnection};
 
+use super::request;
+
 /// The first byte of a TLS handshake.
 const HANDSHAKE: u8 = 22;
-const NOT_HTTPS: &[u8] =
-    b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nOpen this address with https:// in front.";
 
-/// A machine whose connections can be encrypted if there is a certificate.
+/// Who may speak plain HTTP.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum PlainHttp {
+    /// The user has a certificate of her own.
+    NoOne,
+    Loopback,
+    /// The user has named a proxy, which may be on another computer.
+    Anyone,
+}
+
+/// What a connection speaks. Its first byte decides.
+#[derive(Debug)]
+enum Protocol {
+    Unknown {
+        may_be_plain: bool,
+    },
+    Tls(Box<ServerConnection>),
+    Plain,
+    /// It must not be plain. This is its request so far.
+    Refused(Vec<u8>),
+}
+
+/// A machine whose connections are encrypted.
 #[derive(Debug)]
 pub(super) struct Secured<M> {
     pub(super) inner: M,
     /// The certificate for new connections. Open ones keep theirs.
     pub(super) certificate: Option<Arc<ServerConfig>>,
-    /// Whether all connections must use it. Otherwise each one's first byte decides.
-    is_required: bool,
-    /// The connections that have sent something, with TLS and without.
-    sessions: BTreeMap<StreamId, ServerConnection>,
-    plain: BTreeSet<StreamId>,
+    pub(super) plain_http: PlainHttp,
+    connections: BTreeMap<StreamId, Protocol>,
     actions: VecDeque<StreamAction>,
 }
 
 impl<M: StreamMachine> Secured<M> {
-    /// A certificate that is there from the start is required of all connections.
-    pub(super) fn new(inner: M, certificate: Option<Arc<ServerConfig>>) -> Secured<M> {
-        Secured {
-            inner,
-            is_required: certificate.is_some(),
-            certificate,
-            sessions: BTreeMap::new(),
-            plain: BTreeSet::new(),
-            actions: VecDeque::new(),
-        }
+    pub(super) fn new(inner: M, certificate: Option<Arc<ServerConfig>>, plain_http: PlainHttp) -> Secured<M> {
+        Secured { inner, certificate, plain_http, connections: BTreeMap::new(), actions: VecDeque::new() }
     }
 
-    /// Decides what a connection speaks. Returns false if it may not.
-    fn begin(&mut self, stream: StreamId, first_bytes: &[u8]) -> bool {
-        let config = match &self.certificate {
-            Some(config) if first_bytes.first() == Some(&HANDSHAKE) => config.clone(),
-            _ if self.is_required => return false,
-            _ => return self.plain.insert(stream),
-        };
-        let Ok(mut session) = ServerConnection::new(config) else { return false };
-        // The driver limits what waits for a connection.
-        session.set_buffer_limit(None);
-        self.sessions.insert(stream, session);
-        true
+    fn protocol(&self, first_bytes: &[u8], may_be_plain: bool) -> Protocol {
+        let config = self.certificate.clone().filter(|_| first_bytes.first() == Some(&HANDSHAKE));
+        match config.and_then(|config| ServerConnection::new(config).ok()) {
+            Some(mut session) => {
+                // The driver limits what waits for a connection.
+                session.set_buffer_limit(None);
+                Protocol::Tls(Box::new(session))
+            }
+            None if may_be_plain => Protocol::Plain,
+            None => Protocol::Refused(Vec::new()),
+        }
     }
 
     fn flush(&mut self, stream: StreamId) {
         let mut bytes = Vec::new();
-        if let Some(session) = self.sessions.get_mut(&stream) {
+        if let Some(Protocol::Tls(session)) = self.connections.get_mut(&stream) {
             while session.wants_write() && session.write_tls(&mut bytes).is_ok() {}
         }
         self.actions.extend((!bytes.is_empty()).then_some(StreamAction::Write { stream, bytes }));
@@ -84,28 +96,42 @@ fn decrypt(session: &mut ServerConnection, mut bytes: &[u8]) -> Option<Vec<u8>> 
 
 impl<M: StreamMachine> StreamMachine for Secured<M> {
     fn handle_opened(&mut self, now: Instant, stream: StreamId, peer: SocketAddr) {
+        let may_be_plain = match self.plain_http {
+            PlainHttp::NoOne => false,
+            PlainHttp::Loopback => peer.ip().to_canonical().is_loopback(),
+            PlainHttp::Anyone => true,
+        };
+        self.connections.insert(stream, Protocol::Unknown { may_be_plain });
         self.inner.handle_opened(now, stream, peer);
     }
 
     fn handle_bytes(&mut self, now: Instant, stream: StreamId, bytes: &[u8]) {
-        let is_new = !self.sessions.contains_key(&stream) && !self.plain.contains(&stream);
-        if is_new && !self.begin(stream, bytes) {
-            self.actions.push_back(StreamAction::Write { stream, bytes: NOT_HTTPS.to_vec() });
-            return self.abort(now, stream);
+        match self.connections.get_mut(&stream) {
+            Some(&mut Protocol::Unknown { may_be_plain }) if !bytes.is_empty() => {
+                self.connections.insert(stream, self.protocol(bytes, may_be_plain));
+                self.handle_bytes(now, stream, bytes);
+            }
+            Some(Protocol::Plain) => self.inner.handle_bytes(now, stream, bytes),
+            Some(Protocol::Tls(session)) => {
+                match decrypt(session, bytes) {
+                    Some(plain) => self.inner.handle_bytes(now, stream, &plain),
+                    None => self.abort(now, stream),
+                }
+                self.flush(stream);
+            }
+            Some(Protocol::Refused(so_far)) => {
+                so_far.extend(bytes);
+                if let Some(response) = request::redirect(so_far) {
+                    self.actions.push_back(StreamAction::Write { stream, bytes: response.encode(None) });
+                    self.abort(now, stream);
+                }
+            }
+            Some(Protocol::Unknown { .. }) | None => {}
         }
-        if self.plain.contains(&stream) {
-            return self.inner.handle_bytes(now, stream, bytes);
-        }
-        match self.sessions.get_mut(&stream).and_then(|session| decrypt(session, bytes)) {
-            Some(plain) => self.inner.handle_bytes(now, stream, &plain),
-            None => self.abort(now, stream),
-        }
-        self.flush(stream);
     }
 
     fn handle_closed(&mut self, now: Instant, stream: StreamId) {
-        self.sessions.remove(&stream);
-        self.plain.remove(&stream);
+        self.connections.remove(&stream);
         self.inner.handle_closed(now, stream);
     }
 
@@ -116,21 +142,21 @@ impl<M: StreamMachine> StreamMachine for Secured<M> {
     fn poll_stream(&mut self, now: Instant) -> Option<StreamAction> {
         while self.actions.is_empty() {
             match self.inner.poll_stream(now)? {
-                action @ StreamAction::Write { stream, .. } if self.plain.contains(&stream) => {
-                    return Some(action);
-                }
-                StreamAction::Write { stream, bytes } => {
-                    // Writing into memory cannot fail.
-                    _ = self.sessions.get_mut(&stream).map(|session| session.writer().write_all(&bytes));
-                    self.flush(stream);
-                }
+                StreamAction::Write { stream, bytes } => match self.connections.get_mut(&stream) {
+                    Some(Protocol::Plain) => return Some(StreamAction::Write { stream, bytes }),
+                    Some(Protocol::Tls(session)) => {
+                        // Writing into memory cannot fail.
+                        _ = session.writer().write_all(&bytes);
+                        self.flush(stream);
+                    }
+                    Some(Protocol::Unknown { .. } | Protocol::Refused(_)) | None => {}
+                },
                 action @ (StreamAction::Close { stream } | StreamAction::Open { stream, .. }) => {
-                    if let Some(session) = self.sessions.get_mut(&stream) {
+                    if let Some(Protocol::Tls(session)) = self.connections.get_mut(&stream) {
                         session.send_close_notify();
                     }
-                    self.plain.remove(&stream);
                     self.flush(stream);
-                    self.sessions.remove(&stream);
+                    self.connections.remove(&stream);
                     self.actions.push_back(action);
                 }
             }

@@ -144,7 +144,7 @@ impl Transfer {
             Action::Measure => {
                 let mut response = download("200 OK");
                 response.is_head = true;
-                response.length = size;
+                response.length = Some(size);
                 response
             }
             Action::ReadWhole | Action::Read { at: 0, .. } | Action::ReadEnd { len: 1.. } if size == 0 => {

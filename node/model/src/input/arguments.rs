@@ -284,16 +284,6 @@ impl<'a> Arguments<'a> {
         self.word().and_then(on_or_off).ok_or_else(|| self.wrong("expected on or off"))
     }
 
-    /// Takes the option `--https`, if it comes next. Phones and editors turn two hyphens into a dash.
-    pub(super) fn https(&mut self) -> bool {
-        let option = self.peek().strip_prefix(['-', '–', '—']);
-        let is_next = option.is_some_and(|rest| rest.trim_start_matches('-').eq_ignore_ascii_case("https"));
-        if is_next {
-            self.word();
-        }
-        is_next
-    }
-
     /// Parses a group and the `@USER` who gets its invitation. Both are optional, and may come in any order.
     pub(super) fn invite(&mut self) -> Result<Command, CommandError> {
         let mut user = self.addressed_user()?;

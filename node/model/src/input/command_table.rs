@@ -10,8 +10,7 @@ use super::suggest::suggestion;
 use super::titles;
 use super::words::{CommandError, shortened, user_name};
 use crate::{
-    Change, Chat, Command, DoorRequest, Encryption, ErrorCode, Management, Pattern, PeopleCommand, Sentence,
-    sentence,
+    Change, Chat, Command, DoorRequest, ErrorCode, Management, Pattern, PeopleCommand, Sentence, sentence,
 };
 
 type Parser = fn(&mut Arguments<'_>) -> Result<Command, CommandError>;
@@ -566,17 +565,14 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["visitors"],
         brief: "let phones and browsers join",
-        usage: "!visitors on|off [GROUP] [--https]",
+        usage: "!visitors on|off [GROUP]",
         about: "show a QR code with which phones and browsers in your network can ask to join a group through this computer; \
-                off ends the code, and admitted visitors stay. With --https, the connection is encrypted, and browsers warn about it",
+                off ends the code, and admitted visitors stay",
         example: "!visitors on",
         everyday: Some(4),
         ..parsed_by(|arguments| {
             let is_on = arguments.on_or_off()?;
-            let mut is_https = arguments.https();
-            let group = arguments.group_or_none()?;
-            is_https |= arguments.https();
-            Ok(manage(group, Management::Visitors(way_in(is_on, is_https))))
+            Ok(manage(arguments.group_or_none()?, Management::Visitors(is_on)))
         })
     },
     CommandSpec {
@@ -610,22 +606,15 @@ static COMMANDS: &[CommandSpec] = &[
     CommandSpec {
         names: &["link"],
         brief: "open your page on your phone",
-        usage: "!link [off|--https]",
-        about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off. \
-                With --https, the connection is encrypted, and browsers warn about it",
+        usage: "!link [off]",
+        about: "show a QR code that opens your own page on a phone in your network; whoever has it acts as you, until !link off",
         example: "!link",
         ..parsed_by(|arguments| {
-            let mut is_https = arguments.https();
             let is_on = arguments.peek().is_empty() || arguments.on_or_off()?;
-            is_https |= arguments.https();
-            Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(way_in(is_on, is_https)))))
+            Ok(Command::People(PeopleCommand::Door(DoorRequest::Link(is_on))))
         })
     },
 ];
-
-fn way_in(is_on: bool, is_https: bool) -> Option<Encryption> {
-    is_on.then_some(if is_https { Encryption::Required } else { Encryption::Optional })
-}
 
 /// Returns the names of the commands.
 pub fn names() -> impl Iterator<Item = &'static str> + Clone {

@@ -69,8 +69,8 @@ fn an_invitation_can_take_the_place_of_a_group() {
 }
 
 #[test]
-fn an_invitation_can_name_its_receiver_and_a_code_for_phones_https() {
-    use crate::{DoorRequest, Encryption, Management, PeopleCommand};
+fn an_invitation_can_name_its_receiver() {
+    use crate::{Management, PeopleCommand};
     let manage = |group: Option<&str>, what| {
         Command::People(PeopleCommand::Manage(group.map(|name| name.parse().unwrap()), what))
     };
@@ -78,18 +78,6 @@ fn an_invitation_can_name_its_receiver_and_a_code_for_phones_https() {
     assert_eq!(parsed("!invite @bob"), manage(None, bob()));
     assert_eq!(parsed("!invite @bob #camp"), manage(Some("camp"), bob()));
     assert_eq!(parsed("!invite camp @bob"), manage(Some("camp"), bob()));
-    for (line, way) in [
-        ("!visitors on", Some(Encryption::Optional)),
-        ("!visitors on --https", Some(Encryption::Required)),
-        ("!visitors on —HTTPS", Some(Encryption::Required)),
-        ("!visitors off", None),
-    ] {
-        assert_eq!(parsed(line), manage(None, Management::Visitors(way)), "{line}");
-    }
-    assert_eq!(
-        parsed("!link --https"),
-        Command::People(PeopleCommand::Door(DoorRequest::Link(Some(Encryption::Required))))
-    );
 }
 
 #[test]

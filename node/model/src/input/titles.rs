@@ -212,7 +212,7 @@ mod tests {
             "!remove Bob Müller *",
             "!admin bob *",
             "!follow * Bob Müller",
-            "!visitors on * --https",
+            "!visitors on *",
             "!p #* to the Miller family",
             ">> #*: hello",
             "!re #* bob yes",

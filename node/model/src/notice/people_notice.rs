@@ -190,8 +190,7 @@ impl PeopleNotice {
                 quiet(sentence!("{who} has no access to {group} through you", who = at_door(*user, name.as_ref())))
             }
             PeopleNotice::Visitor { group, user, host } => plain(sentence!(
-                "{user} is a visitor of {host}, in a browser; unless {host} uses HTTPS, their network can \
-                 read {group}"
+                "{user} is a visitor of {host} in {group}, in a browser"
             ))
             .lasts(InDetails),
             PeopleNotice::NotCarriedOver(group) => plain(sentence!(

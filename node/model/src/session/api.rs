@@ -320,22 +320,13 @@ pub enum SessionEvent {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DoorRequest {
     /// Let browsers ask to join a group, or no longer.
-    Visitors(GroupName, Option<Encryption>),
+    Visitors(GroupName, bool),
     /// Admit the person with this login name or display name. One who is admitted already gets a personal code.
     Admit(String),
     /// Refuse such a person, or send such a visitor away.
     Deny(String),
     /// Let the user's other devices open the user's own page, or no longer.
-    Link(Option<Encryption>),
-}
-
-/// What the user wants of the connections that a code for phones opens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Encryption {
-    /// Plain HTTP will do, unless there is a code for HTTPS already.
-    Optional,
-    /// HTTPS, with a self-signed certificate if the user has no other.
-    Required,
+    Link(bool),
 }
 
 /// A group in a list of groups.

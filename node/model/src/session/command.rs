@@ -6,7 +6,7 @@ use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
 use decury::order::Order;
 
-use super::api::{DoorRequest, Encryption, SessionEvent};
+use super::api::{DoorRequest, SessionEvent};
 use crate::base::chat::Chat;
 use crate::base::error_code::ErrorCode;
 use crate::base::fault_rule::FaultRule;
@@ -332,7 +332,7 @@ pub enum Management {
     /// Move to the group with which a member continues it. The member matters only if there are several.
     Follow(Option<UserName>),
     /// Let browsers ask to join it, or no longer.
-    Visitors(Option<Encryption>),
+    Visitors(bool),
     /// Send this user an invitation in private.
     Invite(UserName),
 }

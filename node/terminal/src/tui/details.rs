@@ -35,7 +35,6 @@ pub(super) fn of_group(state: &State) -> Option<String> {
         lines.push(String::new());
         lines.append(&mut visitors);
         lines.push("A host's computer can read all that its visitors write.".to_owned());
-        lines.push("Unless the host uses HTTPS, their network can read this group.".to_owned());
     }
     lines.push(format!("\nIn commands, this group is #{handle}. Its order is {}.", group.order));
     Some(lines.join("\n"))

@@ -267,7 +267,6 @@ pub(super) fn main(state: &State, is_attached: bool) -> Menu {
             items.extend([
                 run("Invite someone who has Decury", "!invite".to_owned()),
                 run("Let phones and browsers in", "!visitors on".to_owned()),
-                run("Let them in with HTTPS", "!visitors on --https".to_owned()),
                 begin("Send a file", &format!("!send #{group} ")),
                 begin("Rename the group", "!topic "),
                 item("Group info", Action::Details),

@@ -11,7 +11,7 @@ import { isConnected } from './link.js';
 import { ORDER_NAMES, avatar, nameOf, named, titleOf, titled, visitorMark } from './names.js';
 import { takeOver } from './notices.js';
 import { toggleOrder } from './order.js';
-import { readersOfPrivate, readersOfVisitor, readersThroughVisitors } from './privacy.js';
+import { THROUGH_VISITORS, readersOfPrivate, readersOfVisitor } from './privacy.js';
 import { awayFrom, earlierParts, groupOf, isFormer, isGroup, knockedHere, me, personOf, scene } from './scene.js';
 import { beginSearch } from './search.js';
 import { notifications } from './settings.js';
@@ -70,7 +70,7 @@ function aboutGroup(chat) {
     away.length > 0 && heading(group.waits_for_room ? t('Not with you') : t('Away')),
     ...away.map((user) => member(chat, user)),
     group.room !== null && paragraph(sentence(capitalised(group.room)), 'soft'),
-    !me.host && [...group.members, ...away].some(visitorMark) && readersThroughVisitors(),
+    !me.host && [...group.members, ...away].some(visitorMark) && paragraph(THROUGH_VISITORS, 'soft'),
     !me.host && action(t('Invite'), () => invite(chat)),
   ];
 }

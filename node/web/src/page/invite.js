@@ -2,20 +2,20 @@
 
 import { copyButton } from './clipboard.js';
 import { make, shape } from './dom.js';
-import { sentences, t } from './language.js';
+import { t } from './language.js';
 import { avatar, nameOf, named } from './names.js';
-import { isReadable } from './privacy.js';
 import { awayFrom, groupOf, me, scene } from './scene.js';
-import { action, closeSheet, command, explained, heading, paragraph, run, showSheet, toggle } from './sheet.js';
+import { action, closeSheet, command, explained, heading, paragraph, run, showSheet } from './sheet.js';
 
 /** @import { Person } from 'timeline' */
-/** @import { Item, MaybeItem } from './sheet.js' */
+/** @import { Item } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
 
-const ABOUT_HTTPS = sentences(
-  t('HTTPS stops others on the network from listening. It does not stop an attacker who redirects the traffic.'),
-  t('The phone’s browser warns that the connection is not private, because this computer has made its own certificate: choose to go on.'),
-);
+/**
+ * Says what a phone will ask about the certificate that this computer has made.
+ * @param {string} url
+ */
+const browsersWarning = (url) => url.startsWith('https:') && paragraph(t('If the phone warns that the connection is not private, press “Advanced” or “Show Details”, and go on.'), 'centred');
 
 /**
  * @param {string} text
@@ -87,45 +87,22 @@ export function showInvitation(text, chat) {
 }
 
 /**
- * Returns the choice of HTTPS for a code. A change replaces the code.
- * @param {string} url
- * @param {{ on: string, off: string }} lines The commands that show and end the code.
- * @param {(entrance: Entrance) => void} show
- * @returns {MaybeItem}
- */
-function encryption(url, { on, off }, show) {
-  const isEncrypted = url.startsWith('https:');
-  /** @param {boolean} isWanted */
-  const change = async (isWanted) => {
-    if (!isWanted) await command(off);
-    const answer = await command(isWanted ? `${on} --https` : on);
-    if (answer) show(answer);
-  };
-  // With a certificate or a proxy of the user's own, there is nothing to choose.
-  if (isEncrypted && location.protocol === 'https:' && me.isLocal) return false;
-  return toggle(t('Encrypt the connection (HTTPS)'), isEncrypted, change);
-}
-
-/**
  * Shows the answer to `!visitors`.
  * @param {Entrance} entrance
  */
 export function showVisitors({ url, qr, group }) {
   if (!url) return showSheet(t('The code is turned off'), () => [paragraph(t('No one else can ask to join with it. Admitted visitors stay.'))]);
-  const lines = { on: `!visitors on #${group}`, off: `!visitors off #${group}` };
-  const https = encryption(url, lines, showVisitors);
   const readers = explained(
-    isReadable(new URL(url)) ? t('With a visitor, others on this network can read the group.') : t('This computer can read its visitors’ messages.'),
+    t('This computer can read its visitors’ messages.'),
     t('This computer can read all that its visitors write and get, private messages too, and must stay on for them.'),
-    Boolean(https) && ABOUT_HTTPS,
   );
   showSheet(t('Phones and browsers'), () => [
     qr && qrCode(qr),
     paragraph(t('Friends scan this code, and you let them in.'), 'centred'),
+    browsersWarning(url),
     copyable(url),
     readers,
-    https,
-    action(t('Turn off this code'), () => command(lines.off).then((answer) => answer && showVisitors(answer))),
+    action(t('Turn off this code'), () => command(`!visitors off #${group}`).then((answer) => answer && showVisitors(answer))),
   ]);
 }
 
@@ -137,6 +114,7 @@ export function showPersonalCode({ user, url, qr }) {
   showSheet(t('Personal code'), () => [
     qr && qrCode(qr),
     paragraph(t('With this code, {name} gets back in from a new browser. It works once, within ten minutes.', { name: named(user) }), 'centred'),
+    browsersWarning(url),
     copyable(url),
     paragraph(t('Whoever uses it gets the private messages of {name}, and the former browser is shut out.', { name: named(user) }), 'wrong'),
   ]);
@@ -148,17 +126,11 @@ export function showPersonalCode({ user, url, qr }) {
  */
 export function showLink({ url, qr }) {
   if (!url) return showSheet(t('The link is turned off'), () => [paragraph(t('Phones that had it are disconnected.')), action(t('Done'), closeSheet)]);
-  const lines = { on: '!link', off: '!link off' };
-  // On the phone, a new link would end the page's own.
-  const https = me.isLocal && encryption(url, lines, showLink);
-  const isOpen = isReadable(new URL(url));
   showSheet(t('Open on my phone'), () => [
     qr && qrCode(qr),
+    browsersWarning(url),
     copyable(url),
     paragraph(t('Anyone with this link can read and write as you.'), 'wrong'),
-    isOpen && explained(t('Others on this network can read along, and take the link.'), ABOUT_HTTPS),
-    !isOpen && https && explained(t('Your phone may warn about the certificate.'), ABOUT_HTTPS),
-    https,
-    action(t('Turn off this link'), () => command(lines.off).then((answer) => answer && showLink(answer))),
+    action(t('Turn off this link'), () => command('!link off').then((answer) => answer && showLink(answer))),
   ]);
 }

@@ -1,6 +1,7 @@
 // The socket to the node: lines go out, events come in. It connects again by itself, and then repeats the lines that
 // have no answer. Each has an id, so the node executes it once.
 
+import { FetchSocket } from './fetch-socket.js';
 import { language, t } from './language.js';
 import { forgetSecret, hasVisitEnded, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
@@ -49,8 +50,9 @@ export const linkEvents = new EventTarget();
 
 /** @type {Handlers} */
 let handlers;
-/** @type {WebSocket | null} */
+/** @type {WebSocket | FetchSocket | null} */
 let socket = null;
+let isOpen = false;
 let secret = '';
 /** The group at whose door the page is. */
 let door = '';
@@ -64,11 +66,13 @@ let heardAt = 0;
 let deadline = Infinity;
 let answerMs = ANSWER_MS;
 let retry = 0;
-/** The number of attempts in a row at which the node's files could be read, but no socket opened. */
+/** The number of attempts in a row at which the node's files could be read, but no WebSocket opened. */
 let blocked = 0;
+/** The same for the requests that stand in for one. */
+let refused = 0;
 
-/** Whether something on the way, such as a proxy, lets no WebSocket through. One failure may be the node's start. */
-export const isBlocked = () => blocked > 1;
+/** Whether the node answers, but takes no lines from this page. One failure may be the node's start. */
+export const isBlocked = () => refused > 1;
 
 export const isConnected = () => isIn;
 
@@ -88,20 +92,18 @@ export function connect(given = handlers) {
   if (socket) return;
   secret = nextSecret() ?? '';
   if (!secret) return handlers.closed('refused', '');
-  const address = new URL(`socket?lean&lang=${language}${'DecompressionStream' in window ? '&gzip' : ''}`, location.href);
-  const own = new WebSocket(address.href.replace(/^http/, 'ws'));
-  let hasOpened = false;
+  const own = openSocket();
   let isAccepted = false;
   socket = own;
   deadline = performance.now() + ANSWER_MS;
-  own.binaryType = 'arraybuffer';
   own.onopen = () => {
-    hasOpened = true;
-    blocked = 0;
+    isOpen = true;
+    if (!(own instanceof FetchSocket)) blocked = 0;
     own.send(secret);
   };
-  own.onmessage = async ({ data }) => {
+  own.onmessage = async (/** @type {{ data: string | ArrayBuffer }} */ { data }) => {
     isAccepted = true;
+    refused = 0;
     heardAt = performance.now();
     deadline = Infinity;
     // Only updates are compressed, and no other one comes before this one is applied.
@@ -110,13 +112,21 @@ export function connect(given = handlers) {
       if (socket === own) receive(JSON.parse(line));
     }
   };
-  own.onclose = ({ code, reason }) => {
-    if (!hasOpened) probe();
+  own.onclose = (/** @type {{ code: number, reason: string }} */ { code, reason }) => {
+    if (!isOpen || (own instanceof FetchSocket && !isAccepted && !reason)) probe(own);
     if (code === 1008 && !isAccepted) forgetSecret(secret);
     if (hasVisitEnded()) drop('denied');
     else if (!nextSecret()) drop('refused', reason);
     else drop(code === 1000 && reason.includes('elsewhere') ? 'elsewhere' : undefined, reason);
   };
+}
+
+/** A browser or a proxy may let no WebSocket through. The same lines then take plain requests, to the same encrypted address. */
+function openSocket() {
+  const query = `?lean&lang=${language}`;
+  if (blocked > 1 || !window.WebSocket) return new FetchSocket(new URL(`lines${query}`, location.href));
+  const address = new URL(`socket${query}${'DecompressionStream' in window ? '&gzip' : ''}`, location.href);
+  return Object.assign(new WebSocket(address.href.replace(/^http/, 'ws')), { binaryType: 'arraybuffer' });
 }
 
 /** @param {ArrayBuffer} bytes */
@@ -178,10 +188,16 @@ function enter(ready) {
   handlers.open();
 }
 
-/** A browser does not say why a socket has failed, so this tries plain HTTP. */
-async function probe() {
+/**
+ * A browser does not say why a socket has failed, so this tries a file.
+ * @param {WebSocket | FetchSocket} failed
+ */
+async function probe(failed) {
   const answer = await fetch('icon.svg', { method: 'HEAD', cache: 'no-store' }).catch(() => null);
-  blocked = answer?.ok && !isIn ? blocked + 1 : 0;
+  if (!answer?.ok) [blocked, refused] = [0, 0];
+  else if (isIn) return;
+  else if (failed instanceof FetchSocket) refused += 1;
+  else blocked += 1;
 }
 
 /**
@@ -193,6 +209,7 @@ function drop(end, reason = '') {
   socket.onopen = socket.onmessage = socket.onclose = null;
   socket.close();
   socket = null;
+  isOpen = false;
   door = '';
   isIn = false;
   deadline = Infinity;
@@ -205,7 +222,7 @@ function drop(end, reason = '') {
 
 /** @param {number} timeout */
 function ping(timeout) {
-  if (socket?.readyState === WebSocket.OPEN) socket.send('{}');
+  if (isOpen) socket?.send('{}');
   deadline = Math.min(deadline, performance.now() + timeout);
 }
 
@@ -218,6 +235,7 @@ setInterval(() => {
   if (!socket) return;
   if (now > deadline && hasRun) {
     if (isIn) answerMs = Math.min(2 * answerMs, ANSWER_MAX_MS);
+    if (!isOpen) probe(socket);
     drop();
   } else if (deadline === Infinity && now - heardAt > SILENCE_MS) {
     ping(answerMs);

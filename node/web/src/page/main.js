@@ -175,7 +175,7 @@ function showAdvice(advice) {
 
 /** @returns {Advice} */
 function connectionAdvice(reason = '') {
-  if (isBlocked()) return { text: t('Decury answers, but its WebSocket does not get through. Probably a proxy does not pass WebSockets on, or --web-url does not name this address.') };
+  if (isBlocked()) return { text: t('Decury answers, but does not let this page connect. Probably --web-url does not name this address.') };
   if (reason) return { text: t('Connecting to Decury … It answers: {reason}.', { reason: REASONS.get(reason) ?? reason }) };
   if (location.protocol !== 'https:') return { text: absenceInWords() };
   // Chrome forgets its consent to a certificate after a week. A script cannot tell that from a computer that is off,

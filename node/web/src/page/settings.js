@@ -16,6 +16,7 @@ import { nameOf, named, titleOf } from './names.js';
 import { explain } from './news.js';
 import { readersOfOwner, readersOfVisitor } from './privacy.js';
 import { conversationOf, me, scene } from './scene.js';
+import { isScanned } from './secrets.js';
 import { action, actions, choice, command, confirmFirst, drawSheet, field, heading, paragraph, report, run, showSheet, table, toggle } from './sheet.js';
 import { view } from './view.js';
 import { capitalised } from './words.js';
@@ -79,7 +80,7 @@ const notificationItems = () => [
 /** @returns {MaybeItem[]} */
 const deviceItems = () => [
   paragraph(t('Use your name, groups and messages on another device.'), 'soft'),
-  actions([t('Add a computer'), addComputer], [t('Open on my phone'), () => command('!link').then((answer) => answer && showLink(answer))]),
+  actions(!isScanned && [t('Add a computer'), addComputer], [t('Open on my phone'), () => command('!link').then((answer) => answer && showLink(answer))]),
   me.isLocal && heading(t('If this is the new computer')),
   me.isLocal && action(t('Connect to my other computer'), showPairing),
 ];
@@ -88,7 +89,7 @@ const deviceItems = () => [
 function securityItems() {
   const blocked = scene.people.filter(({ is_blocked }) => is_blocked);
   return [
-    me.host ? readersOfVisitor(named(me.host)) : paragraph(readersOfOwner(me.isLocal), 'soft'),
+    me.host ? readersOfVisitor(named(me.host)) : paragraph(readersOfOwner(), 'soft'),
     me.isLocal && heading(t('Backups')),
     me.isLocal && actions([t('Make a backup'), showBackup], [t('Restore a backup'), showRestore]),
     !me.host && heading(t('If a computer is lost or stolen')),

@@ -1,7 +1,7 @@
 // The list: the conversations by time, and then the people and groups with which one could begin.
 
 import { attachmentsOf } from './attachments.js';
-import { $, make, setText, update } from './dom.js';
+import { $, make, update } from './dom.js';
 import { draftOf } from './drafts.js';
 import { entry, speaker } from './entries.js';
 import { icon } from './icons.js';
@@ -10,7 +10,6 @@ import { language, t, tn } from './language.js';
 import { isConnected } from './link.js';
 import { fileInWords } from './media.js';
 import { avatar, nameOf, named, titleOf } from './names.js';
-import { isReadable, readersOfOwner } from './privacy.js';
 import { awayFrom, conversationOf, earlierParts, isFormer, me, scene } from './scene.js';
 import { endSearch, scope, soughtWords } from './search.js';
 import { run } from './sheet.js';
@@ -65,9 +64,6 @@ export function drawSidebar() {
   const name = nameOf(me.user);
   update($('#me'), [[name, () => make('span', { class: 'entry' }, avatar(me.user, name, ''), make('span', { class: 'lines' }, make('b', { dir: 'auto' }, name)))]]);
   $('#begin').hidden = Boolean(me.host || scope) || words.length > 0;
-  // A visitor has read this at the door, and finds it in the details.
-  $('#protection').hidden = Boolean(me.host) || !isReadable(location);
-  setText($('#protection'), $('#protection').hidden ? '' : readersOfOwner(me.isLocal));
 }
 
 /** @param {string} chat */

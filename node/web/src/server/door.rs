@@ -5,8 +5,7 @@ use decury::base::time::Instant;
 use decury_model::base::line_number::LineNumber;
 use decury_model::groups::stay::Stays;
 use decury_model::{
-    Command, DoorRequest, Encryption, ErrorCode, InputLine, Language, Notice, PeopleNotice, Sentence,
-    SessionEvent,
+    Command, DoorRequest, ErrorCode, InputLine, Language, Notice, PeopleNotice, Sentence, SessionEvent,
 };
 use decury_tracker::stream_machine::StreamId;
 use serde::Deserialize;
@@ -32,8 +31,8 @@ impl<S: Service> PageServer<S> {
     /// Executes a command of the host. For an address, the server must listen in the network already.
     pub(crate) fn handle_request(&mut self, now: Instant, re: Option<u64>, request: DoorRequest) {
         let done = match request {
-            DoorRequest::Visitors(group, way) => return self.set_entrance(re, Some(group), way),
-            DoorRequest::Link(way) => return self.set_entrance(re, None, way),
+            DoorRequest::Visitors(group, is_on) => return self.set_entrance(re, Some(group), is_on),
+            DoorRequest::Link(is_on) => return self.set_entrance(re, None, is_on),
             DoorRequest::Admit(name) => self.admit_visitor(now, re, &name),
             DoorRequest::Deny(name) => self.deny(re, &name),
         };
@@ -43,19 +42,12 @@ impl<S: Service> PageServer<S> {
     }
 
     /// Shows or ends the code of a group's door, or else of the link.
-    fn set_entrance(&mut self, re: Option<u64>, group: Option<GroupName>, way: Option<Encryption>) {
-        let is_https = way == Some(Encryption::Required) && !self.access.is_encrypted();
-        // A listener may know a code that has been used with plain HTTP.
-        if way.is_none() || (is_https && !self.reception.is_encrypted(group)) {
-            match group {
-                Some(group) => self.close_door(group, false),
-                None => self.close_link(),
-            }
-        }
+    fn set_entrance(&mut self, re: Option<u64>, group: Option<GroupName>, is_on: bool) {
         let mut url = None;
-        if way.is_some() {
-            let code = self.reception.open(group, is_https);
-            url = Some(self.access.url_for_others(&code, self.reception.is_encrypted(group)));
+        match group {
+            _ if is_on => url = Some(self.access.url_for_others(&self.reception.open(group))),
+            Some(group) => self.close_door(group, false),
+            None => self.close_link(),
         }
         self.report(SessionEvent::Entrance { re, group, url });
     }
@@ -65,7 +57,7 @@ impl<S: Service> PageServer<S> {
     /// The host's pages on this computer stay connected and get a new secret, and so does the page that has asked.
     pub(crate) fn replace_secrets(&mut self, re: Option<u64>, secret: &[u8; 32]) {
         let asker = re.map(|re| LineNumber::split(re).front_end);
-        let (own, is_https) = (self.access.set_secret(secret), self.reception.is_encrypted(None));
+        let own = self.access.set_secret(secret);
         self.reception.close(None);
         for stream in self.page_streams(|page| page.seat == HOST) {
             let Some(Connection::Page(page)) = self.connections.get(&stream) else { continue };
@@ -73,7 +65,7 @@ impl<S: Service> PageServer<S> {
                 self.close(stream, CloseCode::Policy, "the key was replaced");
                 continue;
             }
-            let secret = if page.is_linked { self.reception.open(None, is_https) } else { own.clone() };
+            let secret = if page.is_linked { self.reception.open(None) } else { own.clone() };
             self.say(stream, &json!({ "event": "secret", "secret": secret }));
         }
         for group in Vec::from_iter(self.register().doors()) {
@@ -104,6 +96,11 @@ impl<S: Service> PageServer<S> {
         self.report(SessionEvent::Notice { re, notice: Notice::People(notice) });
     }
 
+    /// Whether `!admit` with this name shows a code.
+    pub(crate) fn gets_personal_code(&self, typed: &str) -> bool {
+        self.reception.find(typed).is_ok_and(|name| !self.reception.is_waiting(name))
+    }
+
     fn admit_visitor(&mut self, now: Instant, re: Option<u64>, typed: &str) -> Result<(), Refusal> {
         let name = self.reception.find(typed)?;
         if !self.reception.is_waiting(name) {
@@ -111,7 +108,7 @@ impl<S: Service> PageServer<S> {
             self.report(SessionEvent::PersonalCode {
                 re,
                 user: name,
-                url: self.access.url_for_others(&code, false),
+                url: self.access.url_for_others(&code),
             });
             return Ok(());
         }

@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury_tracker::stream_machine::StreamId;
+use tungstenite::protocol::Role;
 
 use super::{ADMIT_WITHIN, Connection, HOST, PageServer, SeatId, Service, write};
+use crate::access::is_same;
+use crate::fetch_socket::{FetchRequest, FetchSocket, Post};
 use crate::page_socket::PageSocket;
 use crate::reception::Entry;
 use crate::request::{self, HttpAnswer};
@@ -66,16 +69,47 @@ impl<S: Service> PageServer<S> {
             }
             HttpAnswer::Transfer(transfer) => self.handle_transfer(now, stream, transfer),
             HttpAnswer::Socket { response, request_len, options } => {
-                let mut socket = PageSocket::new();
+                let mut socket = PageSocket::at(Role::Server);
                 socket.options = options;
                 socket.handle_bytes(&browser.request[request_len..]);
-                self.actions.extend(write(stream, response));
-                self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
-                if !S::HAS_SECRET {
-                    self.admit_client(stream);
-                }
+                self.open_socket(now, stream, socket, response);
             }
+            HttpAnswer::Fetch(FetchRequest::Open { id }, options) => {
+                let (socket, response) = FetchSocket::open(id);
+                let response = response.encode(Some(self.unix_us));
+                self.open_socket(now, stream, PageSocket::over_fetch(socket, options), response);
+            }
+            HttpAnswer::Fetch(FetchRequest::Post(post), _) => self.handle_post(now, stream, &post),
         }
+    }
+
+    fn open_socket(&mut self, now: Instant, stream: StreamId, socket: PageSocket, response: Vec<u8>) {
+        self.actions.extend(write(stream, response));
+        self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
+        if !S::HAS_SECRET {
+            self.admit_client(stream);
+        }
+    }
+
+    /// Checks the id before the content has arrived, and then passes the messages to their socket.
+    fn handle_post(&mut self, now: Instant, stream: StreamId, post: &Post) {
+        let has_id = |(its, connection): (&StreamId, &mut Connection)| {
+            is_same(&connection.socket()?.as_fetch()?.id, &post.id).then_some(*its)
+        };
+        let Some(target) = self.connections.iter_mut().find_map(has_id) else {
+            return self.respond(stream, HttpResponse::plain("410 Gone", "this socket is closed"));
+        };
+        let Some(Connection::Browser(browser)) = self.connections.get_mut(&stream) else { return };
+        browser.until = now + KEEP_ALIVE;
+        let Some(content) = browser.request.get(post.content.clone()).map(<[u8]>::to_vec) else { return };
+        let keeps_alive = browser.request.len() == post.content.end;
+        let socket =
+            self.connections.get_mut(&target).and_then(Connection::socket).and_then(PageSocket::as_fetch);
+        let is_taken = socket.is_some_and(|socket| socket.take(post, &content));
+        let mut response = HttpResponse::plain(if is_taken { "200 OK" } else { "409 Conflict" }, "");
+        response.keeps_alive = keeps_alive;
+        self.respond(stream, response);
+        self.read(now, target);
     }
 
     /// Checks the secret before the content has arrived, and then passes the request to the disk or the service.
@@ -126,7 +160,7 @@ impl<S: Service> PageServer<S> {
         let limit = if browser.transfer.take().is_some() { TRANSFERRED_MAX } else { SENT_MAX };
         response.keeps_alive &= browser.sent < limit;
         let stays = response.keeps_alive;
-        let bytes = response.encode(self.unix_us);
+        let bytes = response.encode(Some(self.unix_us));
         browser.sent += bytes.len();
         browser.request = Vec::new();
         browser.may_continue = false;

@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use decury::base::id::{GroupName, UserName};
 use decury_model::base::line_number::LineNumber;
 use decury_model::timeline::{Request, ScreenId};
-use decury_model::{Command, ErrorCode, InputLine, Language, Sentence, SessionEvent, translatable};
+use decury_model::{
+    Command, DeviceCommand, ErrorCode, InputLine, Language, Sentence, SessionEvent, sentence, translatable,
+};
 use serde_json::Value;
 
 use super::Page;
@@ -113,7 +115,7 @@ impl Seat {
         if let Some(meaning) = meaning {
             page.unsent.extend(page_json::understood(at, line.line, &meaning));
         }
-        self.execute(line, command);
+        self.execute(page, line, command);
     }
 
     /// Takes a line that may have come before, on any connection.
@@ -137,7 +139,7 @@ impl Seat {
                 };
                 let meaning = meaning.as_ref().map(Into::into);
                 self.ledger.record(id, line, meaning, page.language());
-                self.execute(line, command);
+                self.execute(page, line, command);
                 (line, meaning, None)
             }
         };
@@ -149,8 +151,15 @@ impl Seat {
         }
     }
 
-    fn execute(&mut self, line: LineNumber, command: Command) {
-        let command = self.allow(line, command);
+    fn execute(&mut self, page: &Page, line: LineNumber, command: Command) {
+        let command = match command {
+            // That would give the user's key to whoever has the link, for good.
+            Command::Device(DeviceCommand::Code | DeviceCommand::Confirm(_)) if page.is_linked => {
+                let text = sentence!("a linked phone cannot add a computer; do that on your computer");
+                Command::Refuse { code: ErrorCode::NotAllowed, text }
+            }
+            command => self.allow(line, command),
+        };
         self.lines.push_back(InputLine { re: Some(line.join()), command });
     }
 

@@ -141,8 +141,8 @@ impl Session {
             }
             Management::Follow(user) => facts.follow(core, re, group, user),
             Management::Secure(without) => facts.secure(core, &request, &without),
-            Management::Visitors(way) => {
-                core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, way) });
+            Management::Visitors(is_on) => {
+                core.emit(SessionEvent::Door { re, request: DoorRequest::Visitors(group, is_on) });
             }
             Management::Invite(user) => {
                 let title = core.timeline.title(group).cloned();

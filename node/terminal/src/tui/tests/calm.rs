@@ -83,7 +83,7 @@ fn absences_and_visitors_are_in_the_header_and_the_details() {
     stage.lacks("F4 shows");
     stage.key(KeyCode::Function(3));
     stage.types("\t\t\t\t\t\r");
-    for words in ["dev: away since 10:54", "cleo is a visitor of bob", "Unless the host uses HTTPS"] {
+    for words in ["dev: away since 10:54", "cleo is a visitor of bob", "can read all that its visitors"] {
         stage.shows(words);
     }
 }

@@ -1,6 +1,5 @@
 //! The door, and everything that a visitor must not reach.
 
-use decury_model::Encryption;
 use decury_model::groups::stay::Stay;
 use decury_model::records::files::FileRoom;
 use decury_model::{DoorRequest, ErrorCode, FileHash, FileOffer, FileReport, Notice, PeopleNotice};
@@ -47,7 +46,7 @@ impl TestServer {
 
     fn knock_at(&mut self, group: &str, person: &str) -> (TestPage, Value) {
         self.reports();
-        let code = self.secret_for(DoorRequest::Visitors(name(group), Some(Encryption::Optional)));
+        let code = self.secret_for(DoorRequest::Visitors(name(group), true));
         let mut page = self.enter(&code);
         self.types(&mut page, &json!({ "knock": person }).to_string());
         let answer = self.events(&mut page).pop().unwrap();
@@ -179,7 +178,7 @@ fn a_visitor_sees_nothing_of_the_host_its_network_or_its_disk() {
 fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     let home = ScratchDir::new();
     let (mut test, mut pia) = visited(&home);
-    let code = test.secret_for(DoorRequest::Visitors(name("camp"), Some(Encryption::Optional)));
+    let code = test.secret_for(DoorRequest::Visitors(name("camp"), true));
     let mut eager = test.enter(&code);
     test.types(&mut eager, "!h camp");
     assert!(test.closes(&eager).contains("expected a knock"));
@@ -190,7 +189,7 @@ fn a_code_opens_only_the_door_and_ends_with_the_knocks_at_it() {
     test.happens(message("the plan"));
     assert_eq!(test.events(&mut waiting), [Value::Null; 0]);
     assert_eq!(test.knock("a: b").1["code"], "bad_name");
-    test.host_asks(DoorRequest::Visitors(name("camp"), None));
+    test.host_asks(DoorRequest::Visitors(name("camp"), false));
     assert!(test.closes(&waiting).contains("denied"));
     let late = test.enter(&code);
     assert!(test.closes(&late).contains("wrong secret"));
@@ -297,12 +296,43 @@ fn the_silent_page_of_a_visitor_is_closed() {
 #[test]
 fn the_end_of_the_link_closes_only_its_pages() {
     let mut test = TestServer::new();
-    let link = test.secret_for(DoorRequest::Link(Some(Encryption::Optional)));
+    let link = test.secret_for(DoorRequest::Link(true));
     let (own, linked) = (test.page(), test.enter(&link));
-    test.host_asks(DoorRequest::Link(None));
+    test.host_asks(DoorRequest::Link(false));
     assert!(test.closes(&linked).contains("the link has ended") && !test.gets(own.stream).1);
     let late = test.enter(&link);
     assert!(test.closes(&late).contains("wrong secret"));
+}
+
+#[test]
+fn a_linked_phone_cannot_add_a_computer() {
+    let mut test = TestServer::new();
+    let link = test.secret_for(DoorRequest::Link(true));
+    for (mut page, is_refused) in [(test.page(), false), (test.enter(&link), true)] {
+        for line in ["!device", "!pair 123456", r#"{"id":"a","line":"!device"}"#] {
+            test.types(&mut page, &line.replace("\"a\"", &format!("\"{is_refused}\"")));
+            let command = test.server.poll_line(seat::HOST).unwrap().command;
+            assert_eq!(command.refusal().is_some(), is_refused, "{line}");
+        }
+    }
+}
+
+#[test]
+fn the_secrets_of_an_earlier_release_end_if_they_have_crossed_the_network_in_plain_text() {
+    let stored = r#"{"doors":[["camp","plain"],["boat","sealed"]],"link":"link","encrypted":["sealed"],
+        "visitors":[{"name":"pia","display_name":"Pia","group":"camp","secret":"hers"}]}"#;
+    for (was_plain, working) in [(true, &["sealed"][..]), (false, &["plain", "sealed", "link", "hers"])] {
+        let mut reception = Reception::new(serde_json::from_str(stored).unwrap(), [1; 32]);
+        reception.upgrade_register(was_plain);
+        let upgraded = reception.register().clone();
+        let mut reception = Reception::new(serde_json::from_value(json!(upgraded)).unwrap(), [2; 32]);
+        reception.upgrade_register(true);
+        assert_eq!(*reception.register(), upgraded, "the next start changes nothing");
+        let opening =
+            ["plain", "sealed", "link", "hers"].into_iter().filter(|it| reception.entry(it).is_some());
+        assert_eq!(Vec::from_iter(opening), working);
+        assert_eq!(upgraded.groups_of(name("pia")), [name("camp")]);
+    }
 }
 
 fn notice(re: Option<u64>, notice: PeopleNotice) -> SessionEvent {
@@ -373,7 +403,7 @@ fn a_visitor_knocks_at_a_second_group_with_her_secret_and_a_refusal_leaves_her_t
     let home = ScratchDir::new();
     let (mut test, mut pia) = visited(&home);
     let secret = test.server.register().visitors()[0].secret.clone();
-    let code = test.secret_for(DoorRequest::Visitors(name("private"), Some(Encryption::Optional)));
+    let code = test.secret_for(DoorRequest::Visitors(name("private"), true));
     let knock = |test: &mut TestServer, secret: &str| {
         let mut page = test.enter(&code);
         test.types(&mut page, &json!({ "secret": secret }).to_string());
@@ -494,11 +524,11 @@ fn a_secret_opens_only_its_own_users_files_and_only_while_it_lasts() {
     let (mut test, _page) = visited(&home);
     let read = |test: &mut TestServer| test.transfer("GET /files/1", "Range: bytes=0-", "");
     test.offers(&home, "the host's");
-    test.secret = test.secret_for(DoorRequest::Link(Some(Encryption::Optional)));
+    test.secret = test.secret_for(DoorRequest::Link(true));
     check(&read(&mut test), 206, "the host's");
-    test.host_asks(DoorRequest::Link(None));
+    test.host_asks(DoorRequest::Link(false));
     check(&read(&mut test), 403, "wrong secret");
-    test.secret = test.secret_for(DoorRequest::Visitors(name("camp"), Some(Encryption::Optional)));
+    test.secret = test.secret_for(DoorRequest::Visitors(name("camp"), true));
     check(&read(&mut test), 403, "wrong secret");
     test.secret = test.knock("Tom").1["secret"].as_str().unwrap().to_owned();
     check(&read(&mut test), 403, "wrong secret");
