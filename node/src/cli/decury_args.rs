@@ -111,7 +111,7 @@ pub struct DecuryArgs {
     #[command(flatten)]
     node: NodeArgs,
 
-    /// Give the page a new secret, so that its former address and bookmarks no longer work
+    /// Forget the browsers that open the page by themselves, so that their bookmarks and tabs no longer work
     #[arg(long, env = "DECURY_WEB_RENEW", help_heading = None::<&str>)]
     web_renew: bool,
 }

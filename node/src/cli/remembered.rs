@@ -43,7 +43,9 @@ pub(crate) struct Remembered {
     #[serde(skip_serializing_if = "Option::is_none")]
     file_cache: Option<u64>,
     pub(crate) web_port: Option<u16>,
-    web_secret: Option<String>,
+    /// The secret of a page that is open while the program starts anew. Only the next run has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    handed_secret: Option<String>,
     pub(crate) notify: AlertRules,
 }
 
@@ -75,7 +77,7 @@ impl Remembered {
 
     /// Adds the remembered settings to options that say nothing about them, and takes over what the options change.
     pub(crate) fn exchange(&mut self, args: &mut NodeArgs) {
-        self.web_secret.take_if(|_| args.web_renew);
+        self.handed_secret.take_if(|_| args.web_renew);
         args.history = args.history.or(self.history);
         args.file_cache = args.file_cache.or(self.file_cache);
         // A script's lower limit would make the next start delete data.
@@ -120,19 +122,9 @@ impl Remembered {
         }
     }
 
-    /// Returns the page's secret. If there is none, it becomes the `fresh` one.
-    pub(crate) fn web_secret(&mut self, fresh: [u8; 32]) -> [u8; 32] {
-        let known = self
-            .web_secret
-            .as_ref()
-            .and_then(|secret| HEXLOWER.decode(secret.as_bytes()).ok()?.try_into().ok());
-        let secret = known.unwrap_or(fresh);
-        self.set_web_secret(&secret);
-        secret
-    }
-
-    pub(crate) fn set_web_secret(&mut self, secret: &[u8; 32]) {
-        self.web_secret = Some(HEXLOWER.encode(secret));
+    /// Returns the page's secret, if the last process has handed one over.
+    pub(crate) fn take_web_secret(&mut self) -> Option<[u8; 32]> {
+        HEXLOWER.decode(self.handed_secret.take()?.as_bytes()).ok()?.try_into().ok()
     }
 
     /// Saves what has changed.
@@ -141,11 +133,11 @@ impl Remembered {
     }
 }
 
-/// Lets the next start serve the page where a browser has it open now.
+/// Lets the start that follows at once serve the page where a browser has it open now.
 pub(crate) fn keep_page(directory: &Path, port: u16, secret: &[u8; 32]) -> Result<(), DataError> {
     let mut settings = Remembered::read(directory)?;
     settings.web_port = Some(port);
-    settings.set_web_secret(secret);
+    settings.handed_secret = Some(HEXLOWER.encode(secret));
     settings.save(directory);
     Ok(())
 }

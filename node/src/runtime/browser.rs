@@ -1,11 +1,19 @@
 //! Opens a page in the user's browser, and says so if that fails.
 
+use std::time::SystemTime;
+
+use decury::io::random_u64;
 use decury_cli::platform::browser::{self, BrowserError};
 use decury_cli::status::print_status;
+use decury_web::with_ticket;
 
 /// Opens an address that has been printed already. Returns what a user who has not seen that must be told.
-pub(super) fn open(url: &str) -> Result<(), String> {
-    let why = match browser::open(url) {
+///
+/// The browser gets a ticket, and never the secret. `is_on_loopback` says that the page is known to listen there without HTTPS.
+pub(super) fn open(url: &str, is_on_loopback: bool) -> Result<(), String> {
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_micros() as u64;
+    let url = with_ticket(url, is_on_loopback, now, random_u64().unwrap_or_default());
+    let why = match browser::open(&url) {
         Ok(()) => return Ok(()),
         // No one expects a browser there.
         Err(error @ BrowserError::NoDesktop) => {
@@ -25,9 +33,11 @@ pub(super) fn open(url: &str) -> Result<(), String> {
 }
 
 /// Does the same on a thread, for a process that must serve the page meanwhile.
-pub(super) fn open_aside(url: &str) {
+pub(super) fn open_aside(url: &str, is_on_loopback: bool) {
     let url = url.to_owned();
-    if let Err(error) = std::thread::Builder::new().name("browser".to_owned()).spawn(move || _ = open(&url)) {
+    if let Err(error) =
+        std::thread::Builder::new().name("browser".to_owned()).spawn(move || _ = open(&url, is_on_loopback))
+    {
         print_status(&format!("cannot open a browser ({error}); open the address yourself"));
     }
 }

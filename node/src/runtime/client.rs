@@ -170,7 +170,7 @@ fn show_page(args: &NodeArgs, url: &str) {
 
 fn open_browser(args: &NodeArgs, url: &str) {
     if !args.stay
-        && let Err(trouble) = browser::open(url)
+        && let Err(trouble) = browser::open(url, args.web.is_some() && args.has_page_on_loopback())
     {
         show_on_desktop(args, "Decury cannot open your browser", &trouble);
     }

@@ -400,13 +400,9 @@ impl Host {
         }
     }
 
-    /// Replaces the secrets of the page, which a copy of the data directory has together with the former key.
+    /// Replaces the secrets of the page, which a thief of the former key may have too.
     fn replace_secrets(&mut self, re: Option<u64>) -> io::Result<()> {
         let secret = random_bytes().map_err(io::Error::other)?;
-        if let Some((settings, directory)) = &mut self.settings {
-            settings.set_web_secret(&secret);
-            settings.save(directory);
-        }
         self.pages.replace_secrets(re, secret)?;
         if self.pages.own_place().is_some() {
             print_status(&format!("your page has a new address: {}", self.pages.own_url()?));

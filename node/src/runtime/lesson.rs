@@ -31,7 +31,7 @@ pub(crate) fn run(stay: bool) -> Result<(), RunError> {
     print_status(&format!("open {url} in your browser"));
     print_status("Ctrl-C ends the lesson");
     if !stay {
-        browser::open_aside(&url);
+        browser::open_aside(&url, true);
     }
     while signals.poll().is_none() {
         let now = driver.wait(streams.poll_timeout(&server))?;

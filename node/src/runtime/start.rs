@@ -15,11 +15,12 @@ use decury_engine::session::Session;
 use decury_engine::store::data_dir::check_parts;
 use decury_engine::store::{HistoryLimit, STORE_FILE, Store};
 use decury_engine::user_files::{UserFiles, clear_uploads};
+use decury_files::data_dir::DataError;
 use decury_model::{
     AlertRules, Alerts, Argument as _, Command, Invitation, PeopleCommand, Program, Restored,
 };
 use decury_tracker::tcp::Streams;
-use decury_web::{Certificate, Guest, Guests, PagePlace, Pages};
+use decury_web::{Certificate, Guest, Guests, PagePlace, Pages, forget_browsers};
 
 use super::config::session_config;
 use super::data_location::DataLocation;
@@ -38,6 +39,9 @@ use crate::backup::{BackupError, leftovers};
 use crate::cli::remembered::{self, Remembered};
 use crate::cli::{Background, JoinArg, NodeArgs, Ui};
 use crate::local::{LocalServer, Socket};
+
+/// The file with the keys of the user's browsers. It belongs to this computer, so no backup has it.
+const BROWSERS: &str = "%browsers.json";
 
 /// Runs a node until it is asked to end or cannot continue.
 pub(super) fn run(args: NodeArgs, name: UserName) -> Result<(), RunError> {
@@ -225,14 +229,19 @@ fn serve_pages(
     let guests = Guests::open(data.visitors(), Arc::new(run));
     let files = args.web_cert.as_ref().zip(args.web_key.as_ref());
     let certificate = files.map(|(chain, key)| Certificate::read(chain, key)).transpose()?;
-    let (port, fresh) = (settings.web_port.unwrap_or(udp_port), random_bytes()?);
-    let secret = settings.web_secret(fresh);
+    let port = settings.web_port.unwrap_or(udp_port);
+    let secret = settings.take_web_secret().map_or_else(random_bytes, Ok)?;
+    let browsers = data.path().filter(|_| args.program == Program::Decury).map(|path| path.join(BROWSERS));
+    if let Some(path) = browsers.as_ref().filter(|_| args.web_renew) {
+        forget_browsers(path).map_err(|error| DataError::of(error, path))?;
+    }
     let place = PagePlace {
         addr: args.web,
         public: args.web_url.clone(),
         advertised: args.advertise.iter().map(|address| address.ip()).collect(),
         port,
         secret,
+        browsers,
         certificate,
         uploads: data.uploads(),
     };
@@ -251,7 +260,7 @@ fn serve_pages(
     }
     page.greeting.iter().for_each(|line| print_status(line));
     if args.program == Program::Decury && !args.stay {
-        browser::open_aside(&page.url);
+        browser::open_aside(&page.url, args.has_page_on_loopback());
     }
     Ok(pages)
 }

@@ -7,9 +7,15 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use data_encoding::BASE64URL_NOPAD;
+use decury::base::recent::Recent;
 use decury::io::reachable_at;
 
+use super::browsers::KnownBrowsers;
 use super::public_url::{PublicUrl, WebOrigin};
+use super::ticket::{self, TicketId};
+
+/// The number of spent tickets that are remembered. Only the user can make one, and it expires long before so many follow.
+const TICKETS_MAX: usize = 1_024;
 
 /// The hosts and the secret of a page.
 #[derive(Debug)]
@@ -24,7 +30,12 @@ pub(super) struct Access {
     /// Whether the server has a self-signed certificate for the network, and speaks plain HTTP on loopback.
     pub(super) has_both_schemes: bool,
     public: Option<PublicUrl>,
+    /// The secret of this run.
     secret: String,
+    /// Whether the user has named a way to her own page from other computers. Otherwise the secret works only on loopback.
+    pub(super) is_for_remote_owner: bool,
+    spent_tickets: Recent<TicketId, ()>,
+    pub(super) browsers: KnownBrowsers,
 }
 
 impl Access {
@@ -42,8 +53,11 @@ impl Access {
             nearby: None,
             is_secure,
             has_both_schemes: false,
+            is_for_remote_owner: public.is_some(),
             public,
             secret,
+            spent_tickets: Recent::new(TICKETS_MAX),
+            browsers: KnownBrowsers::default(),
         };
         access.rebind(bound);
         access
@@ -143,10 +157,21 @@ impl Access {
         [path].into_iter().chain(below)
     }
 
-    /// Replaces the secret, and returns it as a page names it.
-    pub(super) fn set_secret(&mut self, secret: &[u8; 32]) -> String {
+    /// Returns the secret as a page names it.
+    pub(super) fn secret(&self) -> &str {
+        &self.secret
+    }
+
+    /// Replaces the secret, and forgets the browsers that could get the new one.
+    pub(super) fn renew(&mut self, secret: &[u8; 32]) {
         self.secret = BASE64URL_NOPAD.encode(secret);
-        self.secret.clone()
+        self.browsers.clear();
+    }
+
+    /// Whether this is a ticket that works at this time of day. It then works no more.
+    pub(super) fn redeem(&mut self, guess: &str, unix_us: u64) -> bool {
+        let fresh = ticket::check(&self.secret, guess, unix_us).filter(|id| !self.spent_tickets.contains(id));
+        fresh.inspect(|id| self.spent_tickets.insert(*id, ())).is_some()
     }
 
     /// Whether this is the secret.

@@ -61,6 +61,7 @@ static FILES: &[(&str, &[u8])] = files![
     "order.js",
     "outbox-store.js",
     "outbox.js",
+    "owner.js",
     "pasting.js",
     "photo-boxes.js",
     "photo-bytes.js",

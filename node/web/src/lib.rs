@@ -3,7 +3,7 @@
 //! A thread of its own serves it, so no browser can delay the protocol. The thread runs `server`, a state machine
 //! without I/O, on the TCP connections that the tracker uses too. `request` answers HTTP, with the page's own files
 //! from `site`, which `texts` translates, and those of users by `transfer`. `page_socket` speaks
-//! WebSocket or `fetch_socket`, `tls` encrypts, `access` and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
+//! WebSocket or `fetch_socket`, `tls` encrypts, `access`, with `ticket` and `browsers`, and `reception` decide who may come in, and `routing` which front end gets an answer. `page_lines`
 //! turns a page's messages into commands, `page_json` events into its lines, and `snapshot` has the state that a new page
 //! begins with. `guests` runs the visitors' sessions as `visits` decides, and `visitor_rules` confines them. The page itself is in `page/`.
 //! Two pages have no session, and are services of the same server: `welcome` serves the first start, and `lesson` `decury lesson`.
@@ -12,6 +12,7 @@
 //! `page/outbox.js` and `page/transfer.js` how lines and files survive a lost connection.
 
 mod access;
+mod browsers;
 mod certificate;
 mod connector;
 mod fetch_socket;
@@ -37,6 +38,7 @@ mod site;
 mod snapshot;
 pub mod texts;
 mod thread;
+mod ticket;
 mod tls;
 mod transfer;
 mod visitor_rules;
@@ -58,6 +60,8 @@ use decury_model::{Arrival, Chat, ErrorCode, Invitation, Origin, Restored, Sessi
 use decury_tracker::tcp::Streams;
 
 use access::Access;
+use browsers::KnownBrowsers;
+pub use browsers::forget_browsers;
 pub use certificate::{BadCertificate, Certificate, FILE_MAX as CERTIFICATE_FILE_MAX};
 pub use connector::Connector;
 use connector::News;
@@ -69,6 +73,7 @@ use server::PageServer;
 pub use server::VISITOR_FILES;
 use snapshot::Snapshot;
 use thread::PageThread;
+pub use ticket::with_ticket;
 use tls::{PlainHttp, Secured};
 pub use visits::{Guest, Steering};
 
@@ -102,8 +107,10 @@ pub struct PagePlace {
     pub advertised: Vec<IpAddr>,
     /// The port to try first if `addr` has none. A browser keeps what it remembers about a page by address.
     pub port: u16,
-    /// The secret in the page's address.
+    /// The secret in the page's address, for this run.
     pub secret: [u8; 32],
+    /// The file with the browsers that get it by themselves, if this program remembers them.
+    pub browsers: Option<PathBuf>,
     /// The user's own certificate for HTTPS.
     pub certificate: Option<Certificate>,
     /// The directory into which the user's pages upload.
@@ -147,7 +154,8 @@ impl Pages {
 
     /// Starts the thread. Call this only while it does not run.
     pub fn serve(&mut self) -> io::Result<OwnPage> {
-        let PagePlace { addr, public, advertised, port, secret, certificate, uploads } = &self.place;
+        let PagePlace { addr, public, advertised, port, secret, browsers, certificate, uploads } =
+            &self.place;
         let is_secure = certificate.is_some();
         let plain_http = match (certificate, public) {
             (Some(_), _) => PlainHttp::NoOne,
@@ -160,6 +168,9 @@ impl Pages {
         let mut listener = Listener::new(&mut streams, *addr, *port, plain_http == PlainHttp::Anyone)?;
         let bound = listener.bound;
         let mut access = Access::new(bound, public.clone(), secret, is_secure);
+        access.is_for_remote_owner |= addr.is_some_and(|addr| !addr.ip().is_loopback());
+        access.browsers = KnownBrowsers::read(browsers.as_deref(), bound.port());
+        let saved_browsers = browsers.clone().map(|path| (path, access.browsers.clone()));
         let url = access.url();
         let own =
             OwnPage { greeting: greeting(&url, bound, public.as_ref(), is_secure), url, port: bound.port() };
@@ -184,6 +195,7 @@ impl Pages {
             certificate: certificate.clone(),
             advertised: advertised.clone(),
             announced: None,
+            saved_browsers,
             driver,
             streams,
             listener,
@@ -255,6 +267,7 @@ impl Pages {
         } else if let Some((_, guests)) = &mut self.dormant {
             guests.save(&reception::Register::default())?;
             self_signed::delete(guests.directory())?;
+            self.place.browsers.as_deref().map_or(Ok(()), forget_browsers)?;
         }
         Ok(())
     }

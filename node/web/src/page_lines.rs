@@ -93,11 +93,20 @@ pub(super) struct Envelope {
     pub(super) timeline: Option<Request>,
     /// A name that the tabs of the page's browser share, or an empty one if it shows no notifications.
     pub(super) notifies: Option<String>,
+    /// The key with which the page's browser comes back after a restart.
+    pub(super) remember: Option<NewKey>,
     /// Makes `line` run once, however often it is sent.
     pub(super) id: Option<LineId>,
     pub(super) line: Option<String>,
     /// The ledger's mark at the first attempt, if this is a later one.
     pub(super) mark: Option<u64>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct NewKey {
+    pub(super) key: String,
+    /// The one that it replaces.
+    pub(super) former: Option<String>,
 }
 
 /// The name that a page has given a line: 1 to 32 letters and digits.

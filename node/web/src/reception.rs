@@ -166,7 +166,7 @@ impl Reception {
     }
 
     /// Returns 128 bits, which keep a QR code within 24 lines.
-    fn secret(&mut self) -> String {
+    pub(super) fn secret(&mut self) -> String {
         BASE64URL_NOPAD.encode(&self.rng.bytes::<16>())
     }
 

@@ -1,7 +1,7 @@
 //! Serves the page to browsers, without I/O: bytes and events go in, bytes and typed lines come out.
 //!
 //! A connection begins with a request. It gets files (`http`), or becomes a socket. The first message on a socket must be the
-//! page's secret. From then on the page gets the lines of `--ui json`, several in one message if they come quickly,
+//! page's secret, or earn it (`owner`). From then on the page gets the lines of `--ui json`, several in one message if they come quickly,
 //! and sends lines (`page_lines`). Binary messages carry files (`page_files`).
 //!
 //! Another secret leads to a visitor's session, or to the door at which a visitor knocks (`door`). A server without
@@ -11,6 +11,7 @@ mod door;
 mod http;
 mod ledger;
 mod notifying;
+mod owner;
 mod quota;
 mod seat;
 mod service;
@@ -37,13 +38,14 @@ use super::access::Access;
 use super::files::SITE;
 use super::page_files::{self, FilePart, PageFileTask, PageUploads};
 use super::page_json;
-use super::page_lines::{Envelope, LineId};
+use super::page_lines::{Envelope, LineId, NewKey};
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
 use super::routing::{self, PageEvent};
 use super::site::{Site, gzip};
 use super::snapshot::Snapshot;
 use http::Browser;
+use owner::Challenge;
 pub use quota::VISITOR_FILES;
 use seat::Seat;
 pub(crate) use seat::{HOST, PageDirectories, SeatId};
@@ -102,6 +104,7 @@ enum Connection {
     Stranger {
         socket: PageSocket,
         until: Instant,
+        challenge: Option<Challenge>,
     },
     /// A socket that has a group's code, and has knocked if it has a name.
     Caller {
@@ -348,7 +351,9 @@ impl<S: Service> PageServer<S> {
 
     fn seat_of_stream(&self, stream: StreamId) -> Option<SeatId> {
         match self.connections.get(&stream)? {
-            Connection::Browser(Browser { transfer: Some(transfer), .. }) => self.seat_of(&transfer.secret),
+            Connection::Browser(Browser { transfer: Some(transfer), .. }) => {
+                self.seat_of(stream, &transfer.secret)
+            }
             connection => connection.seat(),
         }
     }
@@ -492,9 +497,7 @@ impl<S: Service> PageServer<S> {
             Some(Connection::Caller { .. }) => {
                 return self.close(stream, CloseCode::Policy, "wait for the answer");
             }
-            _ if self.service.is_some() && self.access.opens(text) => return self.admit_client(stream),
-            _ if self.access.opens(text) => return self.admit(now, stream, HOST, false),
-            _ => return self.handle_secret(now, stream, text),
+            _ => return self.handle_stranger(now, stream, text),
         };
         let envelope: Envelope = serde_json::from_str(text).unwrap_or_default();
         // The node sets the pace of these.
@@ -514,6 +517,11 @@ impl<S: Service> PageServer<S> {
                 }
                 page.is_subscribed = request != Request::Close;
                 seat.requests.push_back((page.number, request));
+            }
+            Envelope { remember: Some(NewKey { key, former }), .. } => {
+                if page.seat == HOST && !page.is_linked {
+                    self.access.browsers.add(key, former.as_deref());
+                }
             }
             Envelope { notifies: Some(browser), .. } => page.notifies = browser.try_into().ok(),
             Envelope { id: Some(id), line: Some(line), mark, .. } => {

@@ -16,6 +16,7 @@ use decury_model::base::wake::LoopWaker;
 use decury_model::{DoorRequest, ErrorCode, PeopleNotice, sentence};
 use decury_tracker::tcp::Streams;
 
+use super::browsers::{KnownBrowsers, forget_browsers};
 use super::certificate::Certificate;
 use super::connector::{EVENTS, News, Port};
 use super::guests::Guests;
@@ -47,6 +48,8 @@ pub(super) struct PageThread {
     /// The address that phones know, as far as this run can tell.
     pub(super) announced: Option<IpAddr>,
     pub(super) look_at: Instant,
+    /// The file with the host's browsers, and its content.
+    pub(super) saved_browsers: Option<(PathBuf, KnownBrowsers)>,
 }
 
 impl PageThread {
@@ -69,6 +72,7 @@ impl PageThread {
         while !self.host.news.is_empty() {
             self.take_news(HOST);
         }
+        self.save_browsers();
         self.server.inner.end();
         let give_up =
             Wakeup { at: self.driver.now() + END_WITHIN, reason: "web: end without the last events" };
@@ -112,6 +116,7 @@ impl PageThread {
         self.streams.receive(&mut self.driver, &mut self.server);
         self.server.inner.follow_stays(&self.guests.visits);
         self.follow_register();
+        self.save_browsers();
         let server = &mut self.server.inner;
         if let Ok(mut language) = self.host.flags.language.lock() {
             *language = server.register().language();
@@ -258,6 +263,22 @@ impl PageThread {
             && self.announced.replace(ip).is_some_and(|former| former != ip)
         {
             self.server.inner.notify(None, PeopleNotice::PageAddress(Some(ip)));
+        }
+    }
+
+    fn save_browsers(&mut self) {
+        let known = &self.server.inner.access.browsers;
+        let Some((path, saved)) = self.saved_browsers.as_mut().filter(|(_, saved)| saved != known) else {
+            return;
+        };
+        saved.clone_from(known);
+        if let Err(error) = known.save(path) {
+            // A key that the user has had forgotten must not come back with the next start.
+            _ = forget_browsers(path);
+            print_status(&format!(
+                "cannot save {}: {error}; after a restart, open Decury anew",
+                path.display()
+            ));
         }
     }
 

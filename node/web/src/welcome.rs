@@ -1,6 +1,6 @@
 //! Serves the page before there is a user: it asks for a name, the code of another computer, or a backup.
 //!
-//! It is the user's own page, at the address and with the secret that it keeps afterwards. Its socket begins with the event
+//! It is the user's own page, at the address and with the secret that the node's first run takes over. Its socket begins with the event
 //! `welcome` in the place of `ready`, and each line gets one answer.
 
 use std::collections::{BTreeMap, VecDeque};

@@ -7,7 +7,7 @@ import { keepCodeForInstalledPage } from './secrets.js';
 const VERSION = new URL(import.meta.url).pathname.split('/').slice(-2)[0];
 const RELOADED_FOR = 'decury/reloaded';
 
-// On iOS, an installed page has a storage of its own. So its manifest names no `start_url`, and the address keeps its secret.
+// On iOS, an installed page has a storage of its own. So its manifest names no `start_url`, and the address keeps its code.
 document.head.append(make('link', { rel: 'manifest', href: 'standalone' in navigator ? 'manifest.json' : 'app.json' }));
 addEventListener('appinstalled', () => keepCodeForInstalledPage(true));
 

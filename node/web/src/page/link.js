@@ -3,7 +3,8 @@
 
 import { FetchSocket } from './fetch-socket.js';
 import { language, t } from './language.js';
-import { forgetSecret, hasVisitEnded, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
+import { BY_KEY, introduction, keepRun, noteOwner, proof, register } from './owner.js';
+import { forgetSecret, hasVisitEnded, isScanned, keepSecret, nextSecret, noteVisits, replaceCode, secretFor } from './secrets.js';
 
 /** @typedef {{ code?: string, text: string, page_text?: string, typed_text?: string }} Failure */
 /** @typedef {any} NodeEvent An event of docs/reference/socket.md. */
@@ -53,6 +54,8 @@ let handlers;
 /** @type {WebSocket | FetchSocket | null} */
 let socket = null;
 let isOpen = false;
+/** Whether the node has taken this socket's secret. */
+let isAccepted = false;
 let secret = '';
 /** The group at whose door the page is. */
 let door = '';
@@ -93,16 +96,15 @@ export function connect(given = handlers) {
   secret = nextSecret() ?? '';
   if (!secret) return handlers.closed('refused', '');
   const own = openSocket();
-  let isAccepted = false;
+  isAccepted = false;
   socket = own;
   deadline = performance.now() + ANSWER_MS;
-  own.onopen = () => {
+  own.onopen = async () => {
     isOpen = true;
     if (!(own instanceof FetchSocket)) blocked = 0;
-    own.send(secret);
+    own.send(secret === BY_KEY ? await introduction() : secret);
   };
   own.onmessage = async (/** @type {{ data: string | ArrayBuffer }} */ { data }) => {
-    isAccepted = true;
     refused = 0;
     heardAt = performance.now();
     deadline = Infinity;
@@ -114,11 +116,20 @@ export function connect(given = handlers) {
   };
   own.onclose = (/** @type {{ code: number, reason: string }} */ { code, reason }) => {
     if (!isOpen || (own instanceof FetchSocket && !isAccepted && !reason)) probe(own);
-    if (code === 1008 && !isAccepted) forgetSecret(secret);
+    const isWrong = code === 1008 && !isAccepted;
+    if (isWrong) forgetSecret(secret);
     if (hasVisitEnded()) drop('denied');
     else if (!nextSecret()) drop('refused', reason);
+    else if (isWrong) tryNextSecret();
     else drop(code === 1000 && reason.includes('elsewhere') ? 'elsewhere' : undefined, reason);
   };
+}
+
+/** Each restart ends the owner's secret, so that is no news for her. */
+function tryNextSecret() {
+  socket = null;
+  isOpen = false;
+  connect();
 }
 
 /** A browser or a proxy may let no WebSocket through. The same lines then take plain requests, to the same encrypted address. */
@@ -134,6 +145,8 @@ const decompress = (bytes) => new Response(new Response(bytes).body?.pipeThrough
 
 /** @param {NodeEvent} event */
 function receive(event) {
+  if (event.event === 'challenge') return void prove(event.text);
+  isAccepted = true;
   switch (event.event) {
     case 'pong':
       answerMs = ANSWER_MS;
@@ -142,8 +155,7 @@ function receive(event) {
       mark = event.mark;
       return unanswered.get(event.re)?.understood?.(event);
     case 'secret':
-      secret = event.secret;
-      return replaceCode(secret);
+      return takeSecret(event.secret);
     case 'denied':
       forgetSecret(secret);
       return drop('denied');
@@ -178,12 +190,30 @@ function receive(event) {
   else line?.resolve(event);
 }
 
+/** @param {string} challenge */
+async function prove(challenge) {
+  const own = socket;
+  own?.send(await proof(challenge));
+}
+
+/** @param {string} fresh The node gives it for a ticket or a key, and after the user has replaced hers. */
+function takeSecret(fresh) {
+  if (isScanned) replaceCode(fresh);
+  else keepRun({ secret: fresh, hasKey: secret === BY_KEY });
+  secret = fresh;
+  if (isIn && !isScanned) register(tell);
+}
+
 /** @param {NodeEvent} ready */
 function enter(ready) {
   isIn = true;
   lineCount = 0;
   mark = ready.mark;
+  const isOwner = !ready.visits && !isScanned;
   if (ready.visits) noteVisits(secret, ready.visits);
+  if (isOwner) noteOwner(secret);
+  // The first page has no place for a key yet.
+  if (isOwner && ready.event === 'ready') register(tell);
   flush();
   handlers.open();
 }
@@ -263,10 +293,12 @@ export function knock(message) {
 
 /**
  * Says something that holds for this connection only, and so does not wait for the next one.
- * @param {{ timeline: import('timeline').Request } | { notifies?: string }} message
+ * @param {{ timeline: import('timeline').Request } | { notifies?: string } | { remember: object }} message
+ * @returns {boolean} Whether there is one.
  */
 export function tell(message) {
   if (isIn) socket?.send(JSON.stringify(message));
+  return isIn;
 }
 
 /** @param {import('timeline').Request} timeline */

@@ -1,15 +1,16 @@
-// The secrets with which this browser may come in: the one in the address, and those that it got as a visitor.
+// The secrets with which this browser may come in: a scanned code, those that it got as a visitor, and the owner's.
+
+import { SCANNED_LENGTH, isGiven, ownSecrets } from './owner.js';
 
 /** @typedef {{ code: string, group: string, secret: string }} Visit */
 
 const ITEM = `decury/visits ${location.pathname}`;
 const VISITS_MAX = 20;
-/** The length of a code for phones. The secret of one's own page is longer. */
-const SCANNED_LENGTH = 22;
 
 const INSTALLED = `decury/installed ${location.pathname}`;
 
-let code = location.hash.slice(1) || codeOfInstalledPage();
+/** The code in the address, unless that had the owner's. */
+let code = [location.hash.slice(1), isGiven ? '' : codeOfInstalledPage()].find((it) => it.length === SCANNED_LENGTH) ?? '';
 /** @type {Set<string>} */
 const refused = new Set();
 /**
@@ -20,9 +21,9 @@ let unsaved;
 /** Whether this page has been inside as a visitor. It then stays so while any of its secrets works. */
 let hasEntered = false;
 
-export const isScanned = code.length === SCANNED_LENGTH;
+export const isScanned = code !== '';
 
-/** An installed page starts at an address without the secret, because a browser may send that address to its maker. */
+/** An installed page starts at an address without the code, because a browser may send that address to its maker. */
 function codeOfInstalledPage() {
   try {
     return localStorage.getItem(INSTALLED) ?? '';
@@ -31,12 +32,12 @@ function codeOfInstalledPage() {
   }
 }
 
-/** @param {boolean} isInstalled Otherwise this only renews the secret of a page that was installed before. */
+/** @param {boolean} isInstalled Otherwise this only renews the code of a page that was installed before. */
 export function keepCodeForInstalledPage(isInstalled) {
   if (isInstalled || codeOfInstalledPage()) localStorage.setItem(INSTALLED, code);
 }
 
-/** @param {string} secret It replaces the one in the address, together with the user's key. */
+/** @param {string} secret It replaces the link in the address, together with the user's key. */
 export function replaceCode(secret) {
   code = secret;
   history.replaceState(history.state, '', `#${secret}`);
@@ -70,7 +71,8 @@ export function nextSecret() {
   const all = visits();
   const saved = all.map(({ secret }) => secret);
   const others = hasEntered ? [...saved, code] : [code, ...saved];
-  return [all.find((visit) => visit.code === code)?.secret, ...others].find((secret) => secret && !refused.has(secret));
+  const first = isScanned ? [all.find((visit) => visit.code === code)?.secret] : ownSecrets();
+  return [...first, ...others].find((secret) => secret && !refused.has(secret));
 }
 
 /** Whether this page has been inside as a visitor, and all of the visitor's secrets have been refused since. */

@@ -52,12 +52,13 @@ impl<S: Service> PageServer<S> {
         self.report(SessionEvent::Entrance { re, group, url });
     }
 
-    /// Ends all codes and visits, since a copy of the disk has their secrets.
+    /// Ends all codes and visits, since a copy of the disk has their secrets, and forgets the host's browsers.
     ///
     /// The host's pages on this computer stay connected and get a new secret, and so does the page that has asked.
     pub(crate) fn replace_secrets(&mut self, re: Option<u64>, secret: &[u8; 32]) {
         let asker = re.map(|re| LineNumber::split(re).front_end);
-        let own = self.access.set_secret(secret);
+        self.access.renew(secret);
+        let own = self.access.secret().to_owned();
         self.reception.close(None);
         for stream in self.page_streams(|page| page.seat == HOST) {
             let Some(Connection::Page(page)) = self.connections.get(&stream) else { continue };

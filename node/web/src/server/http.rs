@@ -85,7 +85,8 @@ impl<S: Service> PageServer<S> {
 
     fn open_socket(&mut self, now: Instant, stream: StreamId, socket: PageSocket, response: Vec<u8>) {
         self.actions.extend(write(stream, response));
-        self.connections.insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN });
+        self.connections
+            .insert(stream, Connection::Stranger { socket, until: now + ADMIT_WITHIN, challenge: None });
         if !S::HAS_SECRET {
             self.admit_client(stream);
         }
@@ -114,7 +115,7 @@ impl<S: Service> PageServer<S> {
 
     /// Checks the secret before the content has arrived, and then passes the request to the disk or the service.
     fn handle_transfer(&mut self, now: Instant, stream: StreamId, mut transfer: Transfer) {
-        let Some(seat) = self.seat_of(&transfer.secret) else {
+        let Some(seat) = self.seat_of(stream, &transfer.secret) else {
             return self.respond(stream, transfer.refusal("403 Forbidden", "wrong secret"));
         };
         let seat = self.seats.get_mut(&seat);
@@ -146,12 +147,12 @@ impl<S: Service> PageServer<S> {
         }
     }
 
-    pub(super) fn seat_of(&self, secret: &str) -> Option<SeatId> {
+    pub(super) fn seat_of(&self, stream: StreamId, secret: &str) -> Option<SeatId> {
         match self.reception.entry(secret) {
             Some(Entry::Link) => Some(HOST),
             Some(Entry::Visitor(name)) => Some(Some(name)),
             Some(Entry::Door(_) | Entry::Knock(..) | Entry::Personal(_)) => None,
-            None => self.access.opens(secret).then_some(HOST),
+            None => (self.may_be_owner(stream) && self.access.opens(secret)).then_some(HOST),
         }
     }
 

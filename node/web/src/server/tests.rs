@@ -1,6 +1,7 @@
 //! Tests of the page's server: each rule of its security, and what pages get.
 
 mod http;
+mod owner;
 mod resuming;
 mod services;
 mod state;
@@ -29,6 +30,8 @@ const ANN: MemberId = MemberId { incarnation: Incarnation(0xa), join: 0 };
 struct TestServer<S = Infallible> {
     server: PageServer<S>,
     secret: String,
+    /// Where the next connections come from.
+    peer: SocketAddr,
     now: Instant,
     connections: u64,
     /// The bytes that each connection has got and not read, and whether it is closed.
@@ -59,13 +62,20 @@ impl TestServer {
 impl<S: Service> TestServer<S> {
     fn of(server: PageServer<S>) -> TestServer<S> {
         let secret = server.access.url().split_once('#').unwrap().1.to_owned();
-        TestServer { server, secret, now: Instant::ZERO, connections: 0, written: BTreeMap::new() }
+        TestServer {
+            server,
+            secret,
+            peer: name("127.0.0.1:9"),
+            now: Instant::ZERO,
+            connections: 0,
+            written: BTreeMap::new(),
+        }
     }
 
     fn connect(&mut self) -> StreamId {
         self.connections += 1;
         let stream = StreamId(2 * self.connections + 1);
-        self.server.handle_opened(self.now, stream, "127.0.0.1:9".parse().unwrap());
+        self.server.handle_opened(self.now, stream, self.peer);
         stream
     }
 

@@ -24,7 +24,7 @@ impl TestServer {
         std::iter::from_fn(|| self.server.poll_line(seat::HOST)).map(event).collect()
     }
 
-    fn secret_for(&mut self, request: DoorRequest) -> String {
+    pub(super) fn secret_for(&mut self, request: DoorRequest) -> String {
         let [SessionEvent::Entrance { url: Some(url), .. } | SessionEvent::PersonalCode { url, .. }] =
             &self.host_asks(request)[..]
         else {
