@@ -188,13 +188,13 @@ test('a download shows no speed once the node has gone', async () => {
   await rowOf(page, 'film.bin').getByText(/^\d+ %$/).waitFor();
 });
 
-test('Storage deletes files without a message and replaced data, and Quit names a file that no one has', async (t) => {
+test('Storage deletes files without a message and replaced data, and Quit names a file that no one has', async () => {
   const [stray, replaced] = [`ann/uploads/kept/${'ab'.repeat(32)}`, 'ann/replaced-a1B2c3/node.db'].map((name) => world.path(name));
   for (const path of [stray, replaced]) {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, Buffer.alloc(2000));
   }
-  const { page } = await host(t, '--join', 'lobby');
+  const page = await world.page(await world.decury('ann', '--data', world.path('ann'), '--join', 'lobby'));
   await attach(page, { name: 'notes.txt', buffer: Buffer.from('only here') });
   await rowOf(page, 'notes.txt').waitFor();
   for (const words of ['Delete the files without a message', 'Delete the data from before a restore']) {

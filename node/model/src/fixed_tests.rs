@@ -43,7 +43,7 @@ fn decode_change(bytes: &'static [u8]) -> Option<Change> {
 
 fn encode_change(change: &Change) -> Bytes {
     let target = "0000000000000001.2-3".parse().unwrap();
-    Extra::Amendment(Amendment { target, version: 4, change: change.clone() }).encode()
+    Extra::Amendment(Amendment { target, version: 4, change: change.clone(), file: None }).encode()
 }
 
 fn check_json<T: Debug + Serialize + DeserializeOwned>(fixed: &mut FixedBytes, name: &str) {

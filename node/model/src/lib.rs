@@ -41,7 +41,7 @@ pub use groups::invitation_line::check_invitation_line;
 pub use groups::subscription::{Subscription, Ticket};
 pub use language::Language;
 pub use messages::alerts::{AlertRules, Alerts, BadAlerts};
-pub use messages::amendment::{Amending, Amendment, Change, Original, RESPONSE_MAX};
+pub use messages::amendment::{Amending, Amendment, Change, FileTag, Original, RESPONSE_MAX};
 pub use messages::file_offer::{
     CAPTION_MAX, FileHash, FileNote, FileOffer, INCOMING, KEPT, Shape, UPLOADS, file_name, size,
 };

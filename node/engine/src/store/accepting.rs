@@ -226,6 +226,9 @@ impl Batch<'_> {
             {
                 self.offers().withdraw(row)?;
             }
+            if let Some(tag) = review.unknown_file {
+                self.offers().delete_stray(original, tag)?;
+            }
             let stored = self.stored(chat)?;
             stored.bytes = stored.bytes.saturating_add_signed(growth);
             stored.is_changed = true;

@@ -16,7 +16,12 @@ fn the_order_of_arrival_makes_no_difference() {
     let (scratch, mut rng) = (StoreDir::new(), Rng::from_seed(1));
     let mut database = scratch.open(PLENTY);
     let amend = |target, version, change| {
-        group_codec::encode_extra(&Extra::Amendment(Amendment { target: id(1, 0, target), version, change }))
+        group_codec::encode_extra(&Extra::Amendment(Amendment {
+            target: id(1, 0, target),
+            version,
+            change,
+            file: None,
+        }))
     };
     let mut messages = vec![("ann", group_codec::encode(b"first")), ("ann", group_codec::encode(b"second"))];
     messages.extend([
@@ -60,7 +65,8 @@ fn no_copy_of_a_withdrawn_text_stays_in_a_page_that_the_row_has_left() {
             standing.push((group, count));
             if rng.chance(1, 5) {
                 let (group, target) = standing.swap_remove(rng.below(standing.len() as u64) as usize);
-                let amendment = Amendment { target: id(1, 0, target), version: 1, change: Change::Unsend };
+                let amendment =
+                    Amendment { target: id(1, 0, target), version: 1, change: Change::Unsend, file: None };
                 let mut record = delivered(group, id(2, 0, count), "");
                 let JournalRecord::Accepted(accepted) = &mut record else { unreachable!() };
                 accepted.messages[0].0.payload = group_codec::encode_extra(&Extra::Amendment(amendment));

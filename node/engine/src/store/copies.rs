@@ -3,8 +3,9 @@
 //! A copy's worth follows from its offers, so each change of an offer reviews it. A kept copy without an offer stays, because the
 //! store may be older than the folder. Only a row in `deleted_files` lets it go.
 
-use decury_model::FileHash;
+use decury::base::id::MessageId;
 use decury_model::records::files::{Content, FileClass, FileCopy, SMALL_MAX, Shelf};
+use decury_model::{FileHash, FileTag};
 use rusqlite::{Error, OptionalExtension as _, Row, params};
 
 use super::offers::{Offers, STANDING, class_column};
@@ -132,6 +133,17 @@ impl Offers<'_> {
     pub(super) fn delete_strays(self) -> Result<(), Error> {
         let sql = "INSERT OR IGNORE INTO deleted_files SELECT hash FROM copies WHERE worth = ?";
         self.execute(sql, [Worth::Stray as i64])
+    }
+
+    /// Deletes the file of a withdrawn message that this store has never had, since it is older than the folder.
+    pub(super) fn delete_stray(self, message: MessageId, tag: FileTag) -> Result<(), Error> {
+        let mut select = self.db.prepare_cached("SELECT hash FROM copies WHERE worth = ?")?;
+        let strays = select.query_map([Worth::Stray as i64], |row| row.get(0).map(FileHash))?;
+        let strays: Vec<FileHash> = strays.collect::<Result<_, _>>()?;
+        match strays.into_iter().find(|&hash| FileTag::of(message, hash) == tag) {
+            Some(hash) => self.note_deleted(hash),
+            None => Ok(()),
+        }
     }
 
     /// Brings all that is known about a hash in line with its offers. It reads no more than one of each class.

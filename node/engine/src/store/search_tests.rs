@@ -65,7 +65,7 @@ pub(super) fn haystack() -> Database {
 
 /// Returns the record that changes one of those needles.
 pub(super) fn amended(needle: u64, change: Change) -> JournalRecord {
-    let extra = Extra::Amendment(Amendment { target: id(1, 1, needle), version: 1, change });
+    let extra = Extra::Amendment(Amendment { target: id(1, 1, needle), version: 1, change, file: None });
     let message = StoredMessage::direct(id(2, 0, needle), name("bob"), group_codec::encode_extra(&extra));
     sample::accepted(Chat::Group(name("b")), Origin::CaughtUp, message, Times::default())
 }
@@ -99,7 +99,7 @@ fn random_payload(rng: &mut Rng, chat: Chat, target: MessageId) -> Bytes {
     let text = |bytes: Bytes| if is_group { group_codec::encode(&bytes) } else { bytes };
     let extra = |extra: Extra| if is_group { group_codec::encode_extra(&extra) } else { extra.encode() };
     let version = rng.below(9);
-    let amend = |change| extra(Extra::Amendment(Amendment { target, version, change }));
+    let amend = |change| extra(Extra::Amendment(Amendment { target, version, change, file: None }));
     let words = random_words(rng, 5);
     let offer = FileOffer { name: "train.jpg".to_owned(), bytes: 9, hash: FileHash([b'a'; 32]) };
     let note = FileNote { caption: words.clone(), ..FileNote::default() };

@@ -210,7 +210,7 @@ fn whatever_decodes_as_a_note_or_an_answer_survives_another_round() {
 
 /// Returns the record of an amendment of the first message, in its author's name.
 fn amendment(count: u64, change: Change, proven: bool) -> JournalRecord {
-    let extra = Extra::Amendment(Amendment { target: id(1, 0, 1), version: count, change });
+    let extra = Extra::Amendment(Amendment { target: id(1, 0, 1), version: count, change, file: None });
     let message = StoredMessage::direct(id(1, 0, count), name("bob"), group_codec::encode_extra(&extra));
     let origin = Origin::Synced { is_fresh: false };
     sample::accepted(chat(), origin, StoredMessage { proven, ..message }, Times::default())

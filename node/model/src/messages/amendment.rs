@@ -6,9 +6,11 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
+use ring::digest::{SHA256, digest};
 
 use crate::base::chat::Chat;
 use crate::base::short_text::Emoji;
+use crate::messages::file_offer::FileHash;
 
 /// The longest text of an edit or of a private reply, in bytes. The rest of a message names the other one.
 pub const RESPONSE_MAX: usize = 65_000;
@@ -32,6 +34,20 @@ pub struct Amendment {
     /// Of a user's reactions or edits, that with the highest version stands.
     pub version: u64,
     pub change: Change,
+    /// The file that a withdrawn message has offered.
+    pub file: Option<FileTag>,
+}
+
+/// Tells a computer which of its files a withdrawal means, if it has the file and has never had the message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileTag(pub u64);
+
+impl FileTag {
+    /// Returns the tag of a message's file. It differs for each message, and doesn't give away the hash, which fetches the file.
+    pub fn of(message: MessageId, hash: FileHash) -> FileTag {
+        let digest = digest(&SHA256, &[message.to_string().as_bytes(), &hash.0].concat());
+        FileTag(digest.as_ref().iter().take(8).fold(0, |tag, &byte| tag << 8 | u64::from(byte)))
+    }
 }
 
 /// An amendment as it has arrived.
@@ -54,8 +70,8 @@ pub struct Original {
     pub from: UserName,
     /// Whether the author has sent or signed it.
     pub proven: bool,
-    /// Whether it is a text, which can be edited.
-    pub is_text: bool,
+    /// The file that it offers. Only a message without one can be edited.
+    pub file: Option<FileTag>,
     /// Whether its content is gone.
     pub is_withdrawn: bool,
 }
@@ -75,7 +91,9 @@ impl Original {
         for one in all.iter().filter(|_| unsent.is_none() && !self.is_withdrawn) {
             match one.amendment.change {
                 Change::React(_) => _ = places.insert(Some(one.from), one.id),
-                Change::Edit(_) if self.is_text && self.is_authors(one) => _ = places.insert(None, one.id),
+                Change::Edit(_) if self.file.is_none() && self.is_authors(one) => {
+                    _ = places.insert(None, one.id)
+                }
                 Change::Edit(_) | Change::Unsend => {}
             }
         }
@@ -100,7 +118,7 @@ mod tests {
     }
 
     fn by(from: &str, count: u64, version: u64, change: Change) -> Amending {
-        let amendment = Amendment { target: id(1), version, change };
+        let amendment = Amendment { target: id(1), version, change, file: None };
         Amending { id: id(count), from: from.parse().unwrap(), proven: true, amendment }
     }
 
@@ -111,7 +129,7 @@ mod tests {
             id: id(1),
             from,
             proven: true,
-            is_text: true,
+            file: None,
             is_withdrawn: false,
         };
         let [forward, backward] =

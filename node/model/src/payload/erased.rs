@@ -41,7 +41,7 @@ mod tests {
         let id = |count| MessageId { sender: MemberId { incarnation: Incarnation(1), join: 0 }, count };
         let erasure = Erasure::new([ErasedRun { last: id(7), rank: 1 }], ErasureDates::default(), None);
         let takes = |own, target, change| {
-            let amendment = Amendment { target: id(target), version: 1, change };
+            let amendment = Amendment { target: id(target), version: 1, change, file: None };
             erasure.takes(Chat::User("bob".parse().unwrap()), id(own), &Extra::Amendment(amendment).encode())
         };
         assert!(takes(9, 7, Change::Edit("new".into())) && !takes(9, 8, Change::Edit("new".into())));

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use decury::base::id::MessageId;
 
 use crate::base::short_text::Title;
-use crate::messages::amendment::{Amendment, Change};
+use crate::messages::amendment::{Amendment, Change, FileTag};
 use crate::messages::text::Text;
 
 const SEPARATOR: u8 = 0x1d;
@@ -31,9 +31,10 @@ pub enum Extra {
 
 impl Extra {
     pub fn encode(&self) -> Bytes {
+        let tag;
         let (text, id, verb, version): (&[u8], _, _, _) = match self {
             Extra::Reply(to, text) => (text, Some(to), "reply", 0),
-            Extra::Amendment(Amendment { target, version, change }) => match change {
+            Extra::Amendment(Amendment { target, version, change, file }) => match change {
                 Change::React(emoji) => (
                     emoji.as_ref().map_or("", |emoji| emoji.as_str()).as_bytes(),
                     Some(target),
@@ -41,7 +42,10 @@ impl Extra {
                     *version,
                 ),
                 Change::Edit(text) => (text, Some(target), "edit", *version),
-                Change::Unsend => (b"", Some(target), "unsend", *version),
+                Change::Unsend => {
+                    tag = file.map(|FileTag(tag)| tag.to_string()).unwrap_or_default();
+                    (tag.as_bytes(), Some(target), "unsend", *version)
+                }
             },
             Extra::Title(version, title) => {
                 (title.as_ref().map_or("", Title::as_str).as_bytes(), None, "title", *version)
@@ -60,14 +64,17 @@ impl Extra {
         let at = bytes.len() - behind - 1;
         let (text, mut words) = (bytes.slice(..at), str::from_utf8(&bytes[at + 1..]).ok()?.split(' '));
         let (id, verb, version) = (words.next()?.parse().ok(), words.next()?, words.next()?.parse().ok()?);
-        let amend = |target, change| Extra::Amendment(Amendment { target, version, change });
+        let amend = |target, change| Extra::Amendment(Amendment { target, version, change, file: None });
         Some(match (verb, id) {
             ("reply", Some(to)) if !text.is_empty() => Extra::Reply(to, text),
             ("react", Some(id)) => {
                 optional(&text).map_or(Extra::Void, |emoji| amend(id, Change::React(emoji)))
             }
             ("edit", Some(id)) if !text.is_empty() => amend(id, Change::Edit(text)),
-            ("unsend", Some(id)) => amend(id, Change::Unsend),
+            ("unsend", Some(target)) => {
+                let file = optional(&text).flatten().map(FileTag);
+                Extra::Amendment(Amendment { target, version, change: Change::Unsend, file })
+            }
             ("title", None) => optional(&text).map_or(Extra::Void, |title| Extra::Title(version, title)),
             ("withdrawn", None) => Extra::Withdrawn,
             ("void", None) if text == "left" => Extra::Departure,
@@ -114,11 +121,16 @@ mod tests {
         let longest = Bytes::from("x".repeat(RESPONSE_MAX));
         let changes =
             [Change::React("👍".parse().ok()), Change::React(None), Change::Edit(longest), Change::Unsend];
-        let amendments =
-            changes.map(|change| Extra::Amendment(Amendment { target, version: u64::MAX, change }));
+        let amendments = changes
+            .map(|change| Extra::Amendment(Amendment { target, version: u64::MAX, change, file: None }));
+        let of_file = Amendment { target, version: 1, change: Change::Unsend, file: Some(FileTag(u64::MAX)) };
         let others =
             [Extra::Reply(target, "yes".into()), Extra::Title(7, "Camp".parse().ok()), Extra::Title(8, None)];
-        amendments.into_iter().chain(others).chain([Extra::Withdrawn, Extra::Void]).collect()
+        amendments
+            .into_iter()
+            .chain(others)
+            .chain([Extra::Amendment(of_file), Extra::Withdrawn, Extra::Void])
+            .collect()
     }
 
     #[test]

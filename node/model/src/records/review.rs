@@ -10,7 +10,7 @@ use super::journal_record::HistoryEntry;
 use crate::base::chat::Chat;
 use crate::base::key_tags;
 use crate::base::sanitise::sanitise;
-use crate::messages::amendment::{Amending, Change, Original};
+use crate::messages::amendment::{Amending, Change, FileTag, Original};
 use crate::messages::markup;
 use crate::messages::rows::{Key, Quote};
 use crate::messages::text::Text;
@@ -37,6 +37,8 @@ pub struct Review {
     pub void: Vec<MessageId>,
     /// Whether it has offered a file, and is withdrawn.
     pub withdraws_file: bool,
+    /// The file of a message that was withdrawn before it came here.
+    pub unknown_file: Option<FileTag>,
 }
 
 impl HistoryEntry {
@@ -53,8 +55,9 @@ impl HistoryEntry {
 
     /// Returns what an amendment needs to know of the message.
     pub fn original(&self, chat: Chat) -> Original {
-        let (is_text, is_withdrawn) = (self.text.offer().is_none(), self.text.is_withdrawn());
-        Original { chat, id: self.id, from: self.from, proven: self.proven, is_text, is_withdrawn }
+        let file = self.text.offer().map(|offer| FileTag::of(self.id, offer.hash));
+        let is_withdrawn = self.text.is_withdrawn();
+        Original { chat, id: self.id, from: self.from, proven: self.proven, file, is_withdrawn }
     }
 
     /// Applies a message's amendments, without the reactions of `hidden` users.
@@ -90,6 +93,7 @@ impl HistoryEntry {
             void.iter().filter(is_edit).map(|one| (one.id, content(Extra::Void))).collect();
         let is_unsent = standing.iter().any(|one| one.amendment.change == Change::Unsend);
         erased.extend((is_unsent && !original.is_withdrawn).then(|| (self.id, content(Extra::Withdrawn))));
+        let withdrawn_file = standing.iter().find_map(|one| one.amendment.file);
         let news = standing.into_iter().filter(|one| new == self.id || new == one.id);
         Review {
             original,
@@ -98,6 +102,7 @@ impl HistoryEntry {
             erased,
             void: void.iter().map(|one| one.id).collect(),
             withdraws_file: is_unsent && self.text.offer().is_some(),
+            unknown_file: withdrawn_file.filter(|_| original.is_withdrawn),
         }
     }
 }

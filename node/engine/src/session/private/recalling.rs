@@ -173,8 +173,12 @@ impl PrivateMessages {
     fn withdraw(&mut self, core: &mut Core, to: UserName, target: MessageId) {
         self.queues.skip_to(core.time_of_day());
         let id = self.queues.next_id(to, || core.endpoint.reserve_id());
-        let withdrawal =
-            Extra::Amendment(Amendment { target, version: core.time_of_day(), change: Change::Unsend });
+        let withdrawal = Extra::Amendment(Amendment {
+            target,
+            version: core.time_of_day(),
+            change: Change::Unsend,
+            file: None,
+        });
         core.accept_written(to, id, withdrawal.encode());
         core.append(JournalRecord::Settled { id });
     }

@@ -76,7 +76,8 @@ impl Responses {
             Response::Info => return core.push(Effect::Info(re, original.id)),
             Response::Reply(text) | Response::GroupReply { text, .. } => Extra::Reply(original.id, text),
             Response::Amend(change) => {
-                Extra::Amendment(Amendment { target: original.id, version: self.version, change })
+                let file = original.file.filter(|_| change == Change::Unsend);
+                Extra::Amendment(Amendment { target: original.id, version: self.version, change, file })
             }
         };
         core.push(Effect::Respond { re, chat: original.chat, extra });
@@ -113,7 +114,7 @@ fn refusal(core: &Core, original: &Original, response: &Response) -> Option<Refu
             ErrorCode::NotAllowed,
             sentence!("this message is from {from}; only its author can edit or delete it"),
         ),
-        Response::Amend(Change::Edit(_)) if !original.is_text => (
+        Response::Amend(Change::Edit(_)) if original.file.is_some() => (
             ErrorCode::NotAllowed,
             Sentence::advising(
                 sentence!("the offer of a file cannot be edited"),

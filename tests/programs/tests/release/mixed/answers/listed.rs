@@ -1,6 +1,6 @@
 //! The intended differences from the release. Each counts only while the changelog has its upgrade step.
 
-use super::comparison::Outcome;
+use super::comparison::{Outcome, difference};
 
 const CHANGELOG: &str = include_str!("../../../../../../CHANGELOG.md");
 
@@ -17,10 +17,26 @@ pub(super) struct Case<'a> {
     pub(super) today: &'a Outcome,
 }
 
-const LISTED: &[Listed] = &[Listed {
-    upgrade_step: "`!lab` is an unknown command.",
-    applies: |case| has_code(case.released, "not_in_this_version") && has_code(case.today, "bad_command"),
-}];
+const LISTED: &[Listed] = &[
+    Listed {
+        upgrade_step: "`!lab` is an unknown command.",
+        applies: |case| has_code(case.released, "not_in_this_version") && has_code(case.today, "bad_command"),
+    },
+    Listed {
+        upgrade_step: "The `path` of your own `file` is that copy.",
+        applies: |case| {
+            difference(&without_own_paths(case.today), &without_own_paths(case.released)).is_none()
+        },
+    },
+];
+
+fn without_own_paths(outcome: &Outcome) -> Outcome {
+    let mut outcome = outcome.clone();
+    let own_files =
+        outcome.iter_mut().filter(|event| event["event"] == "file" && event["from"] == event["seen_by"]);
+    own_files.for_each(|event| event["path"] = "*".into());
+    outcome
+}
 
 fn has_code(outcome: &Outcome, code: &str) -> bool {
     outcome.iter().any(|event| event["code"] == code)
