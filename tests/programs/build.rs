@@ -6,7 +6,7 @@ use std::net::UdpSocket;
 use std::path::Path;
 use std::process::Command;
 
-const TOOLS: [&str; 2] = ["openssl", "tmux"];
+const TOOLS: [&str; 3] = ["dbus-daemon", "openssl", "tmux"];
 
 fn main() {
     // A change of `PATH` alone is no reason to look again: editors and virtual environments all have their own.
@@ -15,7 +15,7 @@ fn main() {
     for tool in TOOLS {
         let found =
             env::split_paths(&search_path).map(|directory| directory.join(tool)).find(|file| file.is_file());
-        set_cfg(tool, found.is_some());
+        set_cfg(&tool.replace('-', "_"), found.is_some());
         match found {
             Some(file) => watch(&file),
             // Cargo scans a directory with all below it, which can take minutes for the whole of `PATH`.

@@ -1,89 +1,69 @@
-//! Notifications on the user's desktop, through the program that each system has for them.
+//! Notifications on the user's desktop. Their words are in no program's arguments, which all users can read.
 //!
-//! A crate such as `notify-rust` always uses the bus of the process's own environment. A node outlives that desktop
-//! session, and a child process can be given another.
+//! A crate such as `notify-rust` always uses the bus of the process's own environment, and a node outlives that desktop
+//! session. So this asks the message bus itself, where there is one.
 
-use std::io;
-use std::process::{Command, Stdio};
-
-use system::PROGRAM;
 pub use system::notify;
 use thiserror::Error;
 
-/// The variable with the address of a desktop session's message bus.
-const BUS: &str = "DBUS_SESSION_BUS_ADDRESS";
-
-/// The reason why the desktop has not shown a notification.
+/// The desktop has not shown a notification, for this reason.
 #[derive(Debug, Error)]
-pub enum NotifyError {
-    #[error("{PROGRAM} is not installed{}", system::PACKAGE)]
-    Missing,
-    /// That program has failed, with these words.
-    #[error("no desktop has taken it ({0})")]
-    Refused(String),
-    #[error("{PROGRAM} cannot be started: {0}")]
-    System(io::Error),
-}
+#[error("no desktop has taken it ({0})")]
+pub struct NotifyError(String);
 
 /// Returns the address of the desktop session in which this process was started, if the system has such addresses.
 pub fn session() -> Option<String> {
-    std::env::var(BUS).ok().filter(|address| !address.is_empty())
+    std::env::var("DBUS_SESSION_BUS_ADDRESS").ok().filter(|address| !address.is_empty())
 }
 
-fn run(command: &mut Command) -> Result<(), NotifyError> {
-    match command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).output() {
-        Ok(output) if output.status.success() => Ok(()),
-        Ok(output) => {
-            let said = String::from_utf8_lossy(&output.stderr);
-            let last = said.lines().rfind(|line| !line.trim().is_empty());
-            Err(NotifyError::Refused(
-                last.map_or_else(|| format!("{PROGRAM}: {}", output.status), crate::harmless),
-            ))
-        }
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Err(NotifyError::Missing),
-        Err(error) => Err(NotifyError::System(error)),
+/// Runs a script that shows the variables `TITLE` and `BODY`.
+#[cfg(any(windows, target_os = "macos"))]
+fn run(script: &mut std::process::Command, title: &str, body: &str) -> Result<(), NotifyError> {
+    let output = script.env("TITLE", title).env("BODY", body).output();
+    let output = output.map_err(|error| NotifyError(error.to_string()))?;
+    if output.status.success() {
+        return Ok(());
     }
+    let said = String::from_utf8_lossy(&output.stderr);
+    let last = said.lines().rfind(|line| !line.trim().is_empty());
+    Err(NotifyError(last.map_or_else(|| output.status.to_string(), crate::harmless)))
 }
 
 #[cfg(all(unix, not(target_os = "macos")))]
 mod system {
+    use std::collections::HashMap;
     use std::path::PathBuf;
-    use std::process::{Command, Stdio};
+    use std::time::Duration;
 
-    use super::{BUS, NotifyError, run, session};
+    use zbus::Variant;
+    use zbus::connection::Builder;
 
-    pub(super) const PROGRAM: &str = "notify-send";
-    pub(super) const PACKAGE: &str = " (on Debian and Ubuntu: sudo apt install libnotify-bin)";
+    use super::{NotifyError, session};
 
-    /// The commands that ask the desktop what it can show. Nearly every system has one of these programs.
-    const QUESTIONS: [&str; 3] = [
-        "gdbus call --session --timeout 2 --dest org.freedesktop.Notifications --object-path /org/freedesktop/Notifications \
-         --method org.freedesktop.Notifications.GetCapabilities",
-        "dbus-send --session --print-reply --reply-timeout=2000 --dest=org.freedesktop.Notifications \
-         /org/freedesktop/Notifications org.freedesktop.Notifications.GetCapabilities",
-        "busctl --user --timeout=2 call org.freedesktop.Notifications /org/freedesktop/Notifications \
-         org.freedesktop.Notifications GetCapabilities",
-    ];
+    /// The name of the service and of its interface, and the path of its object.
+    const SERVICE: Option<&str> = Some("org.freedesktop.Notifications");
+    const OBJECT: &str = "/org/freedesktop/Notifications";
+    /// The bus may have to start the service first.
+    const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+    /// Leaves it to the desktop how long a notification stays.
+    const USUAL_EXPIRY: i32 = -1;
 
     /// Shows a notification, and waits until the system has taken it. `latest` is the [`session`] that the user was last seen in.
     ///
     /// A process in the background outlives the session that has started it. So it also tries the bus of the user's
     /// present login.
     pub fn notify(title: &str, body: &str, latest: Option<&str>) -> Result<(), NotifyError> {
-        let mut buses = Vec::new();
-        for bus in [latest.map(str::to_owned), session(), login_bus()].into_iter().flatten() {
-            if !buses.contains(&bus) {
-                buses.push(bus);
+        let mut buses =
+            Vec::from_iter([latest.map(str::to_owned), session(), login_bus()].into_iter().flatten());
+        buses.dedup();
+        let mut why = "there is no message bus".to_owned();
+        for bus in buses {
+            match zbus::block_on(notify_on(&bus, title, body)) {
+                Ok(()) => return Ok(()),
+                Err(error) => why = crate::harmless(&error.to_string()),
             }
         }
-        let Some(last) = buses.pop() else { return notify_on(None, title, body) };
-        for bus in &buses {
-            match notify_on(Some(bus), title, body) {
-                Err(NotifyError::Refused(_)) => log::debug!("no desktop at {bus}"),
-                done => return done,
-            }
-        }
-        notify_on(Some(&last), title, body)
+        Err(NotifyError(why))
     }
 
     fn login_bus() -> Option<String> {
@@ -92,33 +72,20 @@ mod system {
         path.exists().then(|| format!("unix:path={}", path.display()))
     }
 
-    fn notify_on(bus: Option<&str>, title: &str, body: &str) -> Result<(), NotifyError> {
-        // The program reads escapes in the body.
-        let mut body = body.replace('\\', "\\\\");
-        if may_read_markup(bus) {
-            body = body.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-        }
-        let arguments = ["--app-name=Decury", "--category=im.received", "--", title, &body];
-        run(on_bus(PROGRAM, bus).args(arguments))
-    }
-
-    /// Without an answer it may, and a message must never become a link or a picture.
-    fn may_read_markup(bus: Option<&str>) -> bool {
-        for question in QUESTIONS {
-            let mut words = question.split(' ');
-            let mut command = on_bus(words.next().unwrap_or_default(), bus);
-            if let Ok(answer) = command.args(words).stdin(Stdio::null()).output() {
-                return !answer.status.success()
-                    || String::from_utf8_lossy(&answer.stdout).contains("body-markup");
-            }
-        }
-        true
-    }
-
-    fn on_bus(program: &str, bus: Option<&str>) -> Command {
-        let mut command = Command::new(program);
-        command.envs(bus.map(|bus| (BUS, bus)));
-        command
+    async fn notify_on(bus: &str, title: &str, body: &str) -> zbus::Result<()> {
+        let desktop = Builder::address(bus).method_timeout(ANSWER_WITHIN).build().await?;
+        let answer = desktop.call_method(SERVICE, OBJECT, SERVICE, "GetCapabilities", &()).await?;
+        let capabilities: Vec<String> = answer.body().deserialize()?;
+        // A message must never become a link or a picture.
+        let body = if capabilities.iter().any(|it| it == "body-markup") {
+            body.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+        } else {
+            body.to_owned()
+        };
+        let (replaces, icon, actions) = (0_u32, "", Vec::<&str>::new());
+        let hints = HashMap::from([("category", Variant::from("im.received"))]);
+        let notification = ("Decury", replaces, icon, title, body, actions, hints, USUAL_EXPIRY);
+        desktop.call_method(SERVICE, OBJECT, SERVICE, "Notify", &notification).await.map(drop)
     }
 }
 
@@ -128,14 +95,14 @@ mod system {
 
     use super::{NotifyError, run};
 
-    pub(super) const PROGRAM: &str = "osascript";
-    pub(super) const PACKAGE: &str = "";
-    const SCRIPT: &str =
-        "on run texts\ndisplay notification (item 2 of texts) with title (item 1 of texts)\nend run";
+    /// AppleScript would read the variables in a legacy encoding.
+    const SCRIPT: &str = "const read = (name) => $.NSProcessInfo.processInfo.environment.objectForKey(name).js; \
+        const app = Application.currentApplication(); app.includeStandardAdditions = true; \
+        app.displayNotification(read('BODY'), { withTitle: read('TITLE') })";
 
     /// Shows a notification, and waits until the system has taken it.
     pub fn notify(title: &str, body: &str, _latest: Option<&str>) -> Result<(), NotifyError> {
-        run(Command::new(PROGRAM).args(["-e", SCRIPT, "--", title, body]))
+        run(Command::new("osascript").args(["-l", "JavaScript", "-e", SCRIPT]), title, body)
     }
 }
 
@@ -146,8 +113,6 @@ mod system {
 
     use super::{NotifyError, run};
 
-    pub(super) const PROGRAM: &str = "powershell";
-    pub(super) const PACKAGE: &str = "";
     const CREATE_NO_WINDOW: u32 = 0x0800_0000;
     const SCRIPT: &str = "Add-Type -AssemblyName System.Windows.Forms; \
         $icon = New-Object System.Windows.Forms.NotifyIcon; \
@@ -156,8 +121,7 @@ mod system {
 
     /// Shows a notification, and waits until the system has taken it.
     pub fn notify(title: &str, body: &str, _latest: Option<&str>) -> Result<(), NotifyError> {
-        let mut command = Command::new(PROGRAM);
-        command.args(["-NoProfile", "-Command", SCRIPT]).env("TITLE", title).env("BODY", body);
-        run(command.creation_flags(CREATE_NO_WINDOW))
+        let mut command = Command::new("powershell");
+        run(command.args(["-NoProfile", "-Command", SCRIPT]).creation_flags(CREATE_NO_WINDOW), title, body)
     }
 }

@@ -1,5 +1,6 @@
 //! Everything that the programs do differently on Linux, macOS and Windows.
 
+pub mod arguments;
 pub(crate) mod autostart;
 pub mod browser;
 pub mod daemon;

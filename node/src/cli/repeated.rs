@@ -1,7 +1,7 @@
 //! The options with which this program starts again: in the background, after a restore, and at the next login.
 //!
-//! They come from the parsed options, whatever their source and spelling. No secret is among them, since arguments show
-//! in the list of processes, and in the file that starts Decury at login.
+//! They come from the parsed options, whatever their source and spelling. No secret is among those for the login, which
+//! stand in a file.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -9,6 +9,7 @@ use std::process::Command;
 
 use decury::base::id::UserName;
 use decury_cli::given::{GivenOption, argument};
+use decury_cli::platform::arguments::pass_privately;
 use decury_cli::platform::program::{self, ProgramError};
 use decury_files::pipe;
 use thiserror::Error;
@@ -19,14 +20,6 @@ use super::{CONFIG_FILE, NodeArgs, PAGE_AT};
 const REPLACED: [&str; 3] = ["background", "name", "data"];
 /// The options that have done their work after one start.
 const ONCE: [&str; 2] = ["join", "web-renew"];
-
-/// The arguments of a node that a command starts in the background.
-#[derive(Debug)]
-pub(crate) struct BackgroundArguments {
-    pub(crate) open: Vec<OsString>,
-    /// The invitation and the tracker's token.
-    pub(crate) secret: Vec<OsString>,
-}
 
 /// A later start of a running node, which serves the page.
 #[derive(Debug)]
@@ -47,20 +40,16 @@ pub(crate) enum NotRepeatable {
     Pipe(&'static str),
 }
 
-impl BackgroundArguments {
-    pub(crate) fn new(args: &NodeArgs, directory: Option<&Path>) -> BackgroundArguments {
-        let (mut open, mut secret) = (Vec::new(), Vec::new());
-        for option in args.given.iter().filter(|option| !REPLACED.contains(&option.key.as_str())) {
-            let arguments = if option.is_secret { &mut secret } else { &mut open };
-            arguments.extend(option.arguments());
-        }
-        if let Some(name) = &args.name {
-            open.push(argument("name", name.display.as_ref().map_or(name.login.as_str(), |it| it.as_str())));
-        }
-        open.extend(directory.map(|directory| argument("data", pipe::absolute(directory))));
-        secret.extend(args.invitation.iter().map(|invitation| invitation.to_string().into()));
-        BackgroundArguments { open, secret }
+/// Returns the arguments of a node that a command starts in the background.
+pub(crate) fn background_arguments(args: &NodeArgs, directory: Option<&Path>) -> Vec<OsString> {
+    let passed_on = args.given.iter().filter(|option| !REPLACED.contains(&option.key.as_str()));
+    let mut arguments = Vec::from_iter(passed_on.flat_map(GivenOption::arguments));
+    if let Some(name) = &args.name {
+        arguments.push(argument("name", name.display.as_ref().map_or(name.login.as_str(), |it| it.as_str())));
     }
+    arguments.extend(directory.map(|directory| argument("data", pipe::absolute(directory))));
+    arguments.extend(args.invitation.iter().map(|invitation| invitation.to_string().into()));
+    arguments
 }
 
 impl LaterStart {
@@ -96,7 +85,7 @@ impl LaterStart {
         if is_in_background {
             command.args(["--background", "lasting"]);
         }
-        command.args(&self.options);
+        pass_privately(&mut command, &self.options);
         for option in &self.omitted {
             let Some(variable) = &option.variable else { continue };
             if !option.is_secret {

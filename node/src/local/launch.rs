@@ -1,6 +1,6 @@
 //! Starts a node in the background. Both ends are here: the client that asks for it, and the node's first steps.
 //!
-//! The node's stdin brings what the client has read from pipes that the options name, and the secret arguments. Its stdout takes what it says
+//! The node's stdin brings what the client has read from pipes that the options name. Its stdout takes what it says
 //! until it is ready, because a full disk has no room for that in the log.
 
 use std::ffi::OsString;
@@ -13,7 +13,6 @@ use decury_cli::platform::{daemon, desktop};
 use decury_cli::status::{self, STARTED};
 use decury_files::data_dir::DataError;
 use decury_files::{pipe, private_file};
-use serde::{Deserialize, Serialize};
 
 use super::client::{Client, ClientError, call};
 use super::frames::Call;
@@ -31,19 +30,12 @@ pub(crate) const SLOW_START: &str =
 /// What starts a node.
 pub(crate) struct Launch {
     pub(crate) command: Command,
-    /// Further arguments, which must not show in the list of processes for as long as the node runs.
-    pub(crate) secret_arguments: Vec<OsString>,
     /// Whether no one reads this process's output, so that the desktop must show its words.
     pub(crate) is_unread: bool,
 }
 
-/// What the node reads from its stdin.
-#[derive(Default, Serialize, Deserialize)]
-struct Handover {
-    /// The path and the content of each pipe.
-    pipes: Vec<(OsString, Vec<u8>)>,
-    secret_arguments: Vec<OsString>,
-}
+/// The path and the content of each pipe, as the node reads them from its stdin.
+type Pipes = Vec<(OsString, Vec<u8>)>;
 
 /// Gives a task to the node that runs in a data directory, and starts one with this command if there is none.
 pub(crate) fn call_or_start(directory: &Path, task: &Call, mut node: Launch) -> Result<Client, ClientError> {
@@ -106,7 +98,7 @@ fn take_turn(directory: &Path) -> Result<Option<File>, DataError> {
 
 /// Starts the node, and waits until it is ready or has ended. Returns what it has said, and whether it is ready.
 fn start(directory: &Path, launch: &mut Launch) -> io::Result<(String, bool)> {
-    let (node, secret_arguments) = (&mut launch.command, launch.secret_arguments.clone());
+    let node = &mut launch.command;
     let log = directory.join(LOG);
     _ = fs::remove_file(&log);
     let log = private_file::open(&log, File::options().create(true).append(true));
@@ -114,10 +106,11 @@ fn start(directory: &Path, launch: &mut Launch) -> io::Result<(String, bool)> {
     node.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log.map_or_else(|_| Stdio::null(), Stdio::from));
     let mut child = node.spawn()?;
     if let Some(input) = child.stdin.take() {
-        let pipes =
-            Vec::from_iter(pipe::contents().into_iter().map(|(path, bytes)| (path.into_os_string(), bytes)));
+        let pipes = Pipes::from_iter(
+            pipe::contents().into_iter().map(|(path, bytes)| (path.into_os_string(), bytes)),
+        );
         // A node that has ended already says why.
-        _ = serde_json::to_writer(io::BufWriter::new(input), &Handover { pipes, secret_arguments });
+        _ = serde_json::to_writer(io::BufWriter::new(input), &pipes);
     }
     let mut said = String::new();
     for line in child.stdout.take().map(BufReader::new).into_iter().flat_map(|output| output.lines()) {
@@ -142,15 +135,13 @@ fn tell_of_slow_start(is_unread: bool) {
     }
 }
 
-/// Takes the first steps of a node that a client has started. Call this before anything else. Returns further arguments.
-pub(crate) fn arrive() -> Vec<OsString> {
+/// Takes the first steps of a node that a client has started. Call this before anything else.
+pub(crate) fn arrive() {
     daemon::leave_caller();
     // The input is empty after a restart.
-    let Handover { pipes, secret_arguments } =
-        serde_json::from_reader(io::stdin().lock()).unwrap_or_default();
+    let pipes: Pipes = serde_json::from_reader(io::stdin().lock()).unwrap_or_default();
     pipe::remember(pipes.into_iter().map(|(path, bytes)| (path.into(), bytes)));
     status::copy_to_starter();
-    secret_arguments
 }
 
 #[cfg(all(test, unix))]
@@ -165,7 +156,7 @@ mod tests {
         let scratch = ScratchDir::new();
         let mut command = Command::new("sh");
         command.args(["-c", "echo >>\"$0\"; echo \"$1\""]).arg(scratch.join("starts")).arg(STARTED);
-        let launch = Launch { command, secret_arguments: Vec::new(), is_unread: false };
+        let launch = Launch { command, is_unread: false };
         let call = Call { task: Task::Start, directory: OsString::new(), joins: Vec::new(), desktop: None };
         assert!(call_or_start(&scratch, &call, launch).is_err());
         assert_eq!(fs::read_to_string(scratch.join("starts")).unwrap().lines().count(), STARTS_MAX);

@@ -31,7 +31,7 @@ impl Notifier {
         let (desktop, waiting) = bounded(WAITING_MAX);
         let failure = Arc::new(Mutex::new(None));
         let last_failure = failure.clone();
-        // Each one is tried anew: the user may have installed the program, or logged in again.
+        // Each one is tried anew: the user may have logged in again.
         let show = move || {
             for Waiting { title, body, session } in waiting {
                 let shown = desktop::notify(&title, &body, session.as_deref());

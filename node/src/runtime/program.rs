@@ -1,6 +1,5 @@
 //! The start of the programs `node` and `decury`: options, the user's name, and the choice of the task.
 
-use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
@@ -25,8 +24,8 @@ const USAGE: u8 = 2;
 
 /// Runs a program with this process's arguments.
 pub fn main(program: Program) -> ExitCode {
+    let mut arguments = platform::arguments::of_this_process();
     platform::program::note_path();
-    let mut arguments: Vec<OsString> = std::env::args_os().collect();
     if program == Program::Decury && arguments.get(1).is_some_and(|first| first == "tracker") {
         arguments.remove(0);
         return decury_tracker::program::main(arguments);
@@ -36,7 +35,7 @@ pub fn main(program: Program) -> ExitCode {
     }
     // A client puts this option first.
     if arguments.get(1).is_some_and(|first| first == "--background") {
-        arguments.extend(launch::arrive());
+        launch::arrive();
     }
     let mut args = NodeArgs::read(program, arguments);
     // An error must not overwrite the full screen, and must reach the command that starts a node. A log that the user has

@@ -100,7 +100,7 @@ pub(super) fn pack(architecture: &str, files: &Path, root: &Path, out: &Path) ->
     let size = run(Command::new("sh").args(["-c", finish]).current_dir(root))?;
     let control = format!(
         "Package: decury\nVersion: {VERSION}\nArchitecture: {architecture}\nMaintainer: {maintainer}\n\
-         Installed-Size: {size}\nDepends: libc6 (>= {GLIBC})\nRecommends: libnotify-bin, xdg-utils\nSection: net\nPriority: optional\n\
+         Installed-Size: {size}\nDepends: libc6 (>= {GLIBC})\nRecommends: xdg-utils\nSection: net\nPriority: optional\n\
          Description: {SUMMARY}\n {}\n",
         DESCRIPTION.replace('\n', "\n ")
     );

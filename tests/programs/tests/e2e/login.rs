@@ -77,11 +77,11 @@ impl<'a> Computer<'a> {
         command
     }
 
-    /// Returns the arguments of the running node, as other users see them.
-    fn arguments(&self) -> Option<String> {
+    /// Returns a file that the system has about the running node.
+    fn about_process(&self, file: &str) -> Option<String> {
         let status = self.own(&["status", "--json"]).output().unwrap();
         let pid = serde_json::from_slice::<Value>(&status.stdout).ok()?["pid"].as_u64()?;
-        Some(fs::read_to_string(format!("/proc/{pid}/cmdline")).ok()?.replace('\0', " "))
+        Some(fs::read_to_string(format!("/proc/{pid}/{file}")).ok()?.replace('\0', " "))
     }
 
     fn entry(&self) -> PathBuf {
@@ -132,14 +132,14 @@ fn the_entry_has_the_options_of_all_sources_and_no_secret() {
     bob.sees("camp", &["ann", "bob"]);
     assert_eq!(switch(&address, Some(true))["kind"], "starts_at_login");
 
-    let (entry, arguments) = (fs::read_to_string(computer.entry()).unwrap(), computer.arguments().unwrap());
+    let entry = fs::read_to_string(computer.entry()).unwrap();
     let config = format!("--config={}", world.data("own.toml").canonicalize().unwrap().display());
-    for words in [&entry, &arguments] {
-        for option in ["--no-discover", "--multicast=off", "--bind=", "--tracker=", &config] {
-            assert!(words.contains(option), "{option}: {words}");
-        }
-        assert!(!words.to_uppercase().contains(&invitation) && !words.contains("sesame"), "{words}");
+    for option in ["--no-discover", "--multicast=off", "--bind=", "--tracker=", &config] {
+        assert!(entry.contains(option), "{option}: {entry}");
     }
+    assert!(!entry.to_uppercase().contains(&invitation) && !entry.contains("sesame"), "{entry}");
+    let arguments = computer.about_process("cmdline").unwrap();
+    assert!(arguments.ends_with("decury --background lasting --private "), "{arguments}");
     assert!(["--join", "--web-renew", "--notify"].iter().all(|option| !entry.contains(option)), "{entry}");
 }
 
@@ -160,7 +160,9 @@ fn the_entry_and_a_restore_survive_an_upgrade() {
     let answer = upkeep(&mut page, json!({ "restore": { "upload": "saved", "pass_phrase": "" } }));
     assert_eq!(answer["kind"], "restoring", "{answer}");
     wait_until("the restart", || {
-        computer.arguments().is_some_and(|words| !words.is_empty() && !words.contains("--web-renew"))
+        computer
+            .about_process("environ")
+            .is_some_and(|words| !words.is_empty() && !words.contains("DECURY_WEB_RENEW"))
     });
     // The open page still has the right secret.
     assert_eq!(switch(&address, None)["kind"], "starts_at_login");

@@ -1,6 +1,7 @@
 //! End-to-end tests of the programs: real processes, real sockets on loopback, signals and crashes.
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "all of this is tests, the helpers too")]
 
+mod desktop;
 mod harness;
 mod process;
 mod pseudo_terminal;

@@ -1,4 +1,4 @@
-//! Notifications on the desktop, for which scripts stand in, and `!notify`.
+//! Notifications on the desktop, and `!notify`.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -6,14 +6,11 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use crate::background::Ann;
+use crate::desktop::Desktop;
 use crate::harness::{RunningNode, TestWorld};
 use crate::people::ask;
 use crate::process::wait_until;
 use crate::web::SocketPage;
-
-/// Takes a notification only on a bus that is called `live`, and notes it.
-const NOTIFY_SEND: &str =
-    r#"[ "$DBUS_SESSION_BUS_ADDRESS" = live ] || { echo "no bus" >&2; exit 1; }; echo "$4: $5" >>"$0.log""#;
 
 fn install(ann: &Ann<'_>, program: &str, script: &str) {
     ann.runs_script(&format!(
@@ -35,10 +32,6 @@ fn start(world: &TestWorld, ann: &Ann<'_>, bus: &str) {
     assert_eq!(world.run("start", &mut on_desktop(world, ann, "start", bus)).ended().code, Some(0));
 }
 
-fn shown(world: &TestWorld) -> String {
-    fs::read_to_string(world.data("bin/notify-send.log")).unwrap_or_default()
-}
-
 fn failure(ann: &Ann<'_>) -> String {
     let notices = ann.runs(&["status", "--json"], 0)[0]["notices"].clone();
     let failure = notices.as_array().unwrap().iter().find(|notice| notice["kind"] == "notification_failed");
@@ -46,6 +39,7 @@ fn failure(ann: &Ann<'_>) -> String {
 }
 
 #[test]
+#[cfg_attr(not(has_dbus_daemon), ignore = "needs dbus-daemon")]
 fn the_desktop_is_notified_as_the_user_has_chosen_before_a_restart() {
     let world = TestWorld::new();
     let tracker = world.tracker();
@@ -60,23 +54,23 @@ fn the_desktop_is_notified_as_the_user_has_chosen_before_a_restart() {
     ann.runs(&["stop"], 0);
     bob.sees("lobby", &["bob"]);
 
-    install(&ann, "notify-send", NOTIFY_SEND);
-    start(&world, &ann, "live");
+    let desktop = Desktop::new(&world);
+    start(&world, &ann, &desktop.bus);
     bob.sees("lobby", &["ann", "bob"]);
     bob.types("!p ann psst");
     bob.event("the receipt", |event| event["event"] == "receipt" && event["state"] == "delivered");
     bob.types("1 < 2");
-    wait_until("a notification", || shown(&world).ends_with('\n'));
-    assert_eq!(shown(&world), "bob in #lobby: 1 &lt; 2\n");
+    assert_eq!(desktop.shows(), ["bob in #lobby: 1 &lt; 2"]);
 }
 
 #[test]
+#[cfg_attr(not(has_dbus_daemon), ignore = "needs dbus-daemon")]
 fn a_failed_notification_is_reported_and_the_next_one_is_tried_anew() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let ann = Ann::new(&world, &tracker);
     let [mut bob] = world.lobby(&tracker, "causal", ["bob"]);
-    start(&world, &ann, "ended");
+    start(&world, &ann, "unix:path=/ended");
     // Each conversation pauses after a notification, so each step has its own.
     let mention_in = |bob: &mut RunningNode, group: &str| {
         ann.runs(&["--join", group, "tail", group], 0);
@@ -85,27 +79,25 @@ fn a_failed_notification_is_reported_and_the_next_one_is_tried_anew() {
         bob.types("@ann Q&A");
     };
     mention_in(&mut bob, "one");
-    wait_until("the missing program", || failure(&ann).contains("libnotify-bin"));
-
-    install(&ann, "notify-send", NOTIFY_SEND);
-    mention_in(&mut bob, "two");
-    wait_until("the session that has ended", || failure(&ann).contains("no bus"));
+    wait_until("the session that has ended", || failure(&ann).contains("no desktop has taken it"));
 
     // A desktop without markup.
-    install(&ann, "gdbus", "echo \"(['actions', 'body'],)\"");
-    start(&world, &ann, "live");
-    mention_in(&mut bob, "three");
+    let desktop = Desktop::bare(&world);
+    desktop.serve(&["actions", "body"]);
+    start(&world, &ann, &desktop.bus);
+    mention_in(&mut bob, "two");
     wait_until("a notification", || failure(&ann).is_empty());
-    assert_eq!(shown(&world), "bob in #three: @ann Q&A\n");
+    assert_eq!(desktop.shows(), ["bob in #two: @ann Q&A"]);
 }
 
 #[test]
+#[cfg_attr(not(has_dbus_daemon), ignore = "needs dbus-daemon")]
 fn a_question_that_waits_for_the_user_shows_on_the_desktop() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let ann = Ann::new(&world, &tracker);
-    install(&ann, "notify-send", NOTIFY_SEND);
-    let mut start = on_desktop(&world, &ann, "start", "live");
+    let desktop = Desktop::new(&world);
+    let mut start = on_desktop(&world, &ann, "start", &desktop.bus);
     start.args(["--join", "camp", "--web=127.0.0.1:0", "--web-url", "http://camp.example/"]);
     let said = world.run("start", &mut start).ended().said.errors;
     let proxied = said.iter().find(|line| line.contains("the proxy must")).unwrap();
@@ -119,22 +111,21 @@ fn a_question_that_waits_for_the_user_shows_on_the_desktop() {
 
     let mut phone = SocketPage::at(&origin, entrance["url"].as_str().unwrap().split_once('#').unwrap().1);
     phone.types(r#"{"knock":"Pia"}"#);
-    wait_until("a notification", || shown(&world).ends_with('\n'));
-    assert_eq!(shown(&world), "Pia wants to join #camp: Open Decury to answer.\n");
+    assert_eq!(desktop.shows(), ["Pia wants to join #camp: Open Decury to answer."]);
 }
 
 #[test]
+#[cfg_attr(not(has_dbus_daemon), ignore = "needs dbus-daemon")]
 fn the_icon_says_why_no_browser_opens() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let ann = Ann::new(&world, &tracker);
-    install(&ann, "notify-send", NOTIFY_SEND);
+    let desktop = Desktop::new(&world);
     let click = |browser: &str| {
-        fs::write(world.data("bin/notify-send.log"), "").unwrap();
-        let mut open = on_desktop(&world, &ann, "open", "live");
+        let mut open = on_desktop(&world, &ann, "open", &desktop.bus);
         let ended = world.run("open", open.env("DISPLAY", ":9").env("BROWSER", browser)).ended();
         assert_eq!(ended.code, Some(0), "Decury itself is running");
-        (shown(&world), ended.said.errors.join("\n"))
+        (desktop.take().concat(), ended.said.errors.join("\n"))
     };
     let fails = |browser: &str, cause: &str| {
         let (shown, printed) = click(browser);
@@ -154,18 +145,20 @@ fn the_icon_says_why_no_browser_opens() {
 }
 
 #[test]
+#[cfg_attr(not(has_dbus_daemon), ignore = "needs dbus-daemon")]
 fn a_start_that_fails_at_login_says_why() {
     let world = TestWorld::new();
     let tracker = world.tracker();
     let ann = Ann::new(&world, &tracker);
-    install(&ann, "notify-send", NOTIFY_SEND);
+    let desktop = Desktop::new(&world);
     fs::create_dir(&ann.data).unwrap();
     fs::write(ann.data.join("node.db"), "no store").unwrap();
-    let mut start = on_desktop(&world, &ann, "start", "live");
+    let mut start = on_desktop(&world, &ann, "start", &desktop.bus);
     assert_eq!(world.run("script", &mut start).ended().code, Some(1));
-    assert_eq!(shown(&world), "", "a script reads the error itself");
+    assert!(desktop.take().is_empty(), "a script reads the error itself");
     assert_eq!(start.stderr(Stdio::null()).status().unwrap().code(), Some(1));
-    assert!(shown(&world).starts_with("Decury cannot start: the data file"), "{}", shown(&world));
+    let shown = desktop.take().concat();
+    assert!(shown.starts_with("Decury cannot start: the data file"), "{shown}");
 }
 
 #[test]

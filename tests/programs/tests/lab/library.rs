@@ -119,7 +119,7 @@ pub(crate) fn run_if_asked() {
     let node =
         Node::builder(&arguments.next().unwrap()).bind("0.0.0.0:7401").suspect_after(Duration::from_secs(1));
     let node = arguments.fold(node, |node, peer| node.peer(&peer)).start().unwrap();
-    let options = ReplicaOptions::new(NAMES).give_up_after(Duration::from_millis(500));
+    let options = ReplicaOptions::new(NAMES).open_to_all().give_up_after(Duration::from_millis(500));
     let replica = Replica::start(&node, "registers", options, Registers::default()).unwrap();
     let next_line = || io::stdin().lines().next();
     let stop = thread::spawn(next_line);

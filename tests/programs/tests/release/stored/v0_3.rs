@@ -2,8 +2,6 @@
 
 use std::fs;
 use std::net::UdpSocket;
-use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
 
 use decury_model::DeviceCode;
 use serde_json::Value;
@@ -11,6 +9,7 @@ use serde_json::Value;
 use super::whole::{WITH_PAGE, assert_whole, restore_backup};
 use super::{V0_3, address, covers};
 use crate::background::Ann;
+use crate::desktop::Desktop;
 use crate::harness::TestWorld;
 use crate::people::ask;
 use crate::process::PATIENCE;
@@ -63,21 +62,18 @@ fn a_second_computer_still_follows_the_first() {
 }
 
 #[test]
+#[cfg_attr(not(has_dbus_daemon), ignore = "needs dbus-daemon")]
 fn decury_remembers_what_to_notify_of() {
     let world = TestWorld::new();
     V0_3.restore(&world, "ann");
     V0_3.restore(&world, "cid");
-    let notifier = world.data("notify-send");
-    let pipe = world.data("notify-send.pipe");
-    fs::write(&notifier, "#!/bin/sh\necho \"$@\" >\"$0.pipe\"\n").unwrap();
-    fs::set_permissions(&notifier, fs::Permissions::from_mode(0o700)).unwrap();
-    assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    let desktop = world.spawn("the desktop", Command::new("cat").arg(&pipe));
+    let desktop = Desktop::new(&world);
 
     let tracker = world.tracker();
     let mut cid = world.node("cid", &["--tracker", &tracker.address]);
     let ann = Ann::new(&world, &tracker);
-    let started = world.run("start", ann.command(&["start"]).env("PATH", world.data(""))).ended();
+    let started =
+        world.run("start", ann.command(&["start"]).env("DBUS_SESSION_BUS_ADDRESS", &desktop.bus)).ended();
     assert_eq!(started.code, Some(0), "{:?}", started.said.errors);
     cid.sees("camp", &["ann", "cid"]);
 
@@ -85,8 +81,8 @@ fn decury_remembers_what_to_notify_of() {
     let id = ask(&mut cid, "!p ann psst")["id"].clone();
     cid.event("the receipt", |event| event["id"] == id && event["state"] == "delivered");
     cid.types("!p #camp good morning");
-    let shown = desktop.until("a notification", |said| said.lines.first().cloned());
-    assert!(shown.as_str().unwrap().contains("good morning"), "{shown}");
+    let shown = desktop.shows();
+    assert!(shown[0].contains("good morning"), "{shown:?}");
 }
 
 #[test]
