@@ -1,6 +1,7 @@
 //! A lock with leases and fencing tokens: one member works at a time, and another takes over if it falls silent.
 //!
-//! `cargo run --example lock -- ann 0.0.0.0:7401`, then the same for `bob` and `cid` with the others' addresses.
+//! `cargo run --example lock -- ann 127.0.0.1:7401`, then the same for `bob` and `cid` with the others' addresses.
+//! On a network address, it needs a key, as in the example `replicated_map`.
 //!
 //! No lock can stop a holder that was paused from waking up and doing one more step. So each holder gets a larger token,
 //! and passes it with every write. The resource refuses a token that is smaller than one it has seen. Tokens must never

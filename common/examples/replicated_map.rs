@@ -1,12 +1,13 @@
 //! The same map at every member, through crashes, restarts and partitions. Type `KEY=VALUE`, or `KEY` to read.
 //!
-//! `cargo run --example replicated_map -- ann 0.0.0.0:7401`, then the same for `bob` and `cid` with the others' addresses.
+//! `cargo run --example replicated_map -- ann 127.0.0.1:7401`, then the same for `bob` and `cid` with the others' addresses.
 //! With `MAP_DIRECTORY=PATH`, a different one for each member, the map also outlasts a power cut of all.
+//! On a network address, all need `MAP_KEY=FILE`, with a copy of one file of 32 random bytes.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufReader, Read, Write};
 
-use decury::{Node, Replica, ReplicaOptions, StateMachine};
+use decury::{GroupKey, Node, Replica, ReplicaOptions, StateMachine};
 
 #[derive(Default)]
 struct Map(BTreeMap<String, String>);
@@ -32,7 +33,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [name, bind, peers @ ..] = &words[..] else { Err("usage: replicated_map NAME ADDRESS [PEER...]")? };
     let node = peers.iter().fold(Node::builder(name).bind(bind), |node, peer| node.peer(peer)).start()?;
-    let options = ReplicaOptions::new(["ann", "bob", "cid"]);
+    let mut options = ReplicaOptions::new(["ann", "bob", "cid"]);
+    if let Some(file) = std::env::var_os("MAP_KEY") {
+        options = options.key(GroupKey::from_bytes(std::fs::read(file)?[..].try_into()?));
+    }
     let options = std::env::var_os("MAP_DIRECTORY").into_iter().fold(options, ReplicaOptions::directory);
     let map = Replica::start(&node, "map", options, Map::default()).map_err(|error| error.to_string())?;
     for line in io::stdin().lines().map_while(Result::ok) {

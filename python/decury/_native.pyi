@@ -95,6 +95,7 @@ class Replica:
         key: bytes | None,
         give_up_after: float,
         join_only: bool,
+        open_to_all: bool,
         keep_results: bool,
     ) -> Replica: ...
     def submit(self, command: str) -> Call[Any]: ...

@@ -174,6 +174,7 @@ class BaseReplica(Generic[S]):
         key: bytes | None = None,
         give_up_after: float = 10,
         join_only: bool = False,
+        open_to_all: bool = False,
         keep_results: bool = False,
     ) -> None:
         """Starts this node's replica, and returns once its directory is read. The first start needs all voters.
@@ -191,6 +192,7 @@ class BaseReplica(Generic[S]):
             key: 32 secret bytes that close the group. Without them, any node that reaches a member can join.
             give_up_after: The seconds after which a request raises `NoQuorum` or `Unknown`.
             join_only: Never found a new state, but wait for a member that has one. Use it for all but the first start.
+            open_to_all: Start without a key beyond loopback. Any node that reaches a member can then change the state.
             keep_results: Keep the results of `submit_once` as JSON, so that a repeat gets them. Give it to all members.
         """
         _check("key", key, bytes, "secrets.token_bytes(32)")
@@ -199,7 +201,17 @@ class BaseReplica(Generic[S]):
         adapter = _Adapter(state)
         replaces = _release(node, group)
         replica = _native.Replica(
-            node._node, group, adapter, voters, directory, version, key, give_up_after, join_only, keep_results
+            node._node,
+            group,
+            adapter,
+            voters,
+            directory,
+            version,
+            key,
+            give_up_after,
+            join_only,
+            open_to_all,
+            keep_results,
         )
         if replaces:
             logging.getLogger("decury").warning("a new replica of #%s replaces one that no variable keeps", group)

@@ -49,9 +49,10 @@ pub(crate) fn of_replica(error: ReplicaError) -> PyErr {
         ReplicaError::Busy => ("Busy", None),
         ReplicaError::Change(_) => ("Refused", None),
         ReplicaError::Stopped(_) => ("Stopped", None),
-        ReplicaError::Size(_) | ReplicaError::Voters(_) | ReplicaError::Reentered => {
-            ("InvalidArgument", None)
-        }
+        ReplicaError::Size(_)
+        | ReplicaError::NoKey(_)
+        | ReplicaError::Voters(_)
+        | ReplicaError::Reentered => ("InvalidArgument", None),
         _ => ("Failed", None),
     };
     let exception = raise(class, error);

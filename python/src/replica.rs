@@ -142,6 +142,7 @@ impl Replica {
         key: Option<&[u8]>,
         give_up_after: f64,
         join_only: bool,
+        open_to_all: bool,
         keep_results: bool,
     ) -> PyResult<Replica> {
         let mut options =
@@ -151,6 +152,9 @@ impl Replica {
         }
         if let Some(key) = key {
             options = options.key(GroupKey::from_bytes(secret(key)?));
+        }
+        if open_to_all {
+            options = options.open_to_all();
         }
         if join_only {
             options = options.join_only();

@@ -61,6 +61,11 @@ pub enum ReplicaError {
     /// From [`Replica::status`](super::Replica::status): `save` has failed, for this reason. Requests still succeed.
     #[error("the state cannot be saved ({0}), so the directory keeps growing; correct `save`")]
     CannotSave(String),
+    /// The node is bound to this address, which is not loopback, and the replica has no key.
+    #[error(
+        "anyone who reaches {0} could read and change the state; give all members one `key`, or choose `open_to_all`"
+    )]
+    NoKey(std::net::SocketAddr),
 }
 
 /// The reason why a replica cannot use its directory. The directory is never reset.

@@ -136,7 +136,7 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
     ///
     /// # Errors
     ///
-    /// [`ReplicaError::Voters`], [`ReplicaError::Directory`], and the errors of [`Node::open`].
+    /// [`ReplicaError::Voters`], [`ReplicaError::NoKey`], [`ReplicaError::Directory`], and the errors of [`Node::open`].
     pub fn start(
         node: &Node,
         group: &str,
@@ -146,6 +146,9 @@ impl<S: StateMachine<Output: Send> + Send + 'static> Replica<S> {
         let voters = options.group.parsed_voters()?;
         if voters.is_empty() || voters.len() > MEMBERS_MAX {
             return Err(ReplicaError::Voters(voters.len()));
+        }
+        if !options.is_access_chosen && !node.0.bound.ip().to_canonical().is_loopback() {
+            return Err(ReplicaError::NoKey(node.0.bound));
         }
         let group = super::parse(group)?;
         let ReplicaOptions { patience, version, is_join_only, .. } = options;

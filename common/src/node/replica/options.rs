@@ -13,6 +13,8 @@ pub struct ReplicaOptions {
     pub(super) patience: Duration,
     pub(super) version: u32,
     pub(super) is_join_only: bool,
+    /// Whether the program has said who may join: with a key, or anyone.
+    pub(super) is_access_chosen: bool,
     pub(super) directory: Option<std::path::PathBuf>,
 }
 
@@ -29,6 +31,7 @@ impl ReplicaOptions {
             patience: Duration::from_secs(10),
             version: 0,
             is_join_only: false,
+            is_access_chosen: false,
             directory: None,
         }
     }
@@ -69,11 +72,21 @@ impl ReplicaOptions {
         self
     }
 
-    /// Closes the replica's group, like [`GroupOptions::key`]. Without a key, any node that reaches a member can read
-    /// and change the state.
+    /// Closes the replica's group, like [`GroupOptions::key`].
+    ///
+    /// Unless its node is bound to loopback, a replica starts only with a key or with [`open_to_all`](Self::open_to_all).
+    /// Its directory stays valid if you change between them.
     #[must_use]
     pub fn key(mut self, key: GroupKey) -> ReplicaOptions {
         self.group = self.group.key(key);
+        self.is_access_chosen = true;
+        self
+    }
+
+    /// Lets a replica start on a network address without a key. Any node that reaches a member can then read and change the state.
+    #[must_use]
+    pub fn open_to_all(mut self) -> ReplicaOptions {
+        self.is_access_chosen = true;
         self
     }
 

@@ -260,3 +260,13 @@ fn failures_of_the_state_machine_stop_only_whom_they_must() {
         assert_eq!(text(&start(&ann, &["ann"])), "ann", "one that has failed or was dropped makes room");
     }
 }
+
+#[test]
+fn beyond_loopback_a_replica_needs_a_key_or_is_open_on_purpose() {
+    let node = Node::builder("ann").bind("0.0.0.0:0").start().unwrap();
+    let start = |group, options| Replica::start(&node, group, options, Text::default());
+    let options = || ReplicaOptions::new(["ann"]);
+    assert!(matches!(start("bare", options()), Err(ReplicaError::NoKey(_))));
+    start("closed", options().key(decury::GroupKey::from_bytes([7; 32]))).unwrap();
+    start("open", options().open_to_all()).unwrap();
+}

@@ -89,7 +89,7 @@ pub(crate) fn run(me: usize, directory: &Path) -> Outcome<()> {
         node = node.peer(&format!("{}:7401", hosts::address(peer)));
     }
     let began = Instant::now();
-    let options = ReplicaOptions::new(["m0", "m1", "m2"]).directory(directory);
+    let options = ReplicaOptions::new(["m0", "m1", "m2"]).open_to_all().directory(directory);
     let map = Replica::start(&node.start()?, "bench", options, Map::default())?;
     map.peek(|_| ())?;
     let restored_after = began.elapsed();

@@ -49,7 +49,8 @@ pub(super) fn live(me: usize, run: &BenchRun) -> Outcome<()> {
     *lock()? = Some(Ok(Sink::new(me, run, wall_clock())));
     let (node, voters) =
         (start_node(me, run.multicast)?, (0..run.members).map(|member| format!("m{member}")));
-    let replica = Replica::start(&node, "bench", ReplicaOptions::new(voters), Checker(Vec::new()))?;
+    let replica =
+        Replica::start(&node, "bench", ReplicaOptions::new(voters).open_to_all(), Checker(Vec::new()))?;
     replica.read(|_| ()).wait()?;
     let ((mut source, sink), mut open) = (begin(me, run)?, VecDeque::new());
     let mut command = ([0; HEAD], String::from_utf8(sink.padding)?);
