@@ -342,8 +342,9 @@ impl Endpoint {
                 let (name, order) = (self.rules.public_name(group.name()), group.order());
                 let is_listed =
                     || peer.groups().iter().any(|listing| (listing.group, listing.order) == (name, order));
+                let is_secluded = self.rules.secluded.contains(&group.name());
                 // Peers do not list secret groups, so they are asked.
-                if group.is_secret() && may_have_joined || is_listed() {
+                if group.is_secret() && may_have_joined || !is_secluded && is_listed() {
                     group.add_contact(now, node, &peer.addresses());
                     membership_changed.push(group.id());
                 }
@@ -358,7 +359,12 @@ impl Endpoint {
             return;
         }
         self.announced_views = views.collect();
-        let listed = self.groups.values().filter(|group| !group.is_secret());
+        self.send_listings(now);
+    }
+
+    pub(super) fn send_listings(&mut self, now: Instant) {
+        let open = self.groups.values().filter(|group| !group.is_secret());
+        let listed = open.filter(|group| !self.rules.secluded.contains(&group.name()));
         let listings = listed.filter_map(|group| {
             let view = group.view()?;
             let members = view.members.iter();

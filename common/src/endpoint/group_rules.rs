@@ -1,9 +1,10 @@
-//! What the application decides about single groups: their names among peers, and the users whom they exclude.
+//! What the application decides about single groups: their names among peers, whether they are announced, and the users whom they exclude.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Endpoint;
 use crate::base::id::{GroupName, Incarnation};
+use crate::base::time::Instant;
 use crate::channel::Channel;
 use crate::identity::UserKey;
 
@@ -12,7 +13,8 @@ use crate::identity::UserKey;
 pub(super) struct GroupRules {
     public_names: BTreeMap<GroupName, GroupName>,
     shunned: BTreeMap<GroupName, BTreeSet<UserKey>>,
-    /// The node of such a user that a group has last ignored, until the application asks.
+    pub(super) secluded: BTreeSet<GroupName>,
+    /// The node of a shunned user that a group has last ignored, until the application asks.
     pub(super) turned_away: Option<(GroupName, Incarnation)>,
 }
 
@@ -49,6 +51,14 @@ impl Endpoint {
     #[doc(hidden)]
     pub fn public_name(&self, group: GroupName) -> GroupName {
         self.rules.public_name(group)
+    }
+
+    /// Sets the open groups that are not announced, and that ignore what peers announce. Contacts still lead into them.
+    #[doc(hidden)]
+    pub fn seclude(&mut self, now: Instant, groups: BTreeSet<GroupName>) {
+        self.rules.secluded = groups;
+        self.send_listings(now);
+        self.schedule.handle_command(now);
     }
 
     /// Makes a group neither hear nor answer the nodes of these users. Other members may still bring them into its view.

@@ -47,7 +47,7 @@ Each option can also be set in the environment, or by its long name in ~/.config
 Set RUST_LOG=info or debug to see a log on stderr, and NO_COLOR=1 to turn colours off.";
 
 /// The options whose defaults differ from those of `node`, with their help.
-const HELP: [(&str, &str); 13] = [
+const HELP: [(&str, &str); 14] = [
     (
         "history",
         "Size limit of the stored messages, for each group and each private conversation, as in 500K, 64M or 2G. Beyond it, the \
@@ -76,6 +76,10 @@ const HELP: [(&str, &str); 13] = [
         "host",
         "Also run a tracker in this program, and use it instead of --tracker, at every start until --no-host \
          [default ADDR: 127.0.0.1:7400]",
+    ),
+    (
+        "no_discover",
+        "Do not look for others in the local network, and send no announcements there. Later starts keep that until --discover",
     ),
     ("no_host", "Run no tracker in this program, and forget --host"),
     ("no_tracker", "Use no tracker, and forget the remembered one"),
@@ -131,6 +135,6 @@ fn tracker() -> Command {
 impl From<DecuryArgs> for NodeArgs {
     fn from(DecuryArgs { node, web_renew }: DecuryArgs) -> NodeArgs {
         let rests = node.suspect_after.is_none();
-        NodeArgs { program: Program::Decury, discover: !node.no_discover, rests, web_renew, ..node }
+        NodeArgs { program: Program::Decury, rests, web_renew, ..node }
     }
 }

@@ -42,6 +42,8 @@ pub(crate) struct Remembered {
     history: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     file_cache: Option<u64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    no_discover: bool,
     pub(crate) web_port: Option<u16>,
     /// The secret of a page that is open while the program starts anew. Only the next run has it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -85,6 +87,8 @@ impl Remembered {
             self.history = args.history;
             self.file_cache = args.file_cache;
         }
+        self.no_discover = args.no_discover || (self.no_discover && !args.discover);
+        args.discover = !self.no_discover;
         self.exchange_host(args);
         if args.no_tracker || !args.tracker.is_empty() {
             let trackers: Vec<String> = args.tracker.iter().map(HostName::to_string).collect();

@@ -247,6 +247,12 @@ impl<'a> Batch<'a> {
                     |all: &Vec<_>| all.iter().fold(group.to_string(), |words, at| format!("{words} {at}"));
                 self.set_fact(&format!("invited {group}"), addresses.as_ref().map(words))
             }
+            JournalRecord::UsedAt { group, addresses } => {
+                self.set_fact(&format!("used {group}"), Some(encoded_column(addresses)?))
+            }
+            JournalRecord::Absence { group, until } => {
+                self.set_fact(&format!("absent {group}"), until.map(u64::cast_signed))
+            }
             JournalRecord::Current { group } => {
                 self.set_fact("current", group.as_ref().map(GroupName::as_str))
             }
@@ -486,6 +492,7 @@ impl<'a> Batch<'a> {
         let name = [group.as_str()];
         self.execute("UPDATE talks SET joined = 0, facts = NULL WHERE kind = 0 AND name = ?", name)?;
         self.execute("DELETE FROM roster WHERE talk = ?", name)?;
+        self.execute("DELETE FROM facts WHERE name IN ('used ' || ?1, 'absent ' || ?1)", name)?;
         self.execute("DELETE FROM backlogs WHERE talk = ?", name)
     }
 

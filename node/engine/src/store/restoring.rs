@@ -126,6 +126,12 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         history_limit: u64::MAX,
         unanswered: unanswered(db)?,
         only_here: Offers { db, me }.only_here()?,
+        used_at: list(db, "SELECT substr(name, 6), value FROM facts WHERE name LIKE 'used %'", |row| {
+            Ok((parsed(row, 0)?, decoded(row, 1)?))
+        })?,
+        absences: list(db, "SELECT substr(name, 8), value FROM facts WHERE name LIKE 'absent %'", |row| {
+            Ok((parsed(row, 0)?, row.get::<_, i64>(1)?.cast_unsigned()))
+        })?,
         people: people(db)?,
         facts: facts(db)?,
         times,

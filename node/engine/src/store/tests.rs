@@ -36,6 +36,8 @@ pub(super) const PLENTY: u64 = 64 << 20;
 /// Returns the state for a user's first session.
 fn nothing_restored(user: UserSecret) -> Restored {
     Restored {
+        used_at: BTreeMap::new(),
+        absences: BTreeMap::new(),
         mail_recalls: BTreeMap::new(),
         recent: BTreeMap::new(),
         unreported_erasures: Vec::new(),

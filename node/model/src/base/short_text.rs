@@ -184,7 +184,7 @@ impl Title {
     }
 
     /// Returns the handle of a group that a person calls this: `familie-muller`, or `g` and a hash for other scripts.
-    fn handle(&self) -> Option<GroupName> {
+    pub fn handle(&self) -> Option<GroupName> {
         let folded = fold(&self.0);
         let words = folded.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
         let latin = words.collect::<Vec<_>>().join("-");

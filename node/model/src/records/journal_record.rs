@@ -4,7 +4,7 @@
 //! state to start the next session with: a node that is killed loses a few records at the end, and none in between.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -112,6 +112,14 @@ pub enum JournalRecord {
     },
     /// This node no longer returns to a group.
     Left { group: GroupName },
+    /// The user has last used an open group while this computer had these addresses.
+    UsedAt { group: GroupName, addresses: Vec<IpAddr> },
+    /// The user has returned to a secret group that she had left.
+    Absence {
+        group: GroupName,
+        /// The lowest sort time after her absence, or `None` if there was none.
+        until: Option<u64>,
+    },
     /// The current group, which typed text goes to, has changed.
     Current {
         /// The new current group, if any.
@@ -551,6 +559,10 @@ pub struct Restored {
     pub unanswered: BTreeMap<UserName, u64>,
     /// The user's latest offers whose files no other node is known to have.
     pub only_here: Vec<FileReport>,
+    /// The addresses at which the user has last used each open group.
+    pub used_at: BTreeMap<GroupName, Vec<IpAddr>>,
+    /// For each secret group to which the user has returned, the lowest sort time after her absence.
+    pub absences: BTreeMap<GroupName, u64>,
 }
 
 /// The messages of one conversation that the former run may not have shown.

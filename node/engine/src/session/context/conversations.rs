@@ -14,7 +14,7 @@ use decury_model::groups::group_facts::{GroupFacts, StoredFacts};
 use decury_model::groups::invitation::SECRET_NAME_MAX;
 use decury_model::people::screen_names::is_hashed_group;
 use decury_model::{
-    Argument, Chat, GroupNames, JournalRecord, MembershipNotice, NamedGroup, ScreenNames, english,
+    Argument, Chat, GroupNames, JournalRecord, MembershipNotice, NamedGroup, ScreenNames, Title, english,
 };
 
 use super::Core;
@@ -62,6 +62,17 @@ impl Core {
     /// Returns the groups that this node is in and that have this name among their members.
     pub(crate) fn groups_called(&self, name: GroupName) -> Vec<GroupName> {
         self.groups.joined().filter(|group| self.public_name(*group) == name).collect()
+    }
+
+    /// Returns the secret groups that this computer has or had, and that someone may mean by this name: as a handle, a name or a title.
+    pub(crate) fn secret_groups_called(&self, name: GroupName) -> Vec<GroupName> {
+        let is_titled = |group| self.titles.get(&group).and_then(Title::handle) == Some(name);
+        let is_meant = |group: &GroupName| {
+            let identity = self.conversation(*group).map(|it| it.identity).filter(|it| it.key.is_some());
+            identity.is_some_and(|identity| *group == name || identity.name == name || is_titled(*group))
+        };
+        let handles = self.conversations.0.keys().chain(self.groups.0.keys());
+        BTreeSet::from_iter(handles.copied()).into_iter().filter(is_meant).collect()
     }
 
     /// Whether a handle stands for a group that this node is in, is joining, or returns to.

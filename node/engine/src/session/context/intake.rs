@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use decury::base::id::{GroupName, MessageId, UserName};
+use decury::base::recent::Recent;
 use decury::endpoint::StoredMessage;
 use decury::identity::UserKey;
 use decury_model::groups::invitation_line;
@@ -17,8 +18,8 @@ use decury_model::messages::erasure::{Erasure, ErasureDates};
 use decury_model::messages::times::Times;
 use decury_model::payload::erased::deciding_ids;
 use decury_model::payload::{self, group_codec, private_codec};
-use decury_model::records::journal_record::HistoryEntry;
-use decury_model::{Accepted, Arrival, Chat, JournalRecord, Login, Origin, Restored, SessionEvent};
+use decury_model::records::journal_record::{HistoryEntry, UNSHOWN_MAX};
+use decury_model::{Accepted, Arrival, Chat, JournalRecord, Login, Origin, Restored, SessionEvent, Text};
 
 use super::Core;
 use super::duplicates::DuplicateFilter;
@@ -32,6 +33,8 @@ pub(crate) struct Intake {
     pub(crate) erasures: BTreeMap<Chat, Erasure>,
     /// The groups in whose current view a screen shows no message yet.
     unopened: BTreeSet<GroupName>,
+    /// The messages in a group's letters whose withdrawals have come with them, each with the author of that withdrawal.
+    withdrawn: Recent<MessageId, UserName>,
 }
 
 impl Intake {
@@ -40,6 +43,16 @@ impl Intake {
             private: DuplicateFilter::new(&restored.last_private),
             erasures: restored.erasures.clone(),
             unopened: BTreeSet::new(),
+            withdrawn: Recent::new(UNSHOWN_MAX),
+        }
+    }
+
+    /// Notes the withdrawals among a group's letters, so that no event shows the texts that they take back.
+    pub(crate) fn note_letters(&mut self, group: GroupName, messages: &[StoredMessage]) {
+        for message in messages {
+            if let Some(target) = payload::withdrawn_by(Chat::Group(group), &message.payload) {
+                self.withdrawn.insert(target, message.from);
+            }
         }
     }
 
@@ -102,9 +115,10 @@ impl Core {
         }
         // What the user writes here is new, and the outbox needs it.
         if origin != Origin::Written {
-            let erased =
-                Vec::from_iter(messages.extract_if(.., |message| self.intake.is_erased(chat, message)));
-            for (message, _) in erased {
+            let is_unwanted = |message: &mut _| {
+                self.intake.is_erased(chat, message) || self.is_from_absence(chat, origin, message)
+            };
+            for (message, _) in Vec::from_iter(messages.extract_if(.., is_unwanted)) {
                 self.pass_over(chat, origin, message.id);
             }
         }
@@ -144,7 +158,7 @@ impl Core {
         true
     }
 
-    /// Lets a deleted message count as come, without keeping it.
+    /// Lets an unwanted message count as come, without keeping it.
     fn pass_over(&mut self, chat: Chat, origin: Origin, id: MessageId) {
         match chat {
             _ if origin.is_synced() => {}
@@ -250,7 +264,9 @@ impl Core {
         if origin == Origin::Written || is_blocked || payload::hidden(chat, payload).is_some() {
             return None;
         }
-        let text = payload::text(chat, payload).written(times.written);
+        let is_withdrawn = self.intake.withdrawn.get(&id) == Some(&from);
+        let text = if is_withdrawn { Text::withdrawn() } else { payload::text(chat, payload) }
+            .written(times.written);
         let at = self.time_of_day();
         Some(HistoryEntry {
             id,

@@ -2,6 +2,7 @@
 //!
 //! A part borrows the [`Core`] for one call. It queues events for the user there, and an [`Effect`] for other parts.
 
+mod absences;
 mod cards;
 mod config;
 mod conversations;
@@ -19,6 +20,7 @@ mod part;
 mod phase;
 mod quotes;
 mod roster;
+mod seclusion;
 mod secret_groups;
 mod shared_errors;
 mod sort_times;
@@ -107,6 +109,8 @@ pub(crate) struct Core {
     pub(crate) titles: BTreeMap<GroupName, Title>,
     pub(crate) sort_times: sort_times::SortTimes,
     pub(crate) intake: intake::Intake,
+    absences: absences::Absences,
+    seclusion: seclusion::Seclusion,
     strangers: strangers::Strangers,
     pub(crate) stays: stays::OwnStays,
     pub(crate) devices: own_nodes::OwnNodes,
@@ -204,6 +208,8 @@ impl Core {
             sign_in_due: now + SIGN_IN_WITHIN,
             intake: intake::Intake::new(restored),
             strangers: strangers::Strangers::new(config.name, restored),
+            absences: absences::Absences::new(restored),
+            seclusion: seclusion::Seclusion::new(restored),
             stays: stays::OwnStays::new(restored),
             devices: own_nodes::OwnNodes::default(),
             offer_numbers: offer_numbers::OfferNumbers::new(config.name, restored),
@@ -363,10 +369,14 @@ impl Core {
 
     /// Queues an event that waits for no record. It overtakes the events that do.
     pub(crate) fn emit_at_once(&mut self, event: SessionEvent) {
-        let waits = |next: &(u64, SessionEvent)| !self.journal.is_released(next.0);
-        let place = self.events.iter().position(waits).unwrap_or(self.events.len());
         self.timeline.handle_event(&event);
-        self.events.insert(place, (0, event));
+        self.events.insert(self.first_held(), (0, event));
+    }
+
+    /// Returns the place of the first event that waits for the disk.
+    fn first_held(&self) -> usize {
+        let is_held = |(records, _): &(u64, SessionEvent)| !self.journal.is_released(*records);
+        self.events.iter().position(is_held).unwrap_or(self.events.len())
     }
 
     pub(crate) fn error(&mut self, re: Option<u64>, code: ErrorCode, text: Sentence) {
@@ -439,6 +449,8 @@ impl Core {
         self.rosters.handle_record(&record, &self.sort_times, &self.endpoint);
         self.conversations.handle_record(&record);
         self.stays.handle_record(&record);
+        self.absences.handle_record(&record);
+        self.seclusion.handle_record(&record);
         self.elsewhere.handle_record(&record);
         self.strangers.handle_record(&record);
         self.offer_numbers.handle_record(&record);
@@ -483,6 +495,15 @@ impl Core {
             self.queue(UNRECORDED, event);
             self.has_unrecorded = true;
         }
+    }
+
+    /// Reports the messages that have waited for the disk, since another member now gets them too.
+    fn release_sent(&mut self, group: GroupName) {
+        let is_sent = |(_, event): &(u64, SessionEvent)| matches!(event, SessionEvent::Sent { group: its, .. } if *its == group);
+        let first_held = self.first_held();
+        let (sent, others): (Vec<_>, Vec<_>) = self.events.drain(first_held..).partition(is_sent);
+        self.events.extend(sent.into_iter().map(|(_, event)| (0, event)));
+        self.events.extend(others);
     }
 
     /// Lets the answers to lines that no one else gets wait for all records so far, which now include their messages.
@@ -561,6 +582,9 @@ impl Core {
     pub(crate) fn note_view(&mut self, group: GroupName, view: &ViewInfo) {
         self.sort_times.begin_view(group);
         self.intake.begin_view(group);
+        if view.members.len() > 1 {
+            self.release_sent(group);
+        }
         for member in &view.members {
             self.note_seen(member.name);
             if let Some(key) = member.key {
@@ -625,10 +649,11 @@ impl Core {
     /// Returns what peers say about a group. They say nothing about a secret one.
     pub(crate) fn find_group(&self, group: GroupName, former: Option<Order>) -> Option<FoundGroup> {
         if self.secrets.contains(group) {
-            None
-        } else {
-            self.endpoint.find_group(self.public_name(group), former)
+            return None;
         }
+        let mut found = self.endpoint.find_group(self.public_name(group), former)?;
+        found.contacts.retain(|contact| self.may_approach(group, contact.incarnation));
+        Some(found).filter(|found| !found.contacts.is_empty())
     }
 
     /// Asks the tracker for the members of a group that this node joins.

@@ -461,6 +461,9 @@ impl Core {
         if std::mem::take(is_rejoined) {
             self.append(JournalRecord::Horizon { chat: Chat::Group(group), sort_time: above_past });
         }
+        if users.iter().any(|key| *key != self.me) {
+            self.end_absence(group);
+        }
         for key in users {
             // A node that is behind waits for `agree_on_floor`.
             let needs_floor = !is_behind && self.rosters.get(group, key).is_some_and(|it| it.floor.is_none());

@@ -29,11 +29,13 @@ impl Groups {
 
     /// Joins a group that this node has nothing to do with yet, and makes it current.
     pub(crate) fn join_on_request(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
-        if group.is_alias() {
-            let text = sentence!("{group} is a secret group; ask one of its members for an invitation");
-            return core.error(intent.re, ErrorCode::NotInvited, text);
-        }
         self.choose(core, intent.re, group);
+        // What follows the line is meant for the secret group, and an open one of its name would show it to strangers.
+        let is_new_and_open = !core.secrets.contains(group) && !core.returns_to(group);
+        if group.is_alias() || (is_new_and_open && !core.secret_groups_called(group).is_empty()) {
+            let text = sentence!("{group} is a secret group; ask one of its members for an invitation");
+            return self.fail(core, group, intent, (ErrorCode::NotInvited, text));
+        }
         if !core.returns_to(group) {
             self.end_pending(core, group);
         }

@@ -303,6 +303,7 @@ impl Groups {
         let order = view.order;
         let is_first = !core.returns_to(group);
         if is_first {
+            core.note_entering(group);
             core.prepare_history(group);
             let is_founder = view.members.len() == 1 && !core.devices.are_in(id);
             self.company.insert(group, Company::new(&view, !is_founder));
@@ -320,6 +321,7 @@ impl Groups {
         core.emit_when_stored(SessionEvent::Joined { re: intent.re, group, view, current, is_open });
         // On a further computer, the line would stand below the whole conversation.
         if is_first && !core.devices.are_in(id) {
+            core.note_used(group);
             core.append(JournalRecord::Line {
                 group,
                 line: SystemLine::Change(GroupChange::Entered { is_open }),
@@ -408,7 +410,7 @@ impl Groups {
     }
 
     /// Ends a failed join that the endpoint does not know of.
-    fn fail(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: Refusal) {
+    pub(super) fn fail(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent, failure: Refusal) {
         core.groups.0.remove(&group);
         self.report_failure(core, group, intent, failure);
         core.push(Effect::GroupOver(group));

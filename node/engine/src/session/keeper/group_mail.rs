@@ -137,7 +137,8 @@ impl GroupMail {
         let mut has_delivered = false;
         for group in groups {
             let letters = || self.letters.iter().filter(|letter| letter.group == group);
-            let messages = letters().flat_map(|letter| &letter.messages).cloned().collect();
+            let messages = Vec::from_iter(letters().flat_map(|letter| &letter.messages).cloned());
+            core.intake.note_letters(group, &messages);
             let before: BTreeSet<MessageId> = letters().flat_map(|letter| &letter.before).copied().collect();
             let before: Vec<MessageId> = before.into_iter().collect();
             if core.endpoint.add_history(core.now, group, messages, &before) {

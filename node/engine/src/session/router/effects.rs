@@ -21,6 +21,7 @@ impl Session {
     pub(crate) fn settle(&mut self) {
         loop {
             self.follow_records();
+            self.core.update_seclusion();
             self.core.endpoint.set_outside_relay_down(self.core.now, !self.core.tracker.can_relay());
             if let Some(effect) = self.core.poll_effect() {
                 self.handle_effect(effect);
@@ -29,6 +30,7 @@ impl Session {
             } else if self.core.read_cards() {
                 self.core.push(Effect::ShareFacts);
             } else if self.core.endpoint.take_peers_changed() {
+                self.core.look_for_known_members();
                 self.handle_peer_changes();
             } else if let Some(link) = self.core.endpoint.poll_bad_link() {
                 log::info!("{link}");

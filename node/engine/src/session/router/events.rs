@@ -64,6 +64,7 @@ impl Session {
                 self.groups.forget_full_view(group);
                 self.groups.record_presence(core, group, &view, &left, cause);
                 core.enrol_view(group, Some(&view));
+                core.note_met(group, &view, |name| joined.contains(name));
                 self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
                 self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
                 if self.core.groups.is_member(group) {
@@ -193,6 +194,8 @@ impl Session {
             self.groups.handle_joined(core, group, view.clone());
             self.groups.record_presence(core, group, &view, &[], Cause::Join);
             core.enrol_view(group, Some(&view));
+            core.note_met(group, &view, |_| true);
+            core.look_for_known_members();
             self.facts.show_title(core, group);
             self.facts.handle_view(core, group, &view);
             if has_letters || core.is_subscribed(group) {

@@ -16,6 +16,10 @@ impl Session {
     /// Executes an action on a group, by default the current one, or lets the line wait.
     pub(super) fn act_on(&mut self, re: Option<u64>, group: Option<GroupName>, action: GroupAction) {
         let Some(group) = self.groups.target(&mut self.core, re, group) else { return };
+        let is_written = re.is_some() && matches!(action, GroupAction::Send(_));
+        if is_written || matches!(action, GroupAction::Join(_) | GroupAction::Invite) {
+            self.core.note_used(group);
+        }
         let line = GroupCommand { re, group, action };
         match self.core.groups.get(group) {
             None => self.act_outside(line),

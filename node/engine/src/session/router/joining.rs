@@ -13,7 +13,7 @@ use crate::session::Session;
 use crate::session::account::tracker_token;
 
 impl Session {
-    /// Switches to the group with this handle, or else joins the open one with this name.
+    /// Switches to the group with this handle, or to the secret one that is called so. Otherwise joins the open one with this name.
     pub(super) fn join(&mut self, re: Option<u64>, name: GroupName, order: Option<Order>) {
         let core = &mut self.core;
         // After a failed join the key stays, so that the next attempt does not create an open group.
@@ -21,6 +21,11 @@ impl Session {
             core.groups.get(name).is_some() || core.returns_to(name) || core.secrets.contains(name);
         let group = if is_known { name } else { core.handle_for(&GroupIdentity::new(name, None), name) };
         if !is_known && !core.is_in_use(group) {
+            let mut secret = core.secret_groups_called(name);
+            secret.retain(|group| core.is_in_use(*group));
+            if let [secret] = secret[..] {
+                return self.act_on(re, Some(secret), GroupAction::Join(order));
+            }
             core.assign_handle(group, name);
         }
         self.act_on(re, Some(group), GroupAction::Join(order));

@@ -40,6 +40,7 @@ mod routes;
 mod screen_names;
 mod searches;
 mod second_thoughts;
+mod secrecy;
 mod secret;
 mod shown;
 mod shutdown;

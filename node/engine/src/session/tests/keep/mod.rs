@@ -92,6 +92,20 @@ fn a_member_who_is_away_gets_everything_once_although_all_others_are_gone() {
 }
 
 #[test]
+fn a_message_that_comes_with_its_deletion_shows_no_text() {
+    let mut world = with_subscription(&["ann", "bob"], "causal");
+    quit(&mut world, 1);
+    say(&mut world, 0, &["stays", "regretted"]);
+    world.pass(5 * SECOND);
+    say(&mut world, 0, &["!unsend last"]);
+    world.pass(5 * SECOND);
+    quit(&mut world, 0);
+    let bob = returns(&mut world, 1);
+    let events = format!("{:?}", world.nodes[bob].events);
+    assert!(events.contains("stays") && !events.contains("regretted"), "{events}");
+}
+
+#[test]
 fn messages_that_come_both_ways_appear_once() {
     let mut world = with_subscription(&["ann", "bob"], "causal");
     quit(&mut world, 1);
