@@ -41,6 +41,9 @@ pub enum TaskCommand {
         /// The name under which to offer the content of a pipe [default: input]
         #[arg(long, value_name = "NAME")]
         file_name: Option<String>,
+        /// Offer a photo or video even if it tells where it was taken
+        #[arg(long, requires = "file")]
+        original: bool,
         /// Time to wait until someone has the message, as in 500ms or 60s
         #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = parse_duration)]
         wait: Duration,

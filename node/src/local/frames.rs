@@ -36,11 +36,30 @@ pub(crate) struct Call {
 pub(crate) enum Task {
     Start,
     Stop,
-    Status { json: bool },
+    Status {
+        json: bool,
+    },
     Page,
-    Screen { size: (u16, u16), colours: bool, note: Option<String> },
-    Send { to: String, text: Option<String>, file: Option<OsString>, wait: Duration },
-    Tail { chat: Option<String>, last: usize, follows: bool, json: bool, colours: bool },
+    Screen {
+        size: (u16, u16),
+        colours: bool,
+        note: Option<String>,
+    },
+    Send {
+        to: String,
+        text: Option<String>,
+        file: Option<OsString>,
+        wait: Duration,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_original: bool,
+    },
+    Tail {
+        chat: Option<String>,
+        last: usize,
+        follows: bool,
+        json: bool,
+        colours: bool,
+    },
 }
 
 /// The further lines of a client with a screen.

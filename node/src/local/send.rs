@@ -37,6 +37,7 @@ pub(super) fn run(
     to: &str,
     text: Option<String>,
     file: Option<OsString>,
+    is_original: bool,
     wait: Duration,
 ) -> Result<Exit, Stop> {
     let chat = named_chat(connection, to)?;
@@ -52,6 +53,7 @@ pub(super) fn run(
             chats: vec![chat],
             path: path.into(),
             note: Default::default(),
+            is_original,
         });
         posting.open.insert(line, None);
         posting.unfetched = connection.surroundings.is_transient.then_some((line, None));

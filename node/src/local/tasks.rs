@@ -207,7 +207,9 @@ fn run(connection: &mut Connection<'_>, Call { task, joins, desktop, .. }: Call)
         }
         Task::Page => page(connection),
         Task::Status { json } => status::run(connection, json),
-        Task::Send { to, text, file, wait } => send::run(connection, &to, text, file, wait),
+        Task::Send { to, text, file, wait, is_original } => {
+            send::run(connection, &to, text, file, is_original, wait)
+        }
         Task::Tail { chat, last, follows, json, colours } => {
             tail::run(connection, chat.as_deref(), last, follows, tail::Format { json, colours })
         }

@@ -20,12 +20,13 @@ use thiserror::Error;
 
 use super::posting::{self, PostingError};
 use super::{browser, front_end, welcome};
-use crate::cli::repeated::BackgroundArguments;
+use crate::cli::repeated::background_arguments;
 use crate::cli::{NodeArgs, NodeCommand, TaskCommand, Ui, remembered};
 use crate::identity::pass_phrase;
 use crate::local::client::{self, ClientError, Exit, NOT_YET, REFUSED};
 use crate::local::launch::{self, Launch};
 use crate::local::{Call, Task};
+use decury_cli::platform::arguments::pass_privately;
 
 /// The options that have an effect while the node runs already.
 const LATE_OPTIONS: [&str; 7] = ["--name", "--data", "--config", "--join", "--ui", "--web", "--stay"];
@@ -232,14 +233,14 @@ fn run_command(args: &NodeArgs, name: UserName, command: &TaskCommand) -> Result
                 colours: terminal::has_colours(),
             })
         }
-        TaskCommand::Send { to, text, file, file_name, wait } => {
+        TaskCommand::Send { to, text, file, file_name, original, wait } => {
             let text = posting::text(text.as_ref(), file.as_deref())?;
             if !to.starts_with('@') {
                 check_data(args, name, &directory)?;
             }
             let piped = posting::piped_file(file.as_deref(), file_name.as_deref(), &directory)?;
             let file = piped.as_ref().map(|piped| &piped.path).or(file.as_ref()).map(|path| path.into());
-            let done = serve(Task::Send { to: to.clone(), text, file, wait: *wait });
+            let done = serve(Task::Send { to: to.clone(), text, file, wait: *wait, is_original: *original });
             // If the offer was refused, dropping the copy deletes it.
             if let Some(piped) = piped
                 && !matches!(done, Ok(Exit { code: REFUSED, .. }))
@@ -359,9 +360,9 @@ fn directory(args: &NodeArgs, name: UserName) -> Result<PathBuf, TaskError> {
 
 /// Returns the command that starts this program as a node in the background.
 fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> Result<Launch, TaskError> {
-    let BackgroundArguments { open, secret } = BackgroundArguments::new(args, directory);
     let mut node = Command::new(program::path()?);
-    node.args(["--background", background]).args(open);
+    node.args(["--background", background]);
+    pass_privately(&mut node, &background_arguments(args, directory));
     node.env_remove(pass_phrase::VARIABLE);
     // The node cannot read this process's pipes, so it gets their content. It explains any other failure itself.
     for path in [&args.web_cert, &args.web_key].into_iter().flatten() {
@@ -369,7 +370,7 @@ fn node(args: &NodeArgs, directory: Option<&Path>, background: &str) -> Result<L
             _ = small_text::read_bytes(path, CERTIFICATE_FILE_MAX);
         }
     }
-    Ok(Launch { command: node, secret_arguments: secret, is_unread: is_unread(args) })
+    Ok(Launch { command: node, is_unread: is_unread(args) })
 }
 
 /// Returns a note about the typed options that a running node cannot take.

@@ -90,6 +90,7 @@ static FILES: &[(&str, &[u8])] = files![
     "sw.js",
     "times.js",
     "transfer.js",
+    "video.js",
     "view.js",
     "viewer.js",
     "voice.js",

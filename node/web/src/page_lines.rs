@@ -189,7 +189,7 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
                     None,
                 ));
             }
-            return Ok((Command::SendFile { chats: vec![chat], path, note }, None));
+            return Ok((Command::SendFile { chats: vec![chat], path, note, is_original: true }, None));
         }
         (Some(typed), None, chat) => (typed, chat),
         _ => return Err(USAGE),
@@ -219,8 +219,9 @@ fn for_page(mut command: Command, places: PagePlaces<'_>) -> Command {
             message: None | Some(MessageRef::LatestOf(_) | MessageRef::Last),
             ..
         }) => NAME_THE_GROUP,
-        Command::SendFile { chats, path, note } => match places.uploads.take(&path) {
-            Some(path) => return Command::SendFile { chats, path, note },
+        // The page has cleaned its upload, or its user has chosen the original.
+        Command::SendFile { chats, path, note, .. } => match places.uploads.take(&path) {
+            Some(path) => return Command::SendFile { chats, path, note, is_original: true },
             None => translatable("the page reads no paths; attach the file instead"),
         },
         Command::Upkeep(Upkeep::Backup(name, phrase)) => match places.uploads.export(&name) {

@@ -15,8 +15,13 @@ use decury_model::{FileHash, FileOffer, file_name, translatable};
 
 use super::content::{digest, finished, modified_us};
 use super::part_file::{self, OpenedFile, PartFile};
+use super::position::has_position;
 use super::{shelves, uploads};
 use crate::session::{FilePlace, FileReply, FileTask, FoundFile, Job, Target, Unread};
+
+/// The page removes a position or asks, so only a terminal shows this.
+const HAS_POSITION: &str =
+    "it tells where it was taken; the page (decury open) sends it without that, and --original as it is";
 
 /// Measures the room at a path. A simulation has a disk of its own.
 pub(crate) type Gauge = fn(&Path) -> Option<Room>;
@@ -46,9 +51,9 @@ pub(super) fn reads_whole_file(task: &FileTask) -> bool {
 /// Executes a task that reads a whole file. Returns others.
 pub(super) fn read_whole_file(task: FileTask, gauge: Gauge) -> Work {
     match task {
-        FileTask::Describe { job, path, uploads } => {
+        FileTask::Describe { job, path, uploads, is_original } => {
             let (path, found) = match typed_path::absolute(&path) {
-                Ok(path) => (path.clone(), describe(&path, &uploads, gauge)),
+                Ok(path) => (path.clone(), describe(&path, &uploads, is_original, gauge)),
                 Err(error) => (path, Err(error)),
             };
             Work::Reply(FileReply::Described { job, path, found: found.map_err(|error| explain(&error)) })
@@ -185,12 +190,15 @@ fn failed(job: Job, error: &io::Error) -> FileReply {
 }
 
 /// Returns a file as it is offered. Unless it is an upload, that is a copy, which no one changes while it is read.
-fn describe(path: &Path, uploads: &Path, gauge: Gauge) -> io::Result<FoundFile> {
+fn describe(path: &Path, uploads: &Path, is_original: bool, gauge: Gauge) -> io::Result<FoundFile> {
     let metadata = fs::metadata(path)?;
     // Opening a pipe would wait for its other end.
     if !metadata.is_file() {
         let why = if metadata.is_dir() { "this is not a file but a folder" } else { "this is not a file" };
         return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+    }
+    if !is_original && has_position(&File::open(path)?)? {
+        return Err(io::Error::other(HAS_POSITION));
     }
     let upload = if uploads::has(uploads, path) {
         path.to_owned()
@@ -297,6 +305,7 @@ mod tests {
                     job: Job::default(),
                     path: typed.into(),
                     uploads: scratch.join("uploads"),
+                    is_original: false,
                 },
                 Room::at,
             );

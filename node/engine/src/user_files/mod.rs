@@ -7,6 +7,7 @@ mod content;
 mod disk;
 mod part_file;
 mod picture;
+mod position;
 mod shelves;
 mod uploads;
 

@@ -42,12 +42,15 @@ fn has_early_exif(reader: &mut BufReader<&File>) -> Option<bool> {
     }
 }
 
-fn orientation(reader: &mut BufReader<&File>) -> Option<u16> {
+pub(super) fn exif(reader: &mut BufReader<&File>) -> Option<exif::Exif> {
     reader.rewind().ok()?;
     // A browser minds no damage in other fields.
     let read = exif::Reader::new().continue_on_error(true).read_from_container(reader);
-    let exif = read.or_else(|error| error.distill_partial_result(drop)).ok()?;
-    match &exif.get_field(Tag::Orientation, In::PRIMARY)?.value {
+    read.or_else(|error| error.distill_partial_result(drop)).ok()
+}
+
+fn orientation(reader: &mut BufReader<&File>) -> Option<u16> {
+    match &exif(reader)?.get_field(Tag::Orientation, In::PRIMARY)?.value {
         Value::Short(values) if values.len() == 1 => Some(values[0]),
         _ => None,
     }

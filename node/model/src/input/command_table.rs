@@ -238,9 +238,9 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["send", "file"],
         brief: "offer a file",
         aliases: &["upload"],
-        usage: "!send GROUP|USER PATH",
+        usage: "!send GROUP|USER [--original] PATH",
         about: "offer a file of any size to a group or to USER; they can fetch it from this node while it runs, and then \
-                from each other",
+                from each other. A photo or video that tells where it was taken needs --original",
         example: "!send lobby photos.zip",
         everyday: Some(11),
         user: Some(UserPlace::First),

@@ -126,7 +126,7 @@ fn commands_are_understood_in_all_their_spellings() {
     let send_file = |name: &str, path: &str| {
         let (group, user) = (name.trim_start_matches('#').parse().unwrap(), name.parse().ok());
         let chats = [Chat::Group(group)].into_iter().chain(user.map(Chat::User)).collect();
-        Command::SendFile { chats, path: path.into(), note: Default::default() }
+        Command::SendFile { chats, path: path.into(), note: Default::default(), is_original: false }
     };
     for (line, command) in [
         ("!j lobby", join(None)),
@@ -728,4 +728,18 @@ fn a_script_gets_no_hint_in_the_place_of_its_group() {
         assert_eq!(parsed(&format!("!j {name}")).refusal(), None);
     }
     assert_eq!(parsed("!j vote:isis").refusal(), Some(ErrorCode::BadName));
+}
+
+#[test]
+fn the_original_of_a_file_is_asked_for_before_or_after_its_path() {
+    let sent = |line: &str| match parsed(line) {
+        Command::SendFile { path, is_original, .. } => (path.display().to_string(), is_original),
+        other => panic!("{other:?}"),
+    };
+    for line in
+        ["!send --original bob my a.jpg", "!send bob --original my a.jpg", "!send bob my a.jpg --original"]
+    {
+        assert_eq!(sent(line), ("my a.jpg".to_owned(), true));
+    }
+    assert_eq!(sent("!send bob a--original"), ("a--original".to_owned(), false));
 }

@@ -130,6 +130,8 @@ pub enum Command {
         path: PathBuf,
         /// What goes with it.
         note: FileNote,
+        /// Whether it is sent even if it tells where it was taken.
+        is_original: bool,
     },
     /// List the latest offers.
     Files,

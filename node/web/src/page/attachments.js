@@ -75,7 +75,8 @@ export function attach(files, looks) {
     prepare(async () => {
       const about = { kind: 'file', user: original.name };
       try {
-        await add(chat, await withoutMetadata(original), original, looks);
+        const isSpoken = isVoice({ name: original.name, ...looks });
+        await add(chat, isSpoken ? original : await withoutMetadata(original), original, looks);
       } catch (error) {
         const asItIs = () => prepare(() => add(chat, original, original, looks));
         if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
@@ -91,10 +92,6 @@ export async function add(chat, file, original, known) {
   const isComplete = known?.preview || isVoice({ name: file.name, ...known });
   const looks = isComplete ? known : await measure(file);
   setAttachments(chat, [...attachmentsOf(chat), { id: newId(), file, original, ...looks }]);
-  const isVideo = (kindByName(file.name) === 'video' || file.type.startsWith('video/')) && !isVoice({ name: file.name, ...looks });
-  if (!isVideo || recall('knowsAboutVideos')) return;
-  remember('knowsAboutVideos', true);
-  notice({ kind: 'video', text: t('Unlike a photo, a video keeps its location, if the camera has recorded one.') });
 }
 
 /**
@@ -151,7 +148,7 @@ const thumbnail = (chat, { id, file, shape, preview }) => [id, () => {
 }];
 
 /**
- * Offers to send the originals of photos that the node has taken.
+ * Offers to send the originals of photos and videos that the node has taken.
  * @type {(entry: Entry, number: number) => void}
  */
 export function fileSent(entry, number) {
@@ -166,7 +163,7 @@ export function fileSent(entry, number) {
   };
   const text = sent.length === 1
     ? t('{file} was sent without its GPS position, if any, and other hidden details.', { file: original.name })
-    : tn(['{count} photo was sent without its GPS position, if any, and other hidden details.', '{count} photos were sent without their GPS positions, if any, and other hidden details.'], sent.length);
+    : tn(['{count} file was sent without its GPS position, if any, and other hidden details.', '{count} files were sent without their GPS positions, if any, and other hidden details.'], sent.length);
   notice({ kind: 'position', text, choices: [[sent.length === 1 ? t('Send the original') : t('Send the originals'), sendOriginals]] });
 }
 

@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{
- *   notifies: boolean, browser: string, showsOrder: boolean, knowsAboutVideos: boolean, theme: string, last: string,
+ *   notifies: boolean, browser: string, showsOrder: boolean, theme: string, last: string,
  *   [draft: `draft ${string}`]: string, [context: `context ${string}`]: import('./drafts.js').SavedContext,
  *   [version: `attached ${string}`]: string, [title: `title ${string}`]: string,
  * }} Facts

@@ -29,6 +29,9 @@ export function spend(budget, steps) {
  */
 export const textOf = (bytes) => LATIN1.decode(bytes);
 
+/** @param {Blob} blob */
+export const bytesOf = async (blob) => new Uint8Array(await blob.arrayBuffer());
+
 /** @type {(bytes: Bytes, text: string) => boolean} */
 export const startsWith = (bytes, text) => textOf(bytes.subarray(0, text.length)) === text;
 

@@ -3,13 +3,14 @@
 // A position can stand in many places, and cameras keep adding new ones. So nothing here searches for it: each format has
 // a list of the parts that show the picture, and all others go. The pixels are copied, and never decoded.
 
-import { Reader, check, isSame, textOf } from './photo-bytes.js';
+import { Reader, bytesOf, check, isSame, textOf } from './photo-bytes.js';
 import { cleanGif } from './photo-gif.js';
 import { cleanHeif } from './photo-heif.js';
 import { cleanJpeg } from './photo-jpeg.js';
 import { cleanJxl } from './photo-jxl.js';
 import { cleanPng } from './photo-png.js';
 import { cleanWebp } from './photo-webp.js';
+import { MOVIE, cleanVideo } from './video.js';
 
 /** @import { Bytes } from './photo-bytes.js' */
 
@@ -24,21 +25,22 @@ const FORMATS = [
 ];
 /** TIFF, raw formats, JPEG 2000 and Photoshop. Their makers' own fields may be needed for the picture, or hold a position. */
 const UNCLEANABLE = /^(II[*+U]\0|MM\0[*+]|IIR[OS].\0|MMOR\0|II.{4}HEAPCCDR|FUJIFILMCCD|\0MRM|FOVb|.{4}ftypcrx |.{4}jP {2}\r\n|8BPS\0)/s;
+/** WebM and Matroska, AVI, Windows Media, Flash and MPEG. */
+const OTHER_VIDEOS = /^(.E\xdf\xa3|RIFF.{4}AVI |0&\xb2u|FLV[^ -~]|\0\0.\xba)/s;
 /** A photo and its copy must fit into the memory of a phone. */
 const PHOTO_MAX = 256 * 2 ** 20;
 
-/** @param {Blob} blob */
-const bytesOf = async (blob) => new Uint8Array(await blob.arrayBuffer());
-
 /**
- * Returns a photo without its metadata. Any other file, and a photo with nothing to remove, is returned itself.
- * Throws if the photo is damaged, or cannot be cleaned with certainty.
+ * Returns a photo or a video without its metadata. Any other file, and one with nothing to remove, is returned itself.
+ * Throws if it is damaged, or cannot be cleaned with certainty.
  * @param {File} file
  */
 export async function withoutMetadata(file) {
   const head = textOf(await bytesOf(file.slice(0, 16)));
   check(!UNCLEANABLE.test(head), 'a format without a list of harmless parts');
   const clean = FORMATS.find(([start]) => start.test(head))?.[1];
+  if (!clean && MOVIE.test(head)) return cleanVideo(file);
+  check(clean || !(OTHER_VIDEOS.test(head) || /\.(mp4|m4v|mov|3gp|mts|m2ts|ogv)$/i.test(file.name)), 'another kind of video');
   if (!clean) return file;
   check(file.size <= PHOTO_MAX, 'too large');
   const bytes = await bytesOf(file);

@@ -370,7 +370,7 @@ fn a_page_names_no_paths_and_each_group() {
     let chats = vec![Chat::Group(name("lobby"))];
     assert_eq!(
         test.server.poll_line(seat::HOST).unwrap().command,
-        Command::SendFile { chats, path, note: Default::default() }
+        Command::SendFile { chats, path, note: Default::default(), is_original: true }
     );
 
     test.types(&mut page, "!accept 7");

@@ -66,6 +66,7 @@ impl Files {
         chats: &[Chat],
         path: PathBuf,
         note: FileNote,
+        is_original: bool,
     ) {
         let joined =
             chats.iter().find(|chat| chat.group().is_some_and(|group| core.groups.get(group).is_some()));
@@ -74,7 +75,7 @@ impl Files {
             return core.error(re, ErrorCode::NoSuchFile, sentence!("this node has no folder for files"));
         };
         let (job, number) = (self.jobs.next(), core.offer_numbers.next());
-        self.tasks.push_back(FileTask::Describe { job, path: path.clone(), uploads });
+        self.tasks.push_back(FileTask::Describe { job, path: path.clone(), uploads, is_original });
         self.unoffered.push(UnofferedFile { job, number, re, chat, note, path, stage: Stage::Reading });
     }
 

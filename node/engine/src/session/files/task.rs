@@ -37,6 +37,8 @@ pub enum FileTask {
         path: PathBuf,
         /// The folder of uploads. A file that is no upload is copied there first.
         uploads: PathBuf,
+        /// Whether it may tell where it was taken.
+        is_original: bool,
     },
     /// Read pieces that a node wants. [`FileReply::Read`] answers it.
     Read {

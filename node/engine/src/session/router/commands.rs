@@ -111,7 +111,9 @@ impl Session {
             Command::Reply { group, to, text } => self.reply(re, group, to, text),
             Command::History { chats, last, part } => self.query_history(re, chats, last, part),
             Command::Export { chat, format, path } => self.export(re, chat, format, path),
-            Command::SendFile { chats, path, note } => self.files.prepare(core, re, &chats, path, note),
+            Command::SendFile { chats, path, note, is_original } => {
+                self.files.prepare(core, re, &chats, path, note, is_original)
+            }
             command @ (Command::Files
             | Command::AcceptFile { .. }
             | Command::OpenFile { .. }

@@ -60,7 +60,8 @@ impl Crowd {
             self.offers += 1;
             let path = self.saved[ANN].write(&format!("{}.jpg", self.offers), bytes + self.offers);
             let chats = vec![Chat::Group(group("camp"))];
-            self.world.submit(ANN, Command::SendFile { chats, path, note: Default::default() });
+            self.world
+                .submit(ANN, Command::SendFile { chats, path, note: Default::default(), is_original: false });
             self.world.pass(STEP);
         }
         self.world.pass(5 * SECOND);

@@ -24,7 +24,10 @@ fn wait_for(world: &mut SessionWorld, node: usize, state: FileState) -> FileRepo
 fn offer(world: &mut SessionWorld, node: usize, to: &str, path: &Path) {
     let (group, user) = (to.parse().unwrap(), to.parse().unwrap());
     let chats = vec![Chat::Group(group), Chat::User(user)];
-    world.submit(node, Command::SendFile { chats, path: path.to_owned(), note: Default::default() });
+    world.submit(
+        node,
+        Command::SendFile { chats, path: path.to_owned(), note: Default::default(), is_original: false },
+    );
 }
 
 fn accept(world: &mut SessionWorld, node: usize, directory: &Path) {

@@ -166,6 +166,7 @@ fn the_users_own_file_comes_from_the_first_computer_or_from_a_member() {
             chats: vec!["@bob".to_owned().try_into().unwrap()],
             path: photos[0].clone(),
             note: Default::default(),
+            is_original: false,
         },
     );
     world.pass(5 * SECOND);

@@ -165,7 +165,10 @@ fn the_list_says_photo_or_the_caption_or_the_name_of_a_file() {
     ] {
         let path = directory.write(name, name.len());
         let note = FileNote { caption: caption.to_owned(), ..FileNote::default() };
-        world.submit(BOB, Command::SendFile { chats: vec![Chat::Group(group("camp"))], path, note });
+        world.submit(
+            BOB,
+            Command::SendFile { chats: vec![Chat::Group(group("camp"))], path, note, is_original: false },
+        );
         world.pass(5 * SECOND);
         let latest = open(&mut world, ANN, "#camp").conversations.remove(0).latest.unwrap();
         assert_eq!(latest.said.unwrap().1, expected);

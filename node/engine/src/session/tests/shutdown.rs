@@ -125,7 +125,8 @@ fn a_file_that_the_end_keeps_from_being_offered_counts_as_dropped() {
     let mut world = SessionWorld::with(&["ann"]);
     world.join(0, "!j lobby");
     let chats = vec![Chat::Group(group("lobby"))];
-    let command = Command::SendFile { chats, path: "report".into(), note: Default::default() };
+    let command =
+        Command::SendFile { chats, path: "report".into(), note: Default::default(), is_original: false };
     world.prepare_to_send(0);
     // The disk gets no turn in between.
     world.nodes[0].session.submit(world.now, InputLine { re: Some(9), command });

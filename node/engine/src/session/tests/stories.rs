@@ -345,6 +345,7 @@ pub(super) fn offer(world: &mut SessionWorld, node: usize, path: &Path) {
             chats: vec![Chat::Group(group("camp"))],
             path: path.to_owned(),
             note: Default::default(),
+            is_original: false,
         },
     );
     world.pass(5 * SECOND);
