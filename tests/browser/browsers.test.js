@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { launch } from 'puppeteer-core';
-import { PHONE } from './phone.js';
+import { PHONE, attach } from './phone.js';
 import { button, says, sees, world, write } from './steps.js';
 import { FIREFOX } from './world.js';
 
-test('Firefox shows the conversation, writes, sends a photo, and plays what Chromium has recorded', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
+test('Firefox shows the conversation, writes, sends a photo, and plays what Chromium has recorded or cleaned', { skip: !FIREFOX && 'needs Firefox' }, async (t) => {
   const [ann, bob] = await Promise.all(['ann', 'bob'].map((name) => world.node(name, '--join', 'lobby')));
   const browser = await launch({ browser: 'firefox', executablePath: FIREFOX, timeout: 120_000, defaultViewport: { width: 1000, height: 700 } });
   t.after(() => browser.close());
@@ -49,6 +49,15 @@ test('Firefox shows the conversation, writes, sends a photo, and plays what Chro
     return player.duration;
   });
   assert.ok(seconds > 0.5 && seconds < 30, `${seconds} s`);
+
+  await attach(bobs, { name: 'turned.mp4', buffer: readFileSync(new URL('recordings/located.mov', import.meta.url)) });
+  await page.waitForSelector('video[src]');
+  const shown = await page.$eval('video[src]', async (video) => {
+    video.muted = true;
+    await video.play();
+    return [video.videoWidth, video.videoHeight, Math.round(video.duration)];
+  });
+  assert.deepEqual(shown, [160, 90, 6]);
   assert.deepEqual(errors, []);
 });
 

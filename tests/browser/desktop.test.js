@@ -106,7 +106,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await button(ann, /^Summer camp/).click();
     await Promise.all([showsPhoto(ann), sees(ann, 'Ann Müller', 'bob')]);
     assert.equal(await button(ann, 'Later').count(), 0);
-    assert.equal((await first.open()).url, ann.url());
+    assert.equal((await first.open()).url.split('#')[0], ann.url());
 
     await first.run('stop');
     const replacement = await steps.world.page(await computer(t).open());
@@ -159,7 +159,7 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
   test('the first page needs its secret, refuses a bad name or code, and ends with decury stop', async (t) => {
     const own = computer(t);
     const { url } = await own.open();
-    assert.equal((await own.open()).url, url);
+    assert.equal((await own.open()).url.split('#')[0], url.split('#')[0]);
     const upload = await fetch(new URL('uploads/a/YQ', url), { method: 'PATCH', headers: { 'Upload-Offset': '0' }, body: 'x' });
     assert.equal(upload.status, 403);
     const stranger = await steps.world.page({ url: url.replace(/#./, '#!') });
@@ -178,6 +178,34 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     assert.match(await own.run('stop'), /has stopped/);
   });
 
+  test('a bookmark and an open tab come back after a restart, and nothing else of the browser opens the page', async (t) => {
+    const own = computer(t);
+    const opened = await own.open('--name', 'ann');
+    const ann = await steps.world.page(opened);
+    await startGroup(ann, 'Camp');
+    const isRefused = async (url) => (await steps.world.page({ url })).getByRole('heading', { name: 'Open this page at its new address' }).waitFor();
+    const bookmark = { url: ann.url() };
+    assert.ok(!bookmark.url.includes('#'));
+    await Promise.all([isRefused(opened.url), isRefused(bookmark.url)]);
+    const { secret } = await (await ann.waitForFunction(() => {
+      const run = JSON.parse(localStorage.getItem('decury/run /'));
+      return run.hasKey && run;
+    })).jsonValue();
+    await write(ann, 'before');
+    await says(ann, 'before');
+
+    await own.run('stop');
+    await own.open();
+    await write(ann, 'after');
+    await says(ann, 'after');
+    await says(await steps.world.page(bookmark, { beside: ann }), 'after');
+    await isRefused(`${bookmark.url}#${secret}`);
+
+    await own.run('stop');
+    await own.open('--web-renew');
+    await ann.getByRole('heading', { name: 'Open this page at its new address' }).waitFor();
+  });
+
   test('Decury starts at login on request, and its key can be replaced', async (t) => {
     const [own, ann] = await begin(t, 'ann');
     const [, bob] = await begin(t, 'bob');
@@ -190,7 +218,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await button(laptop, 'Connect to my other computer').click();
     await pair(ann, laptop);
     await button(laptop, 'Camp').waitFor();
-    const stolen = ann.url();
+    const secret = () => ann.evaluate(() => JSON.parse(localStorage.getItem('decury/run /')).secret);
+    const stolen = await secret();
     await setting(ann, 'Security', 'Replace my key');
     await button(ann, 'Replace my key').click();
     await button(bob.getByRole('status'), 'It is ann').waitFor();
@@ -201,8 +230,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await button(dialog(bob), 'The codes match').click();
     await write(bob, 'welcome back');
     await says(ann, 'welcome back');
-    assert.notEqual(ann.url(), stolen);
-    assert.equal((await own.open()).url, ann.url());
+    assert.notEqual(await secret(), stolen);
+    await sees(await steps.world.page(await own.open()), 'ann', 'bob');
     await ann.reload();
     await says(ann, 'welcome back');
 
@@ -311,14 +340,11 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await startGroup(ann, 'Camp');
     await ann.locator('#invite').click();
     await button(ann, 'Phones and browsers').click();
-    const plain = await dialog(ann).getByText(/^http:/).textContent();
-    await ann.getByLabel('Encrypt the connection').click();
     const url = await dialog(ann).getByText(/^https:\/\/192.0.2.1:/).textContent();
-    await dialog(ann).getByText('Learn more').click();
-    await dialog(ann).getByText('does not stop an attacker').waitFor();
+    await dialog(ann).getByText('If the phone warns').waitFor();
     await isAccessible(ann);
-    await (await steps.world.page({ url: plain })).getByRole('heading', { name: 'This code no longer works' }).waitFor();
-    const pia = await steps.world.page({ url });
+    const pia = await steps.world.page({ url: url.replace('https:', 'http:') });
+    assert.equal(pia.url(), url);
     await pia.getByRole('textbox').fill('Pia');
     await pia.keyboard.press('Enter');
     await button(ann, 'Admit').click();
@@ -335,12 +361,12 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     assert.deepEqual(await labels(), ['Save', 'Notifications', 'Security', 'Storage', 'Advanced', 'Help']);
     await button(pia, 'Security').click();
     assert.deepEqual(await labels(), []);
-    await write(await closed(ann), '!link --https');
+    await write(await closed(ann), '!link');
     const phone = await steps.world.page({ url: await dialog(ann).getByText(/^https:/).textContent() });
     await sees(phone, 'ann', 'Pia');
     const tasks = [{ backup: { export: 'a', pass_phrase: '' } }, { restore: { upload: 'a', pass_phrase: '' } }, { start_at_login: true }];
     const lines = tasks.map((upkeep) => JSON.stringify({ upkeep }));
-    for (const [page, refused] of [[phone, lines], [pia, [...lines, '!device', '!newkey', '!q', '!invite #camp @ann']]]) {
+    for (const [page, refused] of [[phone, [...lines, '!device']], [pia, [...lines, '!device', '!newkey', '!q', '!invite #camp @ann']]]) {
       for (const line of refused) assert.equal(await errorOf(page, line), 'not_allowed', line);
     }
   });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PHONE, attach, suitsFingers } from './phone.js';
+import { PHONE, attach, attachOriginal, suitsFingers } from './phone.js';
 import { bytes, inserted, landscape, pngChunk, riffChunk, segment, uint32 } from './samples.js';
 import { button, isAccessible, lobby, says, world, write } from './steps.js';
 
@@ -40,7 +40,7 @@ for (const [name, skip] of Object.entries(SKIPS)) {
 
 test('a reaction or a new name leaves a video and a selection where they are', async () => {
   const [[, bob], [anns, bobs]] = await lobby('ann', 'bob');
-  await attach(bobs, { name: 'wide.webm', buffer: readFileSync(new URL('recordings/wide.webm', import.meta.url)) });
+  await attachOriginal(bobs, { name: 'wide.webm', buffer: readFileSync(new URL('recordings/wide.webm', import.meta.url)) });
   await anns.locator('video[src]').waitFor();
   await write(bobs, 'some words');
   await says(anns, 'some words');

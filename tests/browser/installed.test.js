@@ -17,7 +17,7 @@ test('Chromium can install the page, which then starts without the secret in its
     const session = await context.newCDPSession(page);
     assert.deepEqual(await session.send('Page.getInstallabilityErrors'), { installabilityErrors: [] });
     const start = new URL(JSON.parse((await session.send('Page.getAppManifest')).data).start_url, node.url);
-    await page.evaluate(() => dispatchEvent(new Event('appinstalled')));
+    assert.equal(start.hash, '');
     const installed = await context.newPage();
     await installed.goto(start.href);
     await sees(installed, 'ann');

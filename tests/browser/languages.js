@@ -222,7 +222,7 @@ export async function journey(t, tag) {
   await firstStart(t, the);
   await settings(the, await the.open((await world.node('cid')).url));
   const { page: desktop, node } = await host(t, '--join', 'lobby');
-  const url = desktop.url();
+  const url = desktop.url() + new URL(node.url).hash;
   await desktop.close();
   const bob = await bobsComputer(node);
   await node.says(/"view".*"bob"/);

@@ -3,17 +3,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { attach, host, suitsFingers, visitor } from './phone.js';
+import { attach, attachOriginal, host, suitsFingers, visitor } from './phone.js';
 import { button, changingUpdates, isAccessible, lobby, says, sees, world, write } from './steps.js';
 
 const recording = (name) => ({ name, buffer: readFileSync(new URL(`recordings/${name}`, import.meta.url)) });
 const rowOf = (page, name) => page.locator('#log .msg:not(.sending)', { hasText: name });
 
-/** Returns a video with an empty box, by default too large for the page to fetch by itself. */
+/** Returns a video with frames that it does not use, by default too large for the page to fetch by itself. */
 function large(name, bytes = 8_100_000) {
   const box = Buffer.alloc(bytes, name);
   box.writeUInt32BE(box.length);
-  box.write('free', 4);
+  box.write('mdat', 4);
   return { name, buffer: Buffer.concat([recording('upright.mp4').buffer, box]) };
 }
 
@@ -33,14 +33,14 @@ async function playsAndSeeks(player) {
   assert.equal(played, 5.5);
 }
 
-test('videos and sounds play for a member and for a visitor on plain HTTP', async (t) => {
+test('videos and sounds play for a member and for a visitor behind a proxy without HTTPS', async (t) => {
   const { page } = await host(t, '--join', 'lobby');
   const phone = await visitor(page);
   assert.equal(await phone.evaluate(() => isSecureContext), false);
-  await attach(phone, recording('wide.webm'), recording('tone.mp3'));
-  await phone.getByText('a video keeps its location').waitFor();
-  await button(phone, 'Dismiss').click();
+  await attachOriginal(phone, recording('wide.webm'));
+  await attach(phone, recording('tone.mp3'));
   await attach(phone, large('first.mp4'));
+  await button(phone, 'Dismiss').click();
   await attach(page, large('second.mp4'));
   await button(page, 'Dismiss').click();
   for (const screen of [page, phone]) {
@@ -58,7 +58,6 @@ test('videos and sounds play for a member and for a visitor on plain HTTP', asyn
     // Only one large recording stays in memory.
     await button(rowOf(screen, 'first.mp4'), 'Play').waitFor();
   }
-  assert.equal(await phone.getByText('a video keeps its location').count(), 0);
   await suitsFingers(phone);
 
   // A video that is out of sight has no decoder, and keeps its place.

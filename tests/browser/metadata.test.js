@@ -7,7 +7,7 @@ import { withoutMetadata } from '../../node/web/src/page/photo.js';
 import { box, bytes, hasPosition, inserted, photo, pngChunk, replaced, riffChunk, segment, uint32 } from './samples.js';
 
 const HERE = '48,51.48N';
-const REFUSAL = /^Error: cannot clean this photo/;
+const REFUSAL = /^Error: cannot clean this file/;
 const UNCLEANABLE = ['tagged.tif', 'animated.avif'];
 const SAMPLES = readdirSync(new URL('photos', import.meta.url)).filter((name) => name !== 'README.md' && !UNCLEANABLE.includes(name));
 const [JPEG, PNG, GIF, WEBP] = ['progressive.jpg', 'animated.png', 'animated.gif', 'animated.webp'].map(photo);

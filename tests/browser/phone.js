@@ -113,6 +113,19 @@ export async function attach(page, ...files) {
 }
 
 /**
+ * Does the same for a file that the page cannot check for a position.
+ * @param {Page} page
+ * @param {{ name: string, buffer: Buffer }} file
+ */
+export async function attachOriginal(page, file) {
+  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
+  await chooser.setFiles({ ...file, mimeType: 'application/octet-stream' });
+  await button(page, 'Attach the original').click();
+  await button(page, `Remove ${file.name}`).waitFor();
+  await page.locator('#send').click();
+}
+
+/**
  * Downloads an offered file, and returns its content.
  * @param {Page} page
  * @param {string} name

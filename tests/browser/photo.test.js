@@ -35,6 +35,33 @@ test('a photo loses its metadata and looks the same, unless the sender chooses t
   assert.deepEqual(await offered(node, names.length + 1), photo('signed.jpg'));
 });
 
+/** @type {(page: Page, bytes: Buffer) => Promise<unknown[]>} The shape, the duration and one frame, as the browser plays them. */
+const played = (page, bytes) => page.evaluate(async (base64) => {
+  const video = Object.assign(document.createElement('video'), { muted: true });
+  video.src = URL.createObjectURL(new Blob([Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))]));
+  await video.play();
+  video.pause();
+  video.currentTime = 3.1;
+  await new Promise((resolve) => video.addEventListener('seeked', resolve));
+  const canvas = new OffscreenCanvas(video.videoWidth, video.videoHeight).getContext('2d');
+  canvas.drawImage(video, 0, 0);
+  return [video.videoWidth, video.videoHeight, video.duration, video.webkitAudioDecodedByteCount > 0, canvas.getImageData(0, 0, 90, 90).data.join()];
+}, bytes.toString('base64'));
+
+test('a video loses its position, and keeps its frames, sound and rotation', async () => {
+  const [[node], [page]] = await lobby('ann');
+  const buffer = readFileSync(new URL('recordings/located.mov', import.meta.url));
+  await attach(page, { name: 'holiday.mov', buffer });
+  await page.getByRole('status').getByText('holiday.mov was sent without its GPS position').waitFor();
+  const sent = await offered(node, 1);
+  assert.deepEqual([buffer.includes('+48.1371'), sent.includes('+48.1371')], [true, false]);
+  const cleaned = await played(page, sent);
+  assert.deepEqual([cleaned[0], cleaned[1], cleaned[3]], [160, 90, true]);
+  assert.deepEqual(cleaned, await played(page, buffer));
+  await button(page, 'Send the original').click();
+  assert.deepEqual(await offered(node, 2), buffer);
+});
+
 test('a screenshot is sent without a notice, and a photo that cannot be checked only if the sender chooses so', async () => {
   const [[node], [page]] = await lobby('ann');
   const screenshot = await page.screenshot();

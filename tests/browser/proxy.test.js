@@ -45,7 +45,9 @@ test('the documented configuration serves the page', { skip }, async () => {
   assert.ok((await downloaded(page, 'notes.bin')).equals(buffer));
 });
 
-test('behind a plain proxy_pass, the page names WebSockets', { skip }, async () => {
+test('behind a plain proxy_pass, the page works without a WebSocket', { skip }, async () => {
   const page = await behind(EXAMPLE.replaceAll(/proxy_(?!pass).*/g, ''));
-  await page.getByRole('status').getByText('Probably a proxy does not pass WebSockets on').waitFor();
+  await sees(page, 'ann');
+  await write(page, 'hello');
+  await says(page, 'hello');
 });

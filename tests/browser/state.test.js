@@ -165,7 +165,6 @@ test('the page works through a proxy, over plain HTTP and without storage, and s
   await write(page, 'hello');
   await says(page, 'hello');
   assert.deepEqual(await log(page), ['hello']);
-  await page.getByText('others in the network can read this page').waitFor();
   await page.getByRole('status').getByText('The browser stores nothing').waitFor();
   await button(page, 'Settings').click();
   await button(page, 'Notifications').click();

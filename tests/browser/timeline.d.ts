@@ -250,9 +250,9 @@ severity: Severity, chat: Chat | null,
  */
 user: string | null,
 /**
- * For a person who asks to join: the name that they have typed, and the visitor who has that name already.
+ * For a person who asks to join: the name that they have typed.
  */
-knock: [string, string | null] | null,
+knock: string | null,
 /**
  * The new keys that the user can trust, each as its name for `!trust` and the code to compare.
  */

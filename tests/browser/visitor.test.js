@@ -13,9 +13,9 @@ test('a phone scans, names itself and writes; it exchanges files, and misses not
   const { node, page, network } = await host(t, '--join', 'lobby');
   await sees(page, 'ann');
   const phone = await world.page({ url: await showCode(page) }, PHONE);
-  await page.getByText('others on this network can read the group').click();
+  await page.getByText('This computer can read its visitors’ messages').click();
   await page.getByText('This computer can read all that its visitors write').waitFor();
-  await phone.getByText('ann and others on this network can read your messages').waitFor();
+  await phone.getByText('ann can read all your messages here').waitFor();
   assert.ok(await phone.getByText('computer of ann, which can read').isHidden());
   assert.deepEqual([await phone.evaluate('isSecureContext'), await phone.getByRole('textbox').count()], [false, 1]);
   await suitsFingers(phone);
@@ -199,8 +199,7 @@ test('members see who is a visitor, and whose', async (t) => {
   await bob.locator('.msg', { hasText: 'hello' }).getByText('visitor of ann').waitFor();
   await button(bob, 'Details').tap();
   await bob.getByRole('dialog').getByText('visitor of ann').waitFor();
-  await bob.getByRole('dialog').getByText('Learn more').tap();
-  await bob.getByRole('dialog').getByText('Unless the host uses HTTPS').waitFor();
+  await bob.getByRole('dialog').getByText('host can read all that the visitor gets').waitFor();
   await suitsFingers(bob);
 });
 

@@ -135,6 +135,13 @@ fn tracker() -> Command {
 impl From<DecuryArgs> for NodeArgs {
     fn from(DecuryArgs { node, web_renew }: DecuryArgs) -> NodeArgs {
         let rests = node.suspect_after.is_none();
-        NodeArgs { program: Program::Decury, rests, web_renew, ..node }
+        NodeArgs {
+            program: Program::Decury,
+            discover: !node.no_discover,
+            asks_to_discover: node.discover,
+            rests,
+            web_renew,
+            ..node
+        }
     }
 }

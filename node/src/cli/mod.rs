@@ -182,6 +182,10 @@ pub struct NodeArgs {
     #[arg(long, env = "DECURY_NO_DISCOVER", conflicts_with = "discover")]
     pub no_discover: bool,
 
+    /// Whether `decury` has got `--discover`, which it does by default too.
+    #[arg(skip)]
+    pub(crate) asks_to_discover: bool,
+
     /// Local UDP address. `[::]` means all addresses, IPv4 included. Port 0 means the port of the last run, or any free
     /// one
     #[arg(long, env = "DECURY_BIND", value_name = "ADDR", default_value = "[::]:0",

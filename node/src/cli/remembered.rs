@@ -87,8 +87,8 @@ impl Remembered {
             self.history = args.history;
             self.file_cache = args.file_cache;
         }
-        self.no_discover = args.no_discover || (self.no_discover && !args.discover);
-        args.discover = !self.no_discover;
+        self.no_discover = args.no_discover || (self.no_discover && !args.asks_to_discover);
+        args.discover &= !self.no_discover;
         self.exchange_host(args);
         if args.no_tracker || !args.tracker.is_empty() {
             let trackers: Vec<String> = args.tracker.iter().map(HostName::to_string).collect();
@@ -226,5 +226,31 @@ fn write(path: &Path, text: &str) {
         && let Err(error) = private_file::replace(path, |file, _| writeln!(file, "{text}"))
     {
         print_status(&format!("cannot save {}: {error}; the next start may differ", path.display()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::DecuryArgs;
+
+    #[test]
+    fn no_discover_lasts_until_discover_and_never_turns_it_on_for_node() {
+        let mut settings = Remembered::default();
+        let mut discovers = |program, option: Option<&str>| {
+            let arguments = ["program"].into_iter().chain(option).map(Into::into).collect();
+            let mut args: NodeArgs = match program {
+                Program::Decury => decury_cli::parse_from::<DecuryArgs>(arguments, None).unwrap().into(),
+                Program::Node => decury_cli::parse_from(arguments, None).unwrap(),
+            };
+            settings.exchange(&mut args);
+            args.discover
+        };
+        assert!(!discovers(Program::Node, None));
+        let options = [None, Some("--no-discover"), None, Some("--discover"), None];
+        assert_eq!(
+            options.map(|option| discovers(Program::Decury, option)),
+            [true, false, false, true, true]
+        );
     }
 }

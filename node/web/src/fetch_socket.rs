@@ -9,8 +9,8 @@ use std::ops::{Range, RangeInclusive};
 use serde_json::json;
 
 use super::head::{Head, number};
+use super::page_files::PAGE_MESSAGE_MAX;
 use super::page_json::line_of;
-use super::page_socket::PAGE_MESSAGE_MAX;
 use super::response::HttpResponse;
 
 /// The length of an id. Whoever knows it can write as the page, so a short one must not do.

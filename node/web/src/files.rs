@@ -77,6 +77,7 @@ static FILES: &[(&str, &[u8])] = files![
     "player.js",
     "previews.js",
     "privacy.js",
+    "rarer-formats.js",
     "reading.js",
     "responses.js",
     "scene.js",
@@ -122,8 +123,12 @@ mod tests {
 
     #[test]
     fn no_language_makes_the_compressed_page_much_larger() {
+        let later =
+            ["rarer-formats", "photo-boxes", "photo-gif", "photo-heif", "photo-jxl", "photo-webp", "video"];
+        let is_loaded_first =
+            |name: &&str| crate::site::is_code(name) && !later.contains(&name.trim_end_matches(".js"));
         for language in Language::all() {
-            let code = FILES.iter().map(|(name, _)| *name).filter(|name| crate::site::is_code(name));
+            let code = FILES.iter().map(|(name, _)| *name).filter(is_loaded_first);
             let size = |name| SITE.find(&format!("/{name}"), language).unwrap().1.compressed().len();
             let bytes: usize = code.chain([""]).map(size).sum();
             // With headers and packets, the first load on a thin link is half as much again, and must stay under 180 kB.

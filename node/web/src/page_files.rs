@@ -16,6 +16,8 @@ use serde_json::json;
 
 /// Bytes that a page reads or uploads at a time.
 pub(super) const PART_MAX: usize = 256 * 1024;
+/// The longest message from a page: a part of a file, with the line before it. A longer one ends the socket.
+pub(super) const PAGE_MESSAGE_MAX: usize = PART_MAX + 1024;
 pub(super) const ABSENT: &str = translatable("this file is not here");
 /// Uploaded files that a page has not offered.
 const UPLOADS_MAX: usize = 100;

@@ -9,11 +9,8 @@ use tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tungstenite::{Error, Message, WebSocket};
 
 use super::fetch_socket::FetchSocket;
-use super::page_files::PART_MAX;
+use super::page_files::PAGE_MESSAGE_MAX;
 use super::request::SocketOptions;
-
-/// The longest message from a page: a part of a file, with the line before it. A longer one ends the socket.
-pub(super) const PAGE_MESSAGE_MAX: usize = PART_MAX + 1024;
 
 /// A socket to a page.
 #[derive(Debug)]

@@ -11,12 +11,12 @@ use super::picture::exif;
 
 /// The bytes that are searched at a time.
 const CHUNK: u64 = 1 << 20;
-/// More bytes than [`POSITION`] matches, or [`VIDEO`] needs.
+/// More bytes than [`POSITION`] matches, or [`OTHER_MEDIA`] needs.
 const OVERLAP: usize = 64;
 
-/// How MP4, MOV, Matroska and AVI begin.
-static VIDEO: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"^(.{4}(ftyp|moov|mdat|wide|free|skip)|\x1a\x45\xdf\xa3|RIFF.{4}AVI )"));
+/// How MP4, MOV, Matroska, AVI, TIFF and raw photos begin, which `imagesize` does not know here.
+static OTHER_MEDIA: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r"^(.{4}(ftyp|moov|mdat|wide|free|skip)|\x1a\x45\xdf\xa3|RIFF.{4}AVI |II[*+UR]|MM\x00[*+]|FUJIFILM)"));
 
 /// A position outside Exif. Each form is too long to occur in pixels by chance.
 static POSITION: LazyLock<Regex> = LazyLock::new(|| {
@@ -38,7 +38,7 @@ pub(super) fn has_position(file: &File) -> io::Result<bool> {
     let mut bytes = Vec::new();
     reader.by_ref().take(OVERLAP as u64).read_to_end(&mut bytes)?;
     reader.rewind()?;
-    if imagesize::reader_type(&mut reader).is_err() && !VIDEO.is_match(&bytes) {
+    if imagesize::reader_type(&mut reader).is_err() && !OTHER_MEDIA.is_match(&bytes) {
         return Ok(false);
     }
     // A phone that hides the position from an app leaves zeros.

@@ -228,23 +228,14 @@ impl<'a> Arguments<'a> {
 
     /// Parses the receivers that a name may mean, and the whole text after it as the file's path.
     pub(super) fn send_file(&mut self) -> Result<Command, CommandError> {
-        const ORIGINAL: &str = "--original";
-        let text = self.take_rest().trim();
-        let (first, after_first) = split_word(text);
-        let (name, rest) =
-            if first == ORIGINAL { split_word(after_first.trim_start()) } else { (first, after_first) };
-        let rest = rest.trim_start();
-        let before_path = Some(split_word(rest)).filter(|(word, _)| *word == ORIGINAL).map(|(_, path)| path);
-        let after_path = rest.strip_suffix(ORIGINAL).filter(|path| path.ends_with(' '));
-        let without = before_path.or(after_path);
-        let is_original = first == ORIGINAL || without.is_some();
-        match path(without.unwrap_or(rest)) {
+        let (name, rest) = split_word(self.take_rest());
+        match path(rest) {
             "" => Err(self.wrong("expected a receiver and a file")),
             path => Ok(Command::SendFile {
                 chats: chats(name)?,
                 path: path.into(),
                 note: Default::default(),
-                is_original,
+                is_original: false,
             }),
         }
     }

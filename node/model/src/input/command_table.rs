@@ -238,7 +238,7 @@ static COMMANDS: &[CommandSpec] = &[
         names: &["send", "file"],
         brief: "offer a file",
         aliases: &["upload"],
-        usage: "!send GROUP|USER [--original] PATH",
+        usage: "!send GROUP|USER PATH",
         about: "offer a file of any size to a group or to USER; they can fetch it from this node while it runs, and then \
                 from each other. A photo or video that tells where it was taken needs --original",
         example: "!send lobby photos.zip",
@@ -657,7 +657,12 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
     {
         return Ok(Command::TalkTo { user });
     }
+    let without_option = without_original(text).filter(|_| spec.names.contains(&"send"));
+    let text = without_option.as_deref().unwrap_or(text);
     let mut command = titles::parse(text, naming, |text| parse_arguments(spec, text, naming))?;
+    if let Command::SendFile { is_original, .. } = &mut command {
+        *is_original = without_option.is_some();
+    }
     if let Command::Users { pattern, .. } = &mut command
         && sign == '/'
         && name.eq_ignore_ascii_case("list")
@@ -665,6 +670,12 @@ pub(super) fn parse(sign: char, line: &str, naming: Naming<'_>) -> Result<Comman
         *pattern = pattern.take().map(Pattern::loosened);
     }
     Ok(command)
+}
+
+/// Returns the arguments without the word `--original`, if they have it. It may stand anywhere, since names and paths have spaces.
+fn without_original(arguments: &str) -> Option<String> {
+    let (before, after) = arguments.split_once(" --original")?;
+    after.chars().next().is_none_or(char::is_whitespace).then(|| format!("{before}{after}"))
 }
 
 /// Parses a command's arguments, in which groups go by their handles.

@@ -4,13 +4,13 @@ import { keepUpload } from './copies.js';
 import { $, make, update } from './dom.js';
 import { icon } from './icons.js';
 import { t, tn } from './language.js';
-import { newId } from './link.js';
+import { isConnected, newId } from './link.js';
 import { duration, isVoice, kindByName, measure, typeOf } from './media.js';
 import { recall, remember } from './memory.js';
 import { notice } from './notices.js';
 import { COPY_MAX, withFiles } from './outbox-store.js';
 import { postFile } from './outbox.js';
-import { withoutMetadata } from './photo.js';
+import { rarerFormats, withoutMetadata } from './photo.js';
 import { previewBlob } from './previews.js';
 import { isFormer, me } from './scene.js';
 import { UNREADABLE } from './transfer.js';
@@ -22,6 +22,8 @@ import { isolated } from './words.js';
 /** @import { Item } from './sheet.js' */
 
 /** @typedef {Looks & { id: string, file: File, original: File }} Attachment `file` is the original without its metadata. */
+
+const LOAD_LATER_MS = 60_000;
 
 /** @type {Map<string, Attachment[]>} By conversation. */
 const attached = new Map();
@@ -166,6 +168,9 @@ export function fileSent(entry, number) {
     : tn(['{count} file was sent without its GPS position, if any, and other hidden details.', '{count} files were sent without their GPS positions, if any, and other hidden details.'], sent.length);
   notice({ kind: 'position', text, choices: [[sent.length === 1 ? t('Send the original') : t('Send the originals'), sendOriginals]] });
 }
+
+// The user may attach a video later, while the node is out of reach.
+const loading = setInterval(() => isConnected() && rarerFormats().finally(() => clearInterval(loading)).catch(() => {}), LOAD_LATER_MS);
 
 $('#attach').onclick = () => {
   chooser = make('input', { type: 'file', multiple: '', onchange: () => attach([...chooser.files ?? []]) });

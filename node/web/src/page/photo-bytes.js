@@ -8,13 +8,13 @@ const STEPS_MAX = 1e6;
 const LATIN1 = new TextDecoder('latin1');
 
 /**
- * Gives up on a photo, unless a condition holds.
+ * Gives up on a photo or a video, unless a condition holds.
  * @param {unknown} condition
  * @param {string} reason
  * @returns {asserts condition}
  */
 export function check(condition, reason) {
-  if (!condition) throw new Error(`cannot clean this photo: ${reason}`);
+  if (!condition) throw new Error(`cannot clean this file: ${reason}`);
 }
 
 /** @type {(budget: Budget, steps: number) => void} */

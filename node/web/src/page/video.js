@@ -9,9 +9,6 @@ import { Reader, bytesOf, check, isSame, spend, textOf } from './photo-bytes.js'
 /** @import { Box } from './photo-boxes.js' */
 /** @import { Budget, Bytes } from './photo-bytes.js' */
 
-/** How such a file begins. An old MOV has no `ftyp`, and a text has no size before such a word. */
-export const MOVIE = /^(?![ -~]{4}).{4}(ftyp|moov|mdat|wide|free|skip)/s;
-
 /** @type {Record<string, RegExp>} The boxes that stay in each container. The empty name stands for the file. */
 const PLAYING = {
   '': /^(ftyp|moov|mdat|moof|mfra|sidx|ssix|styp|wide)$/,

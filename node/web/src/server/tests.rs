@@ -20,7 +20,7 @@ use serde_json::Value;
 use tungstenite::protocol::Role;
 
 use super::*;
-use crate::page_socket::PAGE_MESSAGE_MAX;
+use crate::page_files::PAGE_MESSAGE_MAX;
 use crate::request::REQUEST_MAX;
 
 const HOST: &str = "127.0.0.1:8000";

@@ -420,7 +420,7 @@ fn a_node_without_a_page_gets_one() {
     assert_eq!(ann.fails(&["--web"], 0), line);
     ann.runs(&["stop"], 0);
     ann.runs(&["start"], 0);
-    assert!(ann.fails(&["--web"], 0).contains(url.split_once('#').unwrap().1));
+    assert!(!ann.fails(&["--web"], 0).contains(url.split_once('#').unwrap().1), "a secret lasts for one run");
 }
 
 #[test]
@@ -475,4 +475,17 @@ fn the_status_says_that_the_tracker_has_gone_from_its_address() {
     tracker.kill();
     ann.runs(&["start"], 0);
     assert_eq!(ann.runs(&["status", "--json"], 0)[0]["notices"][0]["kind"], "no_tracker");
+}
+
+#[test]
+fn other_users_see_no_message_in_the_arguments() {
+    let world = TestWorld::new();
+    let tracker = world.tracker();
+    let ann = Ann::new(&world, &tracker);
+    let mut bob = ann.meets_bob(&tracker);
+    bob.types("!q");
+    bob.ended();
+    let send = ann.begins(&["send", WAIT, "lobby", "the key is under the mat"]);
+    let arguments = || fs::read_to_string(format!("/proc/{}/cmdline", send.id())).unwrap();
+    crate::process::wait_until("the hidden arguments", || arguments().ends_with("decury\0--private\0"));
 }

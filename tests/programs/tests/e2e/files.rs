@@ -79,3 +79,27 @@ fn a_private_file_is_continued_after_a_crash_of_its_receiver() {
     assert_eq!(complete["path"], place.to_str().unwrap());
     assert_same(&complete, &film);
 }
+
+#[test]
+fn a_terminal_sends_a_photo_with_a_position_only_as_the_original() {
+    let world = TestWorld::new();
+    let mut ann = world.node("ann", &["--no-tracker", "--join", "camp"]);
+    let mut send = |name: &str, option: &str| {
+        let line =
+            ann.types(&format!("!send camp {option} {}/../browser/{name}", env!("CARGO_MANIFEST_DIR")));
+        ann.answer(line)
+    };
+    for name in ["jpg", "png", "webp", "avif", "tif"]
+        .map(|ending| format!("photos/tagged.{ending}"))
+        .into_iter()
+        .chain(["mov", "mp4"].map(|ending| format!("recordings/located.{ending}")))
+    {
+        let refusal = send(&name, "");
+        assert!(
+            refusal["text"].as_str().is_some_and(|text| text.contains("--original")),
+            "{name}: {refusal}"
+        );
+        assert_eq!(send(&name, "--original")["state"], "offered");
+    }
+    assert_eq!(send("recordings/upright.mp4", "")["state"], "offered");
+}

@@ -139,7 +139,7 @@ fn the_entry_has_the_options_of_all_sources_and_no_secret() {
     }
     assert!(!entry.to_uppercase().contains(&invitation) && !entry.contains("sesame"), "{entry}");
     let arguments = computer.about_process("cmdline").unwrap();
-    assert!(arguments.ends_with("decury --background lasting --private "), "{arguments}");
+    assert!(arguments.ends_with("decury --background page --private "), "{arguments}");
     assert!(["--join", "--web-renew", "--notify"].iter().all(|option| !entry.contains(option)), "{entry}");
 }
 

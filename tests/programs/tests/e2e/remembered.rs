@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::harness::{RunningNode, TestWorld};
 use crate::process::program;
 use crate::pseudo_terminal::PseudoTerminal;
+use crate::web::SocketPage;
 
 /// Returns `decury` on loopback, with a browser that does nothing.
 fn command(arguments: &[&str]) -> Command {
@@ -42,22 +43,25 @@ fn secret(page: &str) -> &str {
     page.split_once('#').unwrap().1
 }
 
+fn without_secret(page: &str) -> &str {
+    page.split_once('#').unwrap().0
+}
+
 #[test]
-fn name_tracker_and_page_are_remembered_and_options_win() {
+fn name_and_tracker_are_remembered_and_options_win() {
     let world = TestWorld::new();
     let tracker = world.run_tracker(program("decury").args(["tracker", "--listen", "127.0.0.1:0"]));
     let (_, bookmark) = once(&world, &["--name", "ann", "--tracker", &tracker.address]);
     let (ready, page) = once(&world, &[]);
-    assert_eq!((&ready["user"], secret(&page)), (&"ann".into(), secret(&bookmark)));
+    assert_eq!(ready["user"], "ann");
+    assert_ne!(secret(&page), secret(&bookmark), "a secret lasts for one run");
     let mut node = start(&world, &[]);
     node.event("the tracker", |event| event.to_string().contains(&tracker.address));
     node.types("!q");
     node.ended();
 
-    let (_, renewed) = once(&world, &["--web-renew", "--no-tracker"]);
-    let (ready, page) = once(&world, &[]);
-    assert!(secret(&renewed) != secret(&bookmark) && secret(&page) == secret(&renewed));
-    assert_eq!(ready["tracker"], Value::Null);
+    once(&world, &["--no-tracker"]);
+    assert_eq!(once(&world, &[]).0["tracker"], Value::Null);
     assert_eq!(once(&world, &["--name", "bob"]).0["user"], "bob");
     assert_eq!(once(&world, &[]).0["user"], "bob");
     let mut script = start(&world, &["--name", "cronbot"]);
@@ -71,7 +75,7 @@ fn the_page_keeps_its_port_or_says_why_not() {
     let world = TestWorld::new();
     let web = format!("--web={}", world.bind);
     let (_, bookmark) = once(&world, &["--name", "ann", &web]);
-    assert_eq!(once(&world, &[&web]).1, bookmark);
+    assert_eq!(without_secret(&once(&world, &[&web]).1), without_secret(&bookmark));
     let _taken = std::net::TcpListener::bind(bookmark.split('/').nth(2).unwrap()).unwrap();
     start(&world, &[&web]).says("so the page has a new address");
 }
@@ -89,7 +93,11 @@ fn a_second_start_opens_the_page_of_the_first_or_names_it() {
     let opened = world.spawn("the browser", Command::new("cat").arg(&pipe));
     first.event("ready", |event| event["event"] == "ready");
     assert_eq!(world.run("second", command(&["--web"]).env("BROWSER", &browser)).ended().code, Some(0));
-    assert_eq!(opened.until("an address", |said| said.lines.first().cloned()), url);
+    let given = opened.until("an address", |said| Some(said.lines.first()?.as_str()?.to_owned()));
+    assert_eq!(without_secret(&given), without_secret(&url));
+    assert!(!given.contains(secret(&url)), "all users can read a browser's arguments");
+    let mut page = SocketPage::at(without_secret(&url).trim_end_matches('/'), secret(&given));
+    assert_eq!(page.event(|event| event["event"] == "secret")["secret"], secret(&url));
 
     let third = start(&world, &[]).ended();
     let [line] = &third.said.errors[..] else { panic!("{:?}", third.said.errors) };
@@ -113,11 +121,12 @@ fn a_home_that_cannot_be_written_gets_one_line() {
 #[test]
 fn damaged_settings_are_kept_aside_and_those_from_windows_are_read() {
     let world = TestWorld::new();
-    let (_, bookmark) = once(&world, &["--name", "ann"]);
+    let web = format!("--web={}", world.bind);
+    let (_, bookmark) = once(&world, &["--name", "ann", &web]);
     let settings = world.data("state/decury/ann/settings.json");
     let text = fs::read_to_string(&settings).unwrap();
     fs::write(&settings, format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
-    assert_eq!(secret(&once(&world, &[]).1), secret(&bookmark));
+    assert_eq!(without_secret(&once(&world, &[&web]).1), without_secret(&bookmark));
     fs::write(&settings, "{ half").unwrap();
     let node = start(&world, &[]);
     node.says("continuing without it");

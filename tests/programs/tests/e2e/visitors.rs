@@ -203,16 +203,18 @@ fn a_visitor_of_two_groups_is_one_user_also_after_a_restart() {
 #[test]
 fn a_founder_who_leaves_after_the_question_about_her_successor_takes_her_visitor_and_her_door_along() {
     let world = TestWorld::new();
-    let [mut ann, mut bob] = ["ann", "bob"].map(|name| world.node(name, &HOST));
+    let [mut ann, mut bob, mut cid] = ["ann", "bob", "cid"].map(|name| world.node(name, &HOST));
     ask(&mut ann, "!j camp --secret");
-    ask(&mut bob, &format!("!j {}", crate::identities::invitation(&mut ann)));
+    for member in [&mut bob, &mut cid] {
+        ask(member, &format!("!j {}", crate::identities::invitation(&mut ann)));
+    }
     let (mut pia, secret) = admit(&mut ann, "Pia", "pia");
     let entrance = ask(&mut ann, "!visitors on");
-    bob.sees("camp", &["ann", "bob", "pia"]);
+    bob.sees("camp", &["ann", "bob", "cid", "pia"]);
     assert_eq!(ask(&mut ann, "!e camp")["kind"], "successor_asked");
     ann.types("!admin bob");
     pia.event(|event| event["event"] == "denied");
-    bob.sees("camp", &["bob"]);
+    bob.sees("camp", &["bob", "cid"]);
     for secret in [&secret, secret_of(&entrance)] {
         assert_eq!(connect(&ann, secret).closed(), "wrong secret");
     }

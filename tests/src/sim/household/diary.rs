@@ -26,7 +26,6 @@ use super::meetings::{Meeting, Meetings};
 use super::notifications::Desktop;
 use super::setup::Setup;
 use super::texts::{marker, number_in, serial};
-use super::visits::Visit;
 use super::{Verdict, require};
 use crate::sim::HostId;
 use crate::sim::people::Reached;
@@ -45,6 +44,16 @@ impl Backup {
     pub(super) fn empty(disk: NodeDisk) -> Backup {
         Backup { disk, meetings: Meetings::new(), texts: BTreeSet::new() }
     }
+}
+
+/// The one visit of a year.
+#[derive(Debug)]
+pub(super) struct Visit {
+    pub(super) host: HostId,
+    pub(super) host_key: UserKey,
+    /// What the visitor's session has been told, while it runs.
+    pub(super) guest: Option<decury_web::Guest>,
+    pub(super) is_ending: bool,
 }
 
 /// A line that its author's node has delivered in the group.

@@ -2,26 +2,16 @@
 
 use std::time::Duration;
 
-use decury::identity::{UserKey, UserSecret};
+use decury::identity::UserSecret;
 use decury_engine::rig::NodeDisk;
 use decury_model::Command;
-use decury_web::{Guest, Steering};
+use decury_web::Steering;
 
-use super::diary::{Backup, Diary};
+use super::diary::{Backup, Diary, Visit};
 use super::{HouseholdRun, Verdict, checks, require};
 use crate::sim::HostId;
 
 const PROMISE: &str = "visits end with their group";
-
-/// The one visit of a year.
-#[derive(Debug)]
-pub(super) struct Visit {
-    pub(super) host: HostId,
-    pub(super) host_key: UserKey,
-    /// What the visitor's session has been told, while it runs.
-    pub(super) guest: Option<Guest>,
-    is_ending: bool,
-}
 
 impl HouseholdRun<'_> {
     /// The host shows a group's code, the visitor knocks, and the host admits her.

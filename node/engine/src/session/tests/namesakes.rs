@@ -75,9 +75,9 @@ fn the_history_of_a_group_that_was_left_makes_room_and_comes_back() {
     let invitation = invite(&mut world, ANN);
     run(&mut world, BOB, "secret");
     run(&mut world, BOB, "!e camp");
-    run(&mut world, BOB, "!j camp");
-    run(&mut world, BOB, "open");
-    assert_eq!(stored(&mut world, BOB, "#camp"), ["open"]);
+    super::secret::create(&mut world, BOB, "camp");
+    run(&mut world, BOB, "his own");
+    assert_eq!(stored(&mut world, BOB, "#camp"), ["his own"]);
     assert_eq!(stored(&mut world, BOB, "#camp-2"), ["secret"]);
     stop(&mut world, BOB);
     let bob = come_back(&mut world, BOB, None);

@@ -126,7 +126,7 @@ fn a_member_who_has_left_gets_the_deletions_of_that_time_on_joining_again() {
     let bob = come_back(&mut world, BOB, None);
     accept(&mut world, bob, &invitation);
     world.pass(10 * SECOND);
-    assert_eq!(stored(&mut world, bob, "#camp")[..2], ["(deleted)", "2"]);
+    assert_eq!(stored(&mut world, bob, "#camp"), ["(deleted)"]);
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn the_name_or_title_of_a_secret_group_founds_no_open_one() {
     world.join(ANN, "!j lobby");
     world.join(EVE, "!j lobby");
     create(&mut world, ANN, "home");
-    say(&mut world, ANN, "!title Miller family");
+    say(&mut world, ANN, "!topic Miller family");
     for line in ["!j Miller family", "!j miller-family"] {
         world.answer(ANN, "!w lobby");
         let answer = world.answer(ANN, line);

@@ -65,7 +65,7 @@ fn a_member_returns_to_a_secret_group_after_a_restart() {
     assert_eq!(world.nodes[1].texts(), ["while you were away"]);
     assert_eq!(invite(&mut world, 1).key, invitation.key);
     assert!(matches!(world.answer(1, "!e"), SessionEvent::Left { .. }));
-    assert_eq!(first_view(&world.answer(1, "!j lobby")).1, 1, "the name alone leads to an open group");
+    assert_eq!(code(&world.answer(1, "!j lobby")), Some(ErrorCode::NotInvited));
 }
 
 #[test]

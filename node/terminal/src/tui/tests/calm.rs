@@ -82,7 +82,7 @@ fn absences_and_visitors_are_in_the_header_and_the_details() {
     stage.shows("3 here · 1 away · by invitation · 1 visitor");
     stage.lacks("F4 shows");
     stage.key(KeyCode::Function(3));
-    stage.types("\t\t\t\t\t\r");
+    stage.types("\t\t\t\t\r");
     for words in ["dev: away since 10:54", "cleo is a visitor of bob", "can read all that its visitors"] {
         stage.shows(words);
     }

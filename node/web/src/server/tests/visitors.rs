@@ -325,7 +325,8 @@ fn the_secrets_of_an_earlier_release_end_if_they_have_crossed_the_network_in_pla
         let mut reception = Reception::new(serde_json::from_str(stored).unwrap(), [1; 32]);
         reception.upgrade_register(was_plain);
         let upgraded = reception.register().clone();
-        let mut reception = Reception::new(serde_json::from_value(json!(upgraded)).unwrap(), [2; 32]);
+        let mut reception =
+            Reception::new(serde_json::from_str(&json!(upgraded).to_string()).unwrap(), [2; 32]);
         reception.upgrade_register(true);
         assert_eq!(*reception.register(), upgraded, "the next start changes nothing");
         let opening =
@@ -435,7 +436,8 @@ fn a_host_without_free_seats_learns_who_is_absent() {
         answer = test.host_asks(DoorRequest::Admit(format!("p{number}"))).pop();
     }
     assert!(
-        matches!(answer, Some(SessionEvent::Error { text, .. }) if text.to_string().ends_with("(not connected: pia)"))
+        matches!(&answer, Some(SessionEvent::Error { text, .. }) if text.to_string().ends_with("(not connected: pia)")),
+        "{answer:?}"
     );
     test.host_asks(DoorRequest::Deny("pia".to_owned()));
     assert_eq!(

@@ -110,7 +110,7 @@ fn a_tracker_has_its_bans_and_its_letters() {
 }
 
 #[test]
-fn decury_remembers_its_name_tracker_token_and_page() {
+fn decury_remembers_its_name_tracker_and_token() {
     let world = TestWorld::new();
     let tracker = closed_tracker(&world);
     V0_2.restore(&world, "ann");
@@ -124,7 +124,7 @@ fn decury_remembers_its_name_tracker_token_and_page() {
     let ann = world.run("ann", &mut decury);
     assert_eq!(ann.event("ready", |event| event["event"] == "ready")["user"], "ann");
     assert_eq!(ann.signs_in(), tracker.address);
-    ann.says(&V0_2.fact("page_secret"));
+    assert!(!ann.says("in your browser").contains(&V0_2.fact("page_secret")), "a secret lasts for one run");
 }
 
 #[test]
