@@ -26,6 +26,8 @@ for (const [name, skip] of Object.entries(SKIPS)) {
     ann.types('from a script');
     const page = await world.page(ann);
     await says(page, 'line 1');
+    // What the store has not shown yet would come after the skip, and rightly be unread.
+    await entryOf(page, '#lobby').locator('[data-latest*="from a script"]').waitFor();
     await entryOf(page, '#lobby').locator('.count').waitFor();
     await skip(page);
     await entryOf(page, '#lobby').locator('.count').waitFor({ state: 'detached' });

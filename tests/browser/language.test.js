@@ -37,7 +37,7 @@ test('the browser chooses the language, and Settings overrides it until the user
 test('a host, her other page, her visitor and her script each read their own language', async (t) => {
   const { node, page } = await host(t, '--join', 'lobby');
   await sees(page, 'ann');
-  const german = await world.page({ url: page.url() }, { locale: 'de-DE' });
+  const german = await world.page({ url: page.url() + new URL(node.url).hash }, { locale: 'de-DE' });
   const phone = await world.page({ url: await showCode(page) }, { ...PHONE, locale: 'uk-UA' });
   await page.keyboard.press('Escape');
   await phone.getByRole('textbox').fill('Pia');

@@ -67,7 +67,7 @@ test('after a quit and a start, the page sends what has waited, and keeps its dr
   await write(ann, 'meanwhile');
   await ann.getByRole('status').getByText('Decury has ended').waitFor();
   await ann.locator('#line').fill('half a thought');
-  assert.equal((await world.decury('ann')).url, node.url);
+  assert.equal((await world.decury('ann')).url.split('#')[0], node.url.split('#')[0]);
   await sees(ann, 'ann');
   await says(ann, 'meanwhile');
   assert.equal(await ann.locator('#line').inputValue(), 'half a thought');

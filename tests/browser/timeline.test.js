@@ -87,7 +87,7 @@ test('a new connection keeps the rows and the place, and the page does not poll'
   assert.ok(Math.abs((await read.boundingBox()).y - top) < 2);
   await button(page, 'Latest messages').click();
   await page.waitForFunction(() => document.title === '#lobby');
-  const lines = sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|"notifies"|\})/.test(text));
+  const lines = sent.filter((text) => !ann.url.endsWith(text) && !/^\{("timeline"|"notifies"|"remember"|\})/.test(text));
   // Each of the two connections turns this on for programs in JSON mode.
   assert.deepEqual(lines.map((text) => JSON.parse(text).line), ['!progress on', '!progress on']);
 });

@@ -15,8 +15,11 @@ const CHUNK: u64 = 1 << 20;
 const OVERLAP: usize = 64;
 
 /// How MP4, MOV, Matroska, AVI, TIFF and raw photos begin, which `imagesize` does not know here.
-static OTHER_MEDIA: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"^(.{4}(ftyp|moov|mdat|wide|free|skip)|\x1a\x45\xdf\xa3|RIFF.{4}AVI |II[*+UR]|MM\x00[*+]|FUJIFILM)"));
+static OTHER_MEDIA: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(
+        r"^(.{4}(ftyp|moov|mdat|wide|free|skip)|\x1a\x45\xdf\xa3|RIFF.{4}AVI |II[*+UR]|MM\x00[*+]|FUJIFILM)",
+    )
+});
 
 /// A position outside Exif. Each form is too long to occur in pixels by chance.
 static POSITION: LazyLock<Regex> = LazyLock::new(|| {

@@ -135,7 +135,9 @@ impl<S: Service> PageServer<S> {
     /// Returns the visitors who have no page open.
     fn absent_visitors(&self) -> Vec<UserName> {
         // A page stays at the door until its visitor's session has started.
-        let is_hers = |it: &Connection, name| it.seat() == Some(Some(name)) || it.knock().is_some_and(|(_, its)| its == name);
+        let is_hers = |it: &Connection, name| {
+            it.seat() == Some(Some(name)) || it.knock().is_some_and(|(_, its)| its == name)
+        };
         let is_absent = |name: &UserName| self.streams(|it| is_hers(it, *name)).is_empty();
         self.register().names().into_iter().filter(is_absent).collect()
     }
