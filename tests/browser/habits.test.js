@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PHONE, attach, attachOriginal, suitsFingers } from './phone.js';
+import { PHONE, attachOriginal, suitsFingers } from './phone.js';
 import { bytes, inserted, landscape, pngChunk, riffChunk, segment, uint32 } from './samples.js';
 import { button, isAccessible, lobby, says, world, write } from './steps.js';
 

@@ -7,7 +7,7 @@ import { ip, isolate } from './namespace.js';
 await isolate('phones reach the host', import.meta.url, inNamespace);
 
 async function inNamespace() {
-  const { knock } = await import('./phone.js');
+  const { PHONE, knock } = await import('./phone.js');
   const steps = await import('./steps.js');
   /** @type {string[]} */
   const links = [];
@@ -25,7 +25,7 @@ async function inNamespace() {
   /** @type {(node: Host, address: string) => Promise<string>} */
   const codeAt = async (node, address) => {
     node.types('!visitors on');
-    return (await node.says(new RegExp(`"url":"(http://\\[?${address}\\]?:[^"]+)"`)))[1];
+    return (await node.says(new RegExp(`"url":"(https://\\[?${address}\\]?:[^"]+)"`)))[1];
   };
   /** @type {(node: Host, url: string, name: string, login: string) => Promise<import('playwright-core').Page>} */
   const admit = async (node, url, name, login) => {
@@ -80,7 +80,9 @@ async function inNamespace() {
       const url = await codeAt(node, '192.168.2.30');
       const tom = await admit(node, url, 'Tom', 'tom');
       await tom.locator('header').getByText('ann, Tom · Pia is away').waitFor();
-      const pia = await admit(node, url, 'Pia', 'pia2');
+      node.types('!admit pia');
+      const [, personal] = await node.says(/"personal_code".*"url":"(https:\/\/192.168.2.30:[^"]+)"/);
+      const pia = await steps.world.page({ url: personal }, PHONE);
       await steps.sees(pia, 'ann', 'Pia', 'Tom');
       await steps.write(pia, 'back again');
       await steps.says(tom, 'back again');

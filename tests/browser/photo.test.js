@@ -71,7 +71,10 @@ test('a screenshot is sent without a notice, and a photo that cannot be checked 
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.locator('#attach').click()]);
   await chooser.setFiles({ name: 'tagged.tif', mimeType: 'image/tiff', buffer: photo('tagged.tif') });
   await page.getByRole('status').getByText('tagged.tif was not attached: the browser cannot check it for a GPS position.').waitFor();
+  node.types('!j boat');
+  await button(page, '# boat').click();
   await button(page, 'Attach the original').click();
+  await page.getByRole('textbox', { name: 'Message #lobby' }).waitFor();
   await button(page, 'Send').click();
   assert.deepEqual(await offered(node, 2), photo('tagged.tif'));
   assert.equal(await page.getByText('was sent without').count(), 0);

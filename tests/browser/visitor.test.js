@@ -160,6 +160,7 @@ test('a visitor whose browser has lost its storage cannot type her name, and is 
   await isAccessible(page);
   const phone = await world.page({ url: await page.locator('#invitation').textContent() }, PHONE);
   await sees(phone, 'ann', 'Pia');
+  await page.getByRole('dialog').getByText('The code has been used, and Pia is back.').waitFor();
   await phone.reload();
   await Promise.all([sees(phone, 'ann', 'Pia'), heading(old, 'Your visit has ended')]);
   await button(phone, /Show all conversations/).tap();
@@ -188,6 +189,17 @@ test('one phone keeps its name in two groups, and leaves one of them', async (t)
   await write(phone, 'still here');
   await says(page, 'still here');
   await board();
+});
+
+test('a visitor who was away when her host left learns that the visit has ended', async (t) => {
+  const { node, page } = await host(t, '--join', 'lobby');
+  const phone = await visitor(page);
+  const url = phone.url();
+  await phone.goto('about:blank');
+  node.types('!e');
+  await node.says(/"kind":"denied"/);
+  await phone.goto(url);
+  await heading(phone, 'Your visit has ended');
 });
 
 test('members see who is a visitor, and whose', async (t) => {

@@ -14,7 +14,7 @@ import { rarerFormats, withoutMetadata } from './photo.js';
 import { previewBlob } from './previews.js';
 import { isFormer, me } from './scene.js';
 import { UNREADABLE } from './transfer.js';
-import { canWrite, changed, view } from './view.js';
+import { canWrite, changed, open, view } from './view.js';
 import { isolated } from './words.js';
 
 /** @import { Looks } from './media.js' */
@@ -80,7 +80,10 @@ export function attach(files, looks) {
         const isSpoken = isVoice({ name: original.name, ...looks });
         await add(chat, isSpoken ? original : await withoutMetadata(original), original, looks);
       } catch (error) {
-        const asItIs = () => prepare(() => add(chat, original, original, looks));
+        const asItIs = () => {
+          if (view.chat !== chat) open(chat);
+          prepare(() => add(chat, original, original, looks));
+        };
         if (error instanceof DOMException) notice({ ...about, text: `${isolated(original.name)}: ${UNREADABLE}` });
         else notice({ ...about, text: t('{file} was not attached: the browser cannot check it for a GPS position.', { file: original.name }), choices: [[t('Attach the original'), asItIs]] });
       }

@@ -5,11 +5,14 @@ import { make, shape } from './dom.js';
 import { t } from './language.js';
 import { avatar, nameOf, named } from './names.js';
 import { awayFrom, groupOf, me, scene } from './scene.js';
-import { action, closeSheet, command, explained, heading, paragraph, run, showSheet } from './sheet.js';
+import { action, closeSheet, command, drawSheet, explained, heading, paragraph, run, showSheet } from './sheet.js';
 
 /** @import { Person } from 'timeline' */
 /** @import { Item } from './sheet.js' */
 /** @typedef {{ url: string | null, qr?: string[] | null, group?: string }} Entrance */
+
+/** @type {Set<string>} The visitors whose personal codes this page has shown, until those are used. */
+const awaited = new Set();
 
 /**
  * Says what a phone will ask about the certificate that this computer has made.
@@ -111,13 +114,21 @@ export function showVisitors({ url, qr, group }) {
  * @param {{ user: string, url: string, qr?: string[] | null }} answer
  */
 export function showPersonalCode({ user, url, qr }) {
-  showSheet(t('Personal code'), () => [
+  awaited.add(user);
+  const used = () => [paragraph(t('The code has been used, and {name} is back.', { name: named(user) })), action(t('Done'), closeSheet)];
+  const unused = () => [
     qr && qrCode(qr),
     paragraph(t('With this code, {name} gets back in from a new browser. It works once, within ten minutes.', { name: named(user) }), 'centred'),
     browsersWarning(url),
     copyable(url),
     paragraph(t('Whoever uses it gets the private messages of {name}, and the former browser is shut out.', { name: named(user) }), 'wrong'),
-  ]);
+  ];
+  showSheet(t('Personal code'), () => (awaited.has(user) ? unused() : used()));
+}
+
+/** @param {string} user */
+export function personalCodeUsed(user) {
+  if (awaited.delete(user)) drawSheet();
 }
 
 /**

@@ -8,6 +8,7 @@ import { unsent } from './erasing.js';
 import { drawHeader } from './header.js';
 import { drawIcons } from './icons.js';
 import { followVersion } from './installation.js';
+import { personalCodeUsed } from './invite.js';
 import './keys.js';
 import { sentences, t } from './language.js';
 import './layers.js';
@@ -24,7 +25,7 @@ import { drawPlayer } from './player.js';
 import { drawPreviews, takePreviews } from './previews.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, knockedHere, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
-import { keepCodeForInstalledPage, scannedGroup } from './secrets.js';
+import { hadVisit, isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
 import { applyTheme } from './settings.js';
 import { drawSheet, report } from './sheet.js';
 import { byTime, drawSidebar } from './sidebar.js';
@@ -106,6 +107,7 @@ const INSIDE = {
   unsent,
   notice(event) {
     noteKnock(event);
+    if (event.kind === 'admitted') personalCodeUsed(event.user);
     showPassing(event);
   },
   left: () => close(({ kind }) => kind === 'successor_asked'),
@@ -162,6 +164,7 @@ function closed(end, reason) {
   closeAll();
   if (end === 'denied') showDenied(Boolean(me.user));
   else if (end === 'elsewhere') showElsewhere(() => connect());
+  else if (isScanned && hadVisit) showDenied(true);
   else showRefused();
 }
 

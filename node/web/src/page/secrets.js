@@ -2,7 +2,7 @@
 
 import { SCANNED_LENGTH, isGiven, ownSecrets } from './owner.js';
 
-/** @typedef {{ code: string, group: string, secret: string }} Visit */
+/** @typedef {{ code: string, group: string, secret: string, isAdmitted?: boolean }} Visit */
 
 const ITEM = `decury/visits ${location.pathname}`;
 const VISITS_MAX = 20;
@@ -22,6 +22,8 @@ let unsaved;
 let hasEntered = false;
 
 export const isScanned = code !== '';
+/** Whether this browser had a visit when the page was loaded. It may have ended while no page was open. */
+export const hadVisit = visits().some(({ isAdmitted }) => isAdmitted);
 
 /** An installed page starts at an address without the code, because a browser may send that address to its maker. */
 function codeOfInstalledPage() {
@@ -111,5 +113,5 @@ export function noteVisits(secret, groups) {
   hasEntered = true;
   const known = visits().filter((visit) => visit.secret !== secret || groups.includes(visit.group));
   const added = groups.filter((group) => !secretFor(group)).map((group) => ({ code: '', group, secret }));
-  save([...known, ...added]);
+  save([...known, ...added].map((visit) => (groups.includes(visit.group) ? { ...visit, isAdmitted: true } : visit)));
 }

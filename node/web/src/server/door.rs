@@ -176,6 +176,9 @@ impl<S: Service> PageServer<S> {
         self.shut_out(|it| it.seat() == Some(Some(name)));
         let group = self.register().groups_of(name).pop();
         self.say(stream, &json!({ "event": "returned", "group": group, "secret": secret }));
+        if let Some(group) = group {
+            self.notify(None, PeopleNotice::Admitted(group, name, None));
+        }
         self.handle_secret(now, stream, &secret);
     }
 
