@@ -4,6 +4,7 @@
 //! stand in a file.
 
 use std::ffi::OsString;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -79,13 +80,19 @@ impl LaterStart {
         Ok([&[self.program()?.into(), "start".into()], &self.options[..]].concat())
     }
 
-    /// Returns the command that takes the place of this process.
-    pub(crate) fn in_place(&self, is_in_background: bool) -> Result<Command, NotRepeatable> {
+    /// Returns the command that takes the place of this process, and also looks for these peers. It takes no further arguments.
+    pub(crate) fn in_place(
+        &self,
+        is_in_background: bool,
+        peers: &[SocketAddr],
+    ) -> Result<Command, NotRepeatable> {
         let mut command = Command::new(self.program()?);
         if is_in_background {
             command.args(["--background", "lasting"]);
         }
-        pass_privately(&mut command, &self.options);
+        let mut options = self.options.clone();
+        options.extend(peers.iter().map(|peer| argument("peer", peer.to_string())));
+        pass_privately(&mut command, &options);
         for option in &self.omitted {
             let Some(variable) = &option.variable else { continue };
             if !option.is_secret {

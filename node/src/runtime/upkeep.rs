@@ -138,7 +138,7 @@ impl Caretaker {
     }
 
     fn check_restart(&self) -> Result<(), Refusal> {
-        let command = self.later.as_ref().ok_or_else(only_decury)?.in_place(self.is_in_background);
+        let command = self.later.as_ref().ok_or_else(only_decury)?.in_place(self.is_in_background, &[]);
         command.map(drop).map_err(|why| {
             (
                 ErrorCode::NotAllowed,
@@ -281,7 +281,12 @@ impl Restart {
     }
 
     fn install(self) -> Result<Command, RunError> {
-        let (directory, mut command) = (&self.directory, self.later.in_place(self.is_in_background)?);
+        let peers = match &self.replacement {
+            Replacement::Backup(_) => &[][..],
+            Replacement::Key(code, _) => &code.addresses,
+        };
+        let command = self.later.in_place(self.is_in_background, peers)?;
+        let directory = &self.directory;
         let _lock = DataDir::open(directory)?;
         match self.replacement {
             Replacement::Backup(unpacked) => {
@@ -296,7 +301,6 @@ impl Restart {
                     &welcome.trackers,
                     welcome.token.map(TrackerToken::from_bytes),
                 )?;
-                command.args(code.addresses.iter().map(|address| format!("--peer={address}")));
             }
         }
         // A backup has the page of its own time and computer.
