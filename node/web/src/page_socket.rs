@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use tungstenite::error::CapacityError;
 use tungstenite::protocol::frame::coding::CloseCode;
 use tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
@@ -107,6 +109,12 @@ impl PageSocket {
             Transport::WebSocket(socket) => _ = socket.send(Message::binary(bytes)),
             Transport::Fetch(_) => debug_assert!(false, "such a page can ask for neither gzip nor files"),
         }
+    }
+
+    pub(super) fn send_gzipped(&mut self, text: &[u8]) {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+        // Writing into memory cannot fail.
+        self.send_bytes(encoder.write_all(text).and_then(|()| encoder.finish()).unwrap_or_default());
     }
 
     /// Sends a ping, which every client answers by itself.

@@ -176,9 +176,9 @@ fn route(access: &Access, site: &Site, head: &Head<'_>, bytes: &[u8]) -> HttpAns
 fn serve(edition: &Edition, file: &SiteFile, head: &Head<'_>) -> HttpResponse {
     let is_cached = head.has_version(&tag(edition));
     let status = if is_cached { "304 Not Modified" } else { "200 OK" };
-    let mut response = if head.lists("accept-encoding", "gzip") {
+    let mut response = if head.lists("accept-encoding", "br") {
         HttpResponse::new(status, file.media_type(), file.compressed().to_vec())
-            .header("Content-Encoding", "gzip")
+            .header("Content-Encoding", "br")
     } else {
         HttpResponse::new(status, file.media_type(), file.content.clone())
     };

@@ -42,7 +42,7 @@ use super::page_lines::{Envelope, LineId, NewKey};
 use super::page_socket::{Heard, PageSocket};
 use super::reception::{Reception, Register};
 use super::routing::{self, PageEvent};
-use super::site::{Site, gzip};
+use super::site::Site;
 use super::snapshot::Snapshot;
 use http::Browser;
 use owner::Challenge;
@@ -305,7 +305,7 @@ impl<S: Service> PageServer<S> {
             let line = page_json::update(update);
             if page.socket.options.takes_gzip && !page.is_local && line.len() >= COMPRESS_FROM {
                 page.flush();
-                page.socket.send_bytes(gzip(&line));
+                page.socket.send_gzipped(&line);
             } else {
                 page.unsent.extend(line);
             }

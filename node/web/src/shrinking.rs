@@ -1,4 +1,4 @@
-//! Removes the comment lines of a script or a style sheet. The rest is left to gzip.
+//! Removes the comment lines of a script or a style sheet. The rest is left to the compression.
 //!
 //! This needs no parser, because no string of our scripts spans lines. For the true line numbers of an error, run the browser
 //! tests with `LIVE=1`.

@@ -8,10 +8,9 @@
 use std::io::Write as _;
 use std::sync::OnceLock;
 
+use brotli::CompressorWriter;
 use data_encoding::{BASE64, HEXLOWER};
 use decury_model::Language;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use ring::digest::{Context, SHA256, digest};
 
 use super::shrinking::shrunk;
@@ -20,6 +19,9 @@ use super::texts;
 pub(super) const INDEX: &str = "index.html";
 /// Part of the page itself, because it must run when no other file arrives.
 const LOADER: &str = include_str!("page/loader.js");
+/// Only the highest qualities save more, and they would hold up the server.
+const QUALITY: u32 = 5;
+const WINDOW_BITS: u32 = 16;
 
 /// Files, each by its name and content.
 type Sources = &'static [(&'static str, &'static [u8])];
@@ -135,13 +137,13 @@ impl SiteFile {
         }
     }
 
+    /// Returns the content in Brotli, which browsers take over HTTPS. Its dictionary makes up for the small size of the files.
     pub(super) fn compressed(&self) -> &[u8] {
-        self.compressed.get_or_init(|| gzip(&self.content))
+        self.compressed.get_or_init(|| {
+            let mut encoder = CompressorWriter::new(Vec::new(), 0, QUALITY, WINDOW_BITS);
+            // Writing into memory cannot fail.
+            _ = encoder.write_all(&self.content);
+            encoder.into_inner()
+        })
     }
-}
-
-pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-    // Writing into memory cannot fail.
-    encoder.write_all(bytes).and_then(|()| encoder.finish()).unwrap_or_default()
 }

@@ -346,9 +346,9 @@ fn a_browser_gets_compressed_files() {
     let request = format!("GET /style.css HTTP/1.1\r\nHost: {HOST}\r\nAccept-Encoding: br, gzip\r\n\r\n");
     test.server.handle_bytes(test.now, stream, request.as_bytes());
     let (answer, _) = test.gets(stream);
-    check(&String::from_utf8_lossy(&answer), 200, "Content-Encoding: gzip\r\n");
+    check(&String::from_utf8_lossy(&answer), 200, "Content-Encoding: br\r\n");
     let start = answer.windows(4).position(|bytes| bytes == b"\r\n\r\n").unwrap() + 4;
-    let styles = io::read_to_string(flate2::read::GzDecoder::new(&answer[start..])).unwrap();
+    let styles = io::read_to_string(brotli::Decompressor::new(&answer[start..], 0)).unwrap();
     assert_eq!(
         styles,
         String::from_utf8_lossy(&crate::files::SITE.find("/style.css", Language::ENGLISH).unwrap().1.content)
