@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use super::Endpoint;
 use crate::base::audit::{Audited, Trend};
-use crate::base::id::{GroupId, GroupName, ViewId};
+use crate::base::id::{GroupId, GroupName, Incarnation, ViewId};
 
 /// The state that the last audit of a node has seen.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 pub struct LastAudit {
+    node: Option<Incarnation>,
     mesh: Trend,
     groups: BTreeMap<GroupId, (Option<ViewId>, Trend)>,
 }
@@ -18,6 +19,11 @@ impl Endpoint {
     /// Checks the invariants of all layers, and those of their changes since the last audit.
     #[doc(hidden)]
     pub fn audit(&self, last: &mut LastAudit) -> Audited {
+        // A program that replaces its key goes on as another node.
+        let node = Some(self.incarnation());
+        if last.node != node {
+            *last = LastAudit { node, ..LastAudit::default() };
+        }
         self.mesh.audit(last.mesh.rewind())?;
         for (id, group) in self.groups.iter() {
             let (view, trend) = last.groups.entry(*id).or_default();
