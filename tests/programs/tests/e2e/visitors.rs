@@ -211,8 +211,14 @@ fn a_founder_who_leaves_after_the_question_about_her_successor_takes_her_visitor
     let (mut pia, secret) = admit(&mut ann, "Pia", "pia");
     let entrance = ask(&mut ann, "!visitors on");
     bob.sees("camp", &["ann", "bob", "cid", "pia"]);
-    assert_eq!(ask(&mut ann, "!e camp")["kind"], "successor_asked");
-    ann.types("!admin bob");
+    // Only a person gets the question, and a pipe is none.
+    let own_secret = ann.until("the page's secret", |said| {
+        said.errors.iter().find_map(|line| Some(line.split_once("/#")?.1.split(' ').next()?.to_owned()))
+    });
+    let mut page = connect(&ann, &own_secret);
+    page.types("!e camp");
+    assert_eq!(page.event(|event| event["re"] == 1)["kind"], "successor_asked");
+    page.types("!admin bob #camp");
     pia.event(|event| event["event"] == "denied");
     bob.sees("camp", &["bob", "cid"]);
     for secret in [&secret, secret_of(&entrance)] {

@@ -2,6 +2,7 @@
 
 use decury_model::Invitation;
 
+use crate::harness::RunningNode;
 use crate::hosts::TestLab;
 use crate::library_node;
 use crate::networks::Tests;
@@ -126,15 +127,23 @@ fn many_interfaces() {
     library_node::sees(&bob, 3);
 }
 
+/// An open group stays hidden in a new network until its user does something there.
+pub(crate) fn writes_in_the_new_network(node: &mut RunningNode) {
+    let is_new = |text: &str| text.contains("changed to 10.77.");
+    node.event("the new address", |event| event["text"].as_str().is_some_and(is_new));
+    node.types("anyone here?");
+}
+
 fn vanished_interfaces() {
     let lab = crowded_lab();
-    let (ann, bob) = (lab.node("ann", &DISCOVER), lab.library_node("bob", "0.0.0.0:0", None));
+    let (mut ann, bob) = (lab.node("ann", &DISCOVER), lab.library_node("bob", "0.0.0.0:0", None));
     ann.sees("lobby", &["ann"]);
     library_node::sees(&bob, 1);
     for host in ["ann", "bob"] {
         delete_interfaces(&lab, host);
         connect_last(&lab, host);
     }
+    writes_in_the_new_network(&mut ann);
     let _cid = lab.node("cid", &DISCOVER);
     ann.sees("lobby", &["ann", "bob", "cid"]);
     library_node::sees(&bob, 3);

@@ -354,6 +354,7 @@ fn a_personal_code_brings_a_visitor_back_once_even_in_a_full_group() {
     let mut new = test.enter(&code);
     let events = test.events(&mut new);
     assert_eq!(names(&events), ["returned", "ready"]);
+    assert_eq!(test.reports(), [notice(None, PeopleNotice::Admitted(name("camp"), name("pia"), None))]);
     assert!(matches!(command_of(&mut test, &mut new, "hello"), Command::Send { .. }));
     assert!(test.closes(&old).contains("denied"));
     for spent in [&old_secret, &code] {
