@@ -129,6 +129,7 @@ impl Guest {
         let mut current = Vec::new();
         restored.groups.retain(|place| {
             let Some(invitation) = invitations.iter().find(|it| it.group == place.group) else {
+                restored.lost.push(place.group);
                 return false;
             };
             let charter = restored.facts.get(&place.group).and_then(|stored| stored.facts.charter.as_ref());

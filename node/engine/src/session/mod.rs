@@ -225,7 +225,11 @@ impl Session {
         if core.people.retirements().any(|it| it.new == core.me && it.statement.is_some() && !it.is_handled) {
             core.notice(None, KeyNotice::KeyReplaced(core.me));
         }
+        let lost = std::mem::take(&mut restored.lost);
         let mut session = Session::with(core, restored);
+        for group in lost {
+            session.core.record_left(group);
+        }
         session.resume_answers();
         session.resume_recalls();
         if session.core.config.trackers.is_empty() {

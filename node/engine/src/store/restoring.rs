@@ -129,6 +129,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
         used_at: list(db, "SELECT substr(name, 6), value FROM facts WHERE name LIKE 'used %'", |row| {
             Ok((parsed(row, 0)?, decoded(row, 1)?))
         })?,
+        lost: Vec::new(),
         absences: list(db, "SELECT substr(name, 8), value FROM facts WHERE name LIKE 'absent %'", |row| {
             Ok((parsed(row, 0)?, row.get::<_, i64>(1)?.cast_unsigned()))
         })?,

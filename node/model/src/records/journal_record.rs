@@ -563,6 +563,8 @@ pub struct Restored {
     pub used_at: BTreeMap<GroupName, Vec<IpAddr>>,
     /// For each secret group to which the user has returned, the lowest sort time after her absence.
     pub absences: BTreeMap<GroupName, u64>,
+    /// The groups that a visitor has lost while her node was off. They are no longer among `groups`, but the store has them yet.
+    pub lost: Vec<GroupName>,
 }
 
 /// The messages of one conversation that the former run may not have shown.
