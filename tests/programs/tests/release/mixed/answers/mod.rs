@@ -71,15 +71,17 @@ fn compare(steps: &[Step]) {
     let mut steps = steps.iter().peekable();
     while steps.peek().is_some() {
         let mut stages = in_parallel([V0_8, Current], Stage::new);
+        let mut taken = Vec::new();
         for step in steps.by_ref().take(STEPS_PER_STAGE) {
             let [released, today] = in_parallel(stages.each_mut(), |stage| stage.take(step));
             if let Some(what) = difference(&today, &released) {
                 if !(Case { released: &released, today: &today }).is_listed() {
-                    eprintln!("{step:?}:\n{what}\n");
+                    eprintln!("{step:?}:\n{what}\nafter {taken:?}\n");
                     faults += 1;
                 }
                 break;
             }
+            taken.push(step);
             if stages.iter().any(Stage::is_over) {
                 break;
             }
