@@ -25,6 +25,8 @@ const ROW_MAX: i32 = 16 << 20;
 const DEFINITION_MAX: i32 = 4 << 10;
 /// The steps of SQLite's virtual machine in which it must load the schema. Each definition takes seven.
 const SCHEMA_STEPS_MAX: i32 = 2_000;
+/// The largest file that every start reads in full, in bytes. That takes about a tenth of a second.
+const ALWAYS_READ_MAX: u64 = 32 << 20;
 
 /// The format of a program's file.
 #[derive(Clone, Copy, Debug)]
@@ -79,6 +81,27 @@ impl FileFormat {
         path: &Path,
         start: impl FnOnce(&Transaction<'_>) -> Result<T, Error>,
     ) -> Result<(Connection, T), DatabaseError> {
+        self.open_file(path, false, start)
+    }
+
+    /// Does the same for a file that grows without a limit.
+    ///
+    /// A large one is read in full only before a conversion, after a crash, and after [`check_at_next_start`].
+    pub fn open_growing<T>(
+        &self,
+        path: &Path,
+        start: impl FnOnce(&Transaction<'_>) -> Result<T, Error>,
+    ) -> Result<(Connection, T), DatabaseError> {
+        let is_large = fs::metadata(path).is_ok_and(|file| file.len() > ALWAYS_READ_MAX);
+        self.open_file(path, is_large && !log_of(path).exists(), start)
+    }
+
+    fn open_file<T>(
+        &self,
+        path: &Path,
+        is_trusted: bool,
+        start: impl FnOnce(&Transaction<'_>) -> Result<T, Error>,
+    ) -> Result<(Connection, T), DatabaseError> {
         let explain = |error| explain(path, &error);
         // SQLite gives a new log the permissions of its file.
         for suffix in ["", "-wal", "-shm", "-journal"] {
@@ -93,7 +116,7 @@ impl FileFormat {
         connection.query_row("PRAGMA locking_mode = EXCLUSIVE", [], |_| Ok(())).map_err(explain)?;
         // Without this, macOS leaves a commit in the disk's cache.
         connection.pragma_update(None, "fullfsync", true).map_err(explain)?;
-        let format = self.check(path, &mut connection)?;
+        let format = self.check(path, &mut connection, is_trusted)?;
         let started = self.convert(&mut connection, format, start).map_err(|error| match explain(error) {
             DatabaseError::Unusable(path, why) if format < self.number() => {
                 DatabaseError::Outdated(path, why)
@@ -150,8 +173,13 @@ impl FileFormat {
         connection.close().map_err(|(_, error)| error)
     }
 
-    /// Reads the whole file. Returns its format if the file is sound and not newer than this version.
-    fn check(&self, path: &Path, connection: &mut Connection) -> Result<i64, DatabaseError> {
+    /// Reads the whole file, unless it is trusted. Returns its format if the file is sound and not newer than this version.
+    fn check(
+        &self,
+        path: &Path,
+        connection: &mut Connection,
+        is_trusted: bool,
+    ) -> Result<i64, DatabaseError> {
         let explain = |error| explain(path, &error);
         let damaged = |why: &str| Err(DatabaseError::Damaged(path.to_owned(), why.to_owned()));
         let format = connection.query_row("PRAGMA user_version", [], |row| row.get(0)).map_err(explain)?;
@@ -171,6 +199,9 @@ impl FileFormat {
                 return damaged("its schema is too large");
             }
             loaded => loaded.map_err(explain)?,
+        }
+        if is_trusted && format == self.number() {
+            return Ok(format);
         }
         let found: String =
             connection.query_row("PRAGMA quick_check(1)", [], |row| row.get(0)).map_err(explain)?;
@@ -289,12 +320,18 @@ fn check_owner(file: &Path) -> Result<(), ForeignOwner> {
     }
 }
 
+/// Makes the next start read the whole file. The log then stays behind, as after a crash.
+pub fn check_at_next_start(connection: &Connection) {
+    // This only sets a flag.
+    _ = merge_log_on_close(connection, false);
+}
+
 /// Sets whether to merge the log into the file when the connection is closed, as SQLite does by default.
 fn merge_log_on_close(connection: &Connection, merges: bool) -> Result<(), Error> {
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, !merges).map(drop)
 }
 
-/// Returns the path of a file's write-ahead log, which a program leaves behind only if it is killed.
+/// Returns the path of a file's write-ahead log, which a program leaves behind only if it is killed or has found damage.
 fn log_of(path: &Path) -> PathBuf {
     with_suffix(path, "-wal")
 }
@@ -376,6 +413,30 @@ mod tests {
         fs::remove_file(&path).unwrap();
         fs::write(log_of(&path), "x").unwrap();
         assert!(matches!(SECOND.open(&path, read), Err(DatabaseError::Unusable(..))));
+    }
+
+    #[test]
+    fn a_large_file_is_read_in_full_only_if_there_is_a_reason() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("some.db");
+        let rows = "WITH RECURSIVE n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n LIMIT 9000)
+                    INSERT INTO a SELECT zeroblob(4000) FROM n";
+        drop(FIRST.open(&path, |start| start.execute(rows, [])).unwrap());
+        let mut bytes = fs::read(&path).unwrap();
+        bytes[20 << 20..21 << 20].fill(0xa5);
+        fs::write(&path, bytes).unwrap();
+        let is_refused = |opened| matches!(opened, Err(DatabaseError::Damaged(..)));
+
+        drop(FIRST.open_growing(&path, |_| Ok(())).unwrap());
+        let (connection, ()) = FIRST.open_growing(&path, |_| Ok(())).unwrap();
+        assert!(connection.query_row("SELECT sum(length(b)) FROM a", [], |_| Ok(())).is_err());
+        check_at_next_start(&connection);
+        drop(connection);
+        assert!(is_refused(FIRST.open_growing(&path, |_| Ok(()))));
+
+        fs::remove_file(log_of(&path)).unwrap();
+        assert!(is_refused(SECOND.open_growing(&path, |_| Ok(()))));
+        assert!(is_refused(FIRST.open(&path, |_| Ok(()))));
     }
 
     /// Opens a new file whose one row is 7, and 8 in its log.

@@ -83,7 +83,7 @@ impl Database {
         history: u64,
         fresh: &UserSecret,
     ) -> Result<(Database, Restored), DatabaseError> {
-        let (connection, mut restored) = FORMAT.open(path, |db| start(db, me, history, fresh))?;
+        let (connection, mut restored) = FORMAT.open_growing(path, |db| start(db, me, history, fresh))?;
         let database = Database::new(connection, me, limit::in_force(history, restored.excess));
         let mut database = database.map_err(|error| explain(path, &error))?;
         database.place = Some(FilePlace::of(&database.connection, path)?);

@@ -41,7 +41,7 @@ pub(super) fn is_request((_, task): &(u64, StoreTask)) -> bool {
 fn saved_only(database: &mut Database, request: &(u64, StoreTask)) -> Option<StoreReply> {
     match database.preview(std::slice::from_ref(request)) {
         Ok(mut answers) => answers.pop(),
-        Err(error) => request.1.failed(trouble(&error)),
+        Err(error) => request.1.failed(database.note_trouble(&error)),
     }
 }
 

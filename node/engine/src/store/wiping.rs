@@ -16,7 +16,7 @@ use rusqlite::{Connection, Error, OpenFlags};
 use super::batch::withdraws;
 use super::database::{Database, NO_SPILLING};
 use super::sweeping::{TRACES, WITHDRAWN};
-use super::trouble::{failure, trouble};
+use super::trouble::failure;
 
 /// The most pages in a database that is rebuilt after a withdrawal, which other users can cause at will.
 const WITHDRAWAL_PAGES_MAX: u32 = 2_048;
@@ -45,7 +45,7 @@ impl Database {
     pub(super) fn wipe_conversations(&mut self) -> Option<StoreTrouble> {
         let error = self.rebuild_if_due(TRACES, u32::MAX).err()?;
         log::warn!("cannot wipe a deleted conversation: {error}");
-        Some(trouble(&error))
+        Some(self.note_trouble(&error))
     }
 
     /// Lets a file of an earlier release shrink with its deletions. That takes one rebuild, which waits for a start with enough room.

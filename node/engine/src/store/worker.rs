@@ -19,7 +19,6 @@ use decury_model::{Chat, JournalRecord, StoreReply, StoreTask};
 
 use super::database::Database;
 use super::search::Search;
-use super::trouble::trouble;
 use super::unsaved::{self, is_request};
 
 /// Largest number of tasks in one transaction.
@@ -136,7 +135,7 @@ impl Worker {
         let Some(HistoryAnswer::Searching(search)) = self.history_answers.front_mut() else { return };
         let Some(found) = search.advance(&self.database.connection).transpose() else { return };
         self.history_answers.pop_front();
-        _ = self.replies.send(StoreReply::Found(found.map_err(|error| trouble(&error))));
+        _ = self.replies.send(StoreReply::Found(found.map_err(|error| self.database.note_trouble(&error))));
         for answer in std::mem::take(&mut self.history_answers) {
             match answer {
                 HistoryAnswer::Ready(reply) => self.reply(reply),
@@ -216,8 +215,9 @@ impl Worker {
                     None => {
                         // The user gets a notice, so the log only adds the system's words.
                         log::warn!("cannot write to the data file: {error}");
-                        self.reply(StoreReply::Trouble(trouble(&error)));
-                        if trouble(&error) == StoreTrouble::Full {
+                        let trouble = self.database.note_trouble(&error);
+                        self.reply(StoreReply::Trouble(trouble));
+                        if trouble == StoreTrouble::Full {
                             self.reply(self.database.cramped());
                         }
                         0
@@ -232,13 +232,14 @@ impl Worker {
     fn export(&mut self, request: &ExportRequest) {
         self.loop_waker.wake();
         let exported = self.database.export(request, &self.is_closing);
-        self.reply(exported.unwrap_or_else(|error| StoreReply::Exported(Err(trouble(&error).to_string()))));
+        let exported = exported.map_err(|error| self.database.note_trouble(&error));
+        self.reply(exported.unwrap_or_else(|trouble| StoreReply::Exported(Err(trouble.to_string()))));
     }
 
     fn start_search(&mut self, query: SearchQuery) {
         match Search::start(&self.database.connection, query) {
             Ok(search) => self.history_answers.push_back(HistoryAnswer::Searching(search)),
-            Err(error) => self.reply(StoreReply::Found(Err(trouble(&error)))),
+            Err(error) => self.reply(StoreReply::Found(Err(self.database.note_trouble(&error)))),
         }
     }
 
