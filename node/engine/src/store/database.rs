@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use decury::base::id::{MessageId, UserName};
 use decury::identity::UserSecret;
-use decury_files::database::{DatabaseError, FilePlace, explain};
+use decury_files::database::{DatabaseError, FilePlace, check_at_next_start, explain};
 use decury_files::room::Room;
 use decury_model::payload::{self, sync::Listed};
 use decury_model::records::journal_record::{ExportFormat, ExportRequest, StoreTrouble};
@@ -99,6 +99,15 @@ impl Database {
         database.make_shrinkable();
         database.wipe_withdrawn();
         Ok((database, restored))
+    }
+
+    /// Returns the trouble to report for an error. After damage, the next start checks the whole file.
+    pub(super) fn note_trouble(&self, error: &Error) -> StoreTrouble {
+        let trouble = trouble(error);
+        if trouble == StoreTrouble::Damaged {
+            check_at_next_start(&self.connection);
+        }
+        trouble
     }
 
     /// Gives the messages of an earlier release their offers. Returns whether that was due.

@@ -2,22 +2,9 @@
 
 use std::io;
 
-use decury_files::database::{check_at_next_start, is_gone};
+use decury_files::database::is_gone;
 use decury_model::records::journal_record::StoreTrouble;
 use rusqlite::{Error, ErrorCode, ffi};
-
-use super::database::Database;
-
-impl Database {
-    /// Returns the trouble to report for an error. After damage, the next start checks the whole file.
-    pub(super) fn note_trouble(&self, error: &Error) -> StoreTrouble {
-        let trouble = trouble(error);
-        if trouble == StoreTrouble::Damaged {
-            check_at_next_start(&self.connection);
-        }
-        trouble
-    }
-}
 
 /// Translates a database error into the trouble that the user is informed of.
 pub(super) fn trouble(error: &Error) -> StoreTrouble {
