@@ -31,7 +31,7 @@ fn run(script: &mut std::process::Command, title: &str, body: &str) -> Result<()
 
 #[cfg(all(unix, not(target_os = "macos")))]
 mod system {
-    use std::collections::HashMap;
+    use std::collections::BTreeMap;
     use std::path::PathBuf;
     use std::time::Duration;
 
@@ -83,7 +83,7 @@ mod system {
             body.to_owned()
         };
         let (replaces, icon, actions) = (0_u32, "", Vec::<&str>::new());
-        let hints = HashMap::from([("category", Variant::from("im.received"))]);
+        let hints = BTreeMap::from([("category", Variant::from("im.received"))]);
         let notification = ("Decury", replaces, icon, title, body, actions, hints, USUAL_EXPIRY);
         desktop.call_method(SERVICE, OBJECT, SERVICE, "Notify", &notification).await.map(drop)
     }

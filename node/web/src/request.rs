@@ -195,11 +195,12 @@ fn tag(edition: &Edition) -> String {
 fn as_page(mut response: HttpResponse, edition: &Edition, file: &SiteFile, sockets: &str) -> HttpResponse {
     let loader =
         if file.name == INDEX { format!(" 'sha256-{}'", edition.loader_hash) } else { String::new() };
-    response.policy = Some(format!(
+    let policy = format!(
         "default-src 'none'; script-src 'self'{loader}; style-src 'self'; img-src 'self' blob:; media-src blob:; \
          connect-src 'self'{sockets}; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; \
          frame-ancestors 'none'"
-    ));
+    );
+    response.policy = Some(policy.into());
     response.header("Cross-Origin-Opener-Policy", "same-origin").header("Referrer-Policy", "no-referrer")
 }
 

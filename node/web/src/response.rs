@@ -21,7 +21,7 @@ pub struct HttpResponse {
     pub(super) length: Option<u64>,
     pub(super) cache_control: &'static str,
     /// The content security policy. By default, content can do nothing if a browser opens it as a page.
-    pub(super) policy: Option<String>,
+    pub(super) policy: Option<Box<str>>,
     /// Whether only the headers are sent.
     pub(super) is_head: bool,
     pub(super) keeps_alive: bool,
@@ -35,7 +35,7 @@ impl HttpResponse {
             length: Some(content.len() as u64),
             content,
             cache_control: "no-store",
-            policy: Some("default-src 'none'; sandbox; frame-ancestors 'none'".to_owned()),
+            policy: Some("default-src 'none'; sandbox; frame-ancestors 'none'".into()),
             is_head: false,
             keeps_alive: false,
         }

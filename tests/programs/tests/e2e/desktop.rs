@@ -1,6 +1,6 @@
 //! A desktop session: a real message bus, and a program on it that takes notifications.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::process::Command;
@@ -14,7 +14,7 @@ use zbus::{Connection, MessageStream};
 use crate::harness::TestWorld;
 use crate::process::{Process, wait_until};
 
-type Notify = (String, u32, String, String, String, Vec<String>, HashMap<String, OwnedVariant>, i32);
+type Notify = (String, u32, String, String, String, Vec<String>, BTreeMap<String, OwnedVariant>, i32);
 
 pub(crate) struct Desktop {
     /// The value of `DBUS_SESSION_BUS_ADDRESS`.
