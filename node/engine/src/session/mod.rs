@@ -491,7 +491,8 @@ impl Session {
         &self.core.endpoint
     }
 
-    /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds.
+    /// Ends the input: finishes the pending commands, leaves all groups, and ends within five seconds. Those begin once
+    /// the files that a script has sent are copied in.
     pub fn finish(&mut self, now: Instant) {
         self.core.now = now;
         self.core.phase.finish(now);

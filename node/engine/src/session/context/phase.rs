@@ -87,6 +87,13 @@ impl SessionPhase {
         }
     }
 
+    /// Lets the time for the pending commands begin anew.
+    pub(crate) fn postpone_finish(&mut self, now: Instant) {
+        if let SessionPhase::Finishing { until, end } = self {
+            (*until, *end) = (now + FINISH_WITHIN, now + END_WITHIN);
+        }
+    }
+
     /// Gives the pending commands all the time that leaving can spare. Returns false if they have had it.
     pub(crate) fn extend_finish(&mut self) -> bool {
         let SessionPhase::Finishing { until, end } = self else { return false };

@@ -79,6 +79,11 @@ impl Files {
         self.unoffered.push(UnofferedFile { job, number, re, chat, note, path, stage: Stage::Reading });
     }
 
+    /// Whether the disk still works on a file that is to be offered.
+    pub(crate) fn is_copying(&self) -> bool {
+        self.unoffered.iter().any(|file| matches!(file.stage, Stage::Reading | Stage::Moving(_)))
+    }
+
     pub(super) fn handle_described(
         &mut self,
         core: &mut Core,

@@ -21,6 +21,10 @@ impl Session {
         if matches!(self.core.phase, SessionPhase::Finishing { .. }) && self.end_questions() {
             return true;
         }
+        // A script's last line may send a large file, and no one is there to wait before it quits.
+        if self.core.config.input_can_wait && self.files.is_copying() {
+            self.core.phase.postpone_finish(self.core.now);
+        }
         match self.core.phase {
             SessionPhase::Starting { until } if until <= self.core.now => self.start(None),
             _ if self.is_deletion_due() => self.deletion.send(&mut self.core),

@@ -196,6 +196,21 @@ fn a_conversation_gets_its_files_in_order_whichever_is_read_first() {
 }
 
 #[test]
+fn the_end_of_a_script_waits_for_a_slow_disk_to_copy_its_file() {
+    let ann = ScratchDir::new();
+    let mut world = SessionWorld::with(&["ann", "bob"]);
+    (0..2).for_each(|node| world.join(node, "!j lobby"));
+    world.nodes[0].does_file_tasks = false;
+    offer(&mut world, 0, "lobby", &ann.write("film", 100));
+    world.nodes[0].session.finish(world.now);
+    world.pass(Duration::from_secs(60));
+    world.nodes[0].does_file_tasks = true;
+    assert_eq!(wait_for(&mut world, 1, FileState::Offered).offer.name, "film");
+    world.wait(0, |event| matches!(event, SessionEvent::Bye { .. }));
+    assert_eq!(world.nodes[0].session.dropped_messages(), 0);
+}
+
+#[test]
 fn a_small_file_does_not_wait_for_a_large_one() {
     let (ann, bob) = (ScratchDir::new(), ScratchDir::new());
     let mut world = SessionWorld::with(&["ann", "bob"]);
