@@ -71,7 +71,9 @@ impl Core {
             self.sort_times.note_past(Chat::Group(group), floors.max().unwrap_or(0).saturating_sub(1));
         }
         let sort_time = self.sort_times.of_live(group, message, delivery.position.is_some(), written, today);
-        if let Some((card, written)) = self.endpoint.stamp(id.sender.incarnation).zip(written) {
+        // The endpoint of a library program writes its labels itself.
+        let card = self.endpoint.stamp(id.sender.incarnation).filter(|_| self.config.is_messenger);
+        if let Some((card, written)) = card.zip(written) {
             let label = stamp::label(card, written, sort_time);
             self.endpoint.set_label(group, id, label);
         }
