@@ -72,8 +72,10 @@ impl Core {
         }
         let sort_time = self.sort_times.of_live(group, message, delivery.position.is_some(), written, today);
         // The endpoint of a library program writes its labels itself.
-        let card = self.endpoint.stamp(id.sender.incarnation).filter(|_| self.config.is_messenger);
-        if let Some((card, written)) = card.zip(written) {
+        if self.config.is_messenger
+            && let Some(card) = self.endpoint.stamp(id.sender.incarnation)
+            && let Some(written) = written
+        {
             let label = stamp::label(card, written, sort_time);
             self.endpoint.set_label(group, id, label);
         }
