@@ -20,7 +20,7 @@ use super::{shelves, uploads};
 use crate::session::{FilePlace, FileReply, FileTask, FoundFile, Job, Target, Unread};
 
 /// The page removes a position or asks, so only a terminal shows this.
-const HAS_POSITION: &str = "it tells where it was taken; --original sends it as it is, and the page (decury open) cleans the usual formats";
+const HAS_POSITION: &str = "it tells where it was taken, or has packed metadata that may; --original sends it as it is, and the page (decury open) cleans the usual formats";
 
 /// Measures the room at a path. A simulation has a disk of its own.
 pub(crate) type Gauge = fn(&Path) -> Option<Room>;

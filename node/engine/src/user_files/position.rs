@@ -14,20 +14,26 @@ const CHUNK: u64 = 1 << 20;
 /// More bytes than [`POSITION`] matches, or [`OTHER_MEDIA`] needs.
 const OVERLAP: usize = 64;
 
-/// How MP4, MOV, Matroska, AVI, TIFF and raw photos begin, which `imagesize` does not know here.
+/// How MP4, MOV, Matroska, AVI, JPEG XL, TIFF and raw photos begin, which `imagesize` does not know here.
 static OTHER_MEDIA: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
-        r"^(.{4}(ftyp|moov|mdat|wide|free|skip)|\x1a\x45\xdf\xa3|RIFF.{4}AVI |II[*+UR]|MM\x00[*+]|FUJIFILM)",
+        r"^(.{4}(ftyp|moov|mdat|wide|free|skip|JXL )|\x1a\x45\xdf\xa3|RIFF.{4}AVI |II[*+UR]|MM\x00[*+]|FUJIFILM)",
     )
 });
 
-/// A position outside Exif. Each form is too long to occur in pixels by chance.
+/// A position outside Exif, or packed metadata that may have one. Each form is too long to occur in pixels by chance.
 static POSITION: LazyLock<Regex> = LazyLock::new(|| {
-    let xmp = r#"GPSLatitude(="|='|>)[+-]?[0-9]"#;
+    // XMP, and the JSON or CBOR of Content Credentials.
+    let named = r"GPSLatitude.{1,4}[0-9]";
+    let packed_png =
+        r"(tEX|zTX|iTX)tRaw profile type (exif|APP1|xmp)|zTXtXML:com\.adobe|iTXtXML:com\.adobe\.xmp\x00\x01";
+    let packed_jxl = r"brob(Exif|xml |jumb)";
     let (android, iphone, third_generation) =
         (r"\xa9xyz.{4,16}[+-][0-9]{2}", r"location\.ISO6709", r"loci\x00{4}");
     let (matroska, key, tracks) = (r"LOCATION.{1,16}[+-][0-9]{2}\.", r"mdtalocation", r"(gpmd|camm)\x00{7}");
-    pattern(&[xmp, android, iphone, third_generation, matroska, key, tracks].join("|"))
+    pattern(
+        &[named, packed_png, packed_jxl, android, iphone, third_generation, matroska, key, tracks].join("|"),
+    )
 });
 
 #[expect(clippy::expect_used, reason = "the patterns are constant, and the tests use them")]
@@ -35,7 +41,7 @@ fn pattern(text: &str) -> Regex {
     Regex::new(&format!("(?s-u){text}")).expect("a valid pattern")
 }
 
-/// Whether a file is a photo or a video with a position.
+/// Whether a file is a photo or a video with a position, or with metadata that cannot be searched.
 pub(super) fn has_position(file: &File) -> io::Result<bool> {
     let mut reader = BufReader::new(file);
     let mut bytes = Vec::new();

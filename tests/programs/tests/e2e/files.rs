@@ -89,11 +89,13 @@ fn a_terminal_sends_a_photo_with_a_position_only_as_the_original() {
             ann.types(&format!("!send camp {option} {}/../browser/{name}", env!("CARGO_MANIFEST_DIR")));
         ann.answer(line)
     };
-    for name in ["jpg", "png", "webp", "avif", "tif"]
-        .map(|ending| format!("photos/tagged.{ending}"))
-        .into_iter()
-        .chain(["mov", "mp4"].map(|ending| format!("recordings/located.{ending}")))
-    {
+    let mut names =
+        Vec::from(["photos/packed.png", "photos/tagged.tif", "photos/signed.gif"].map(String::from));
+    for ending in ["jpg", "png", "webp", "avif", "heic", "jxl"] {
+        names.extend([format!("photos/tagged.{ending}"), format!("photos/signed.{ending}")]);
+    }
+    names.extend(["recordings/located.mov", "recordings/located.mp4"].map(String::from));
+    for name in names {
         let refusal = send(&name, "");
         assert!(
             refusal["text"].as_str().is_some_and(|text| text.contains("--original")),
@@ -101,5 +103,7 @@ fn a_terminal_sends_a_photo_with_a_position_only_as_the_original() {
         );
         assert_eq!(send(&name, "--original")["state"], "offered");
     }
-    assert_eq!(send("recordings/upright.mp4", "")["state"], "offered");
+    for name in ["recordings/upright.mp4", "photos/animated.png", "photos/progressive.jpg"] {
+        assert_eq!(send(name, "")["state"], "offered", "{name}");
+    }
 }
