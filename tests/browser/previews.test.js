@@ -93,7 +93,9 @@ test('a preview travels once, and only for a row in sight', async () => {
   await bob.says(/"name":"late.mp4"/);
   const got = [];
   const page = await world.page(bob, { prepare: changingUpdates((update) => got.push(...JSON.stringify(update).match(new RegExp(JPEG, 'g')) ?? [])) });
-  await page.locator('#log').press('End');
+  // The page opens at the first unread message, once it has the rows.
+  await page.locator('#log .new').waitFor();
+  await rowOf(page, 'late.mp4').scrollIntoViewIfNeeded();
   await previewIn(rowOf(page, 'late.mp4')).waitFor();
   await button(rowOf(page, 'late.mp4'), 'Play').click();
   await rowOf(page, 'late.mp4').locator('video[src]').waitFor();

@@ -30,8 +30,8 @@ const PIXELS_MAX = 256e6;
 const MILLIS_MAX = 48 * 3600e3;
 /** A single picture fills this box in one direction. Only a very long one gets margins, which leave room for its time. */
 const FRAME = { width: 320, height: 400, widthMin: 180, heightMin: 96 };
-/** A phone may never load a video that no one plays. */
-const MEASURING_MS = 3000;
+/** A phone may never load a video that no one plays. A busy computer needs seconds for each step. */
+const MEASURING_MS = 10_000;
 /** A larger photo would take too long to decode. */
 const DECODED_MAX = 64e6;
 /** Many videos begin with a black frame. In seconds. */
@@ -115,12 +115,12 @@ export async function measure(file) {
   if (!kind || (kind === 'image' && file.size > DECODED_MAX)) return {};
   const src = URL.createObjectURL(new Blob([file], { type: typeOf(file.name) }));
   const element = kind === 'image' ? make('img', { src }) : make(kind, { preload: 'metadata', playsinline: '', src });
-  const failure = new Promise((resolve) => {
+  /** @type {(event: string) => Promise<boolean>} */
+  const happens = (event) => new Promise((resolve) => {
+    element.addEventListener(event, () => resolve(true));
     element.onerror = () => resolve(false);
     setTimeout(() => resolve(false), MEASURING_MS);
   });
-  /** @type {(event: string) => Promise<boolean>} */
-  const happens = (event) => Promise.race([failure, new Promise((resolve) => element.addEventListener(event, () => resolve(true)))]);
   try {
     if (!await happens(kind === 'image' ? 'load' : 'loadedmetadata')) return {};
     const shape = {
@@ -132,7 +132,7 @@ export async function measure(file) {
     // Small photos come by themselves, and their previews would only fill the history.
     if (!shape.width || isAbsurd(shape) || (kind === 'image' && file.size <= SIZES.image.small)) return { shape };
     if (kind === 'video') element.currentTime = Math.min(PREVIEW_AT, element.duration / 2);
-    const isDrawn = kind === 'video' ? happens('seeked') : Promise.race([failure, element.decode().then(() => true, () => false)]);
+    const isDrawn = kind === 'video' ? happens('seeked') : element.decode().then(() => true, () => false);
     return { shape, preview: await isDrawn ? makePreview(element, shape) : undefined };
   } finally {
     unload(element);
