@@ -32,6 +32,15 @@ impl Endpoint {
         Ok(id)
     }
 
+    /// Keeps a group's queued messages from leaving, or lets them go. The application can save their ids meanwhile.
+    #[doc(hidden)]
+    pub fn hold_sending(&mut self, now: Instant, group: GroupName, is_held: bool) {
+        if let Some(group) = self.group_quietly(group) {
+            group.hold_sending(is_held);
+            self.schedule.handle_message(now);
+        }
+    }
+
     /// Shows a group's senders that the application is reading, although that makes no room yet.
     #[doc(hidden)]
     pub fn note_reading(&mut self, group: GroupName) {

@@ -33,6 +33,11 @@ impl Group {
         })
     }
 
+    /// Keeps the queued messages from leaving, or lets them go.
+    pub fn hold_sending(&mut self, is_held: bool) {
+        self.outbox.is_held = is_held;
+    }
+
     /// Takes back the messages that wait for room. Their numbers are lost, so this member must leave next.
     pub fn take_unsent(&mut self) -> Vec<Bytes> {
         self.outbox.clear().map(|(_, payload)| payload).collect()

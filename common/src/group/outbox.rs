@@ -41,6 +41,8 @@ pub(crate) struct Outbox {
     stamps: VecDeque<(u64, Instant)>,
     /// When the last of these was submitted.
     stamped: Option<Instant>,
+    /// Whether the application keeps the messages from leaving.
+    pub(super) is_held: bool,
 }
 
 impl Outbox {
@@ -78,7 +80,7 @@ impl Outbox {
 
     /// Returns the next batch, or else its first message, if one of its length fits.
     pub(crate) fn pop_if(&mut self, is_whole: bool, fits: impl FnOnce(usize) -> bool) -> Option<Queued> {
-        if !fits(self.messages.next_size(is_whole)?) {
+        if self.is_held || !fits(self.messages.next_size(is_whole)?) {
             return None;
         }
         let payloads = self.messages.pop(is_whole)?;

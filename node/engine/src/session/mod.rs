@@ -318,7 +318,11 @@ impl Session {
             self.core.push(context::Effect::Rekeyed(group));
             self.groups.join(&mut self.core, group, JoinIntent::new(None, Some(order)));
         }
-        for journal_record::UnsentLine { chat, order, key, .. } in restored.unsent {
+        for journal_record::UnsentLine { chat, order, key, sent_at, .. } in restored.unsent {
+            // A message that has left must not lead back into a group that the user has left since.
+            if sent_at.is_some() {
+                continue;
+            }
             self.core.push(context::Effect::RetryLines);
             if let Some(group) = chat.group().filter(|group| self.core.groups.get(*group).is_none()) {
                 self.core.secrets.set(group, key, order.unwrap_or_default());

@@ -408,8 +408,9 @@ impl<'a> Batch<'a> {
                 Chat::Group(group) => group.to_string(),
                 Chat::User(user) => format!("@{user}"),
             };
-            let row = params![number, chat, order, key, &line.payload[..]];
-            self.execute("INSERT INTO unsent VALUES (?, ?, ?, ?, ?)", row)?;
+            let (id, sent_at) = (line.id.map(|id| id.to_string()), line.sent_at.map(u64::cast_signed));
+            let row = params![number, chat, order, key, &line.payload[..], id, sent_at];
+            self.execute("INSERT INTO unsent VALUES (?, ?, ?, ?, ?, ?, ?)", row)?;
         }
         Ok(())
     }

@@ -137,6 +137,7 @@ fn former_store() -> StoreDir {
     let db = Connection::open(scratch.file()).unwrap();
     db.execute_batch(
         "DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
+         ALTER TABLE unsent DROP COLUMN id; ALTER TABLE unsent DROP COLUMN sent_at;
          DROP TABLE deleted_files; DELETE FROM facts WHERE name = 'last_file'; PRAGMA user_version = 23;
          CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified)",
     )

@@ -218,10 +218,19 @@ fn recent(db: &Connection) -> Result<BTreeMap<Chat, Vec<(u64, MessageId)>>, Erro
 fn unsent(db: &Connection) -> Result<Vec<UnsentLine>, Error> {
     list(
         db,
-        "SELECT talk GLOB '@*', ltrim(talk, '@'), group_order, secret, text FROM unsent ORDER BY number",
+        "SELECT talk GLOB '@*', ltrim(talk, '@'), group_order, secret, text, id, sent_at FROM unsent ORDER BY number",
         |row| {
             let order = row.get::<_, Option<String>>(2)?.map(|_| parsed(row, 2)).transpose()?;
-            Ok(UnsentLine { chat: chat(row, 0)?, order, key: key(row, 3)?, payload: bytes(row, 4)? })
+            let id = row.get::<_, Option<String>>(5)?.map(|_| parsed(row, 5)).transpose()?;
+            let sent_at = row.get::<_, Option<i64>>(6)?.map(i64::cast_unsigned);
+            Ok(UnsentLine {
+                chat: chat(row, 0)?,
+                order,
+                key: key(row, 3)?,
+                payload: bytes(row, 4)?,
+                id,
+                sent_at,
+            })
         },
     )
 }

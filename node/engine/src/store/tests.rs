@@ -591,9 +591,16 @@ fn unsent_lines_are_kept_in_order_with_their_keys() {
         order: None,
         key: None,
         payload: text.into(),
+        id: None,
+        sent_at: None,
     };
-    let secret =
-        UnsentLine { order: Some(Order::Total), key: Some(GroupKey::from_bytes([3; 32])), ..open("three") };
+    let secret = UnsentLine {
+        order: Some(Order::Total),
+        key: Some(GroupKey::from_bytes([3; 32])),
+        id: Some("0123456789abcdef.7-99".parse().unwrap()),
+        sent_at: Some(5),
+        ..open("three")
+    };
     let private = UnsentLine { chat: Chat::User(name("lobby")), ..open("one") };
     let scratch = StoreDir::new();
     let first = JournalRecord::Unsent { kept: 0, added: vec![private.clone(), open("two")] };

@@ -610,6 +610,10 @@ pub struct UnsentLine {
     /// The key of a secret group, so that the message never reaches an open one of that name.
     pub key: Option<GroupKey>,
     pub payload: Bytes,
+    /// The id under which others may have it. A group gives it one as it leaves.
+    pub id: Option<MessageId>,
+    /// When it has left for its group, as a sort time.
+    pub sent_at: Option<u64>,
 }
 
 impl Restored {

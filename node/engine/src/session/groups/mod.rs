@@ -10,11 +10,10 @@ mod room;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bytes::Bytes;
 use decury::base::id::{GroupName, UserName};
 use decury::base::member::NamedNode;
 use decury::base::time::Instant;
-use decury::endpoint::{Cause, SendError, ViewInfo};
+use decury::endpoint::{Cause, ViewInfo};
 use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
@@ -24,7 +23,6 @@ use decury_model::{
 };
 use decury_tracker::protocol::messages::GroupReport;
 
-use crate::session::context::wrong_size;
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
 pub(crate) use join::node_contact;
 
@@ -222,25 +220,6 @@ impl Groups {
         {
             self.company.entry(*group).and_modify(|company| company.remove(*user));
         }
-    }
-
-    /// Sends a payload to a group. Returns it if there is no room yet and the line can wait.
-    #[must_use]
-    pub(crate) fn send(
-        &mut self,
-        core: &mut Core,
-        re: Option<u64>,
-        group: GroupName,
-        payload: Bytes,
-    ) -> Option<Bytes> {
-        match core.endpoint.send(core.now, group, payload.clone()) {
-            Ok(id) => core.note_sent(re, group, id, payload),
-            Err(SendError::Busy) if core.config.input_can_wait => return Some(payload),
-            Err(SendError::Busy) => core.no_room(re),
-            Err(SendError::Size) => core.error(re, ErrorCode::TooLong, wrong_size()),
-            Err(SendError::NotAMember) => core.not_a_member(re, group),
-        }
-        None
     }
 
     /// Reports a group's members to the tracker.

@@ -103,7 +103,7 @@ impl GroupMail {
         }
     }
 
-    /// Takes the last messages of a member who has left.
+    /// Takes the last messages of a member who has left, or of this node's former run.
     pub(crate) fn take_last_words(&mut self, group: GroupName, messages: Vec<StoredMessage>) {
         if self.letters.iter().filter(|letter| letter.numbers.is_empty()).count() < FAREWELLS_MAX {
             self.letters.push(OpenLetter { group, before: Vec::new(), messages, numbers: Vec::new() });

@@ -89,19 +89,28 @@ impl PrivateMessages {
             order: None,
             key: None,
             payload: message.text.clone(),
+            id: Some(message.id),
+            sent_at: None,
         };
         self.queues.unlocated().map(line).collect()
     }
 
     /// Accepts a message to a user, or refuses it. Returns the text if there is no room yet and the line can wait.
+    ///
+    /// `former_id` is the id under which a former run may have sent it.
     #[must_use]
     pub(crate) fn write(
         &mut self,
         core: &mut Core,
         re: Option<u64>,
         to: UserName,
+        former_id: Option<MessageId>,
         text: Bytes,
     ) -> Option<Bytes> {
+        // That run was killed just after it had put the message into the outbox.
+        if former_id.is_some_and(|id| self.queues.find(to, id).is_some()) {
+            return None;
+        }
         if text.is_empty() || text.len() > MESSAGE_MAX {
             core.error(re, ErrorCode::TooLong, wrong_size());
         } else if to == core.config.name {
@@ -137,7 +146,7 @@ impl PrivateMessages {
             core.error(re, ErrorCode::MailboxFull, text);
         } else if self.queues.has_room(to, text.len()) {
             self.queues.skip_to(core.time_of_day());
-            let id = self.queues.next_id(to, || core.endpoint.reserve_id());
+            let id = former_id.unwrap_or_else(|| self.queues.next_id(to, || core.endpoint.reserve_id()));
             if self.queues.push(PrivateMessage::new(re, to, id, text)) {
                 self.look_for(core, to);
             }

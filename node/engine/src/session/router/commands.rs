@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::base::time::Instant;
 use decury_model::payload::group_codec;
 use decury_model::records::journal_record::{ExportFormat, ExportRequest, HistoryQuery, SearchQuery};
@@ -201,21 +201,25 @@ impl Session {
     pub(super) fn retry(&mut self, line: WaitingLine) {
         match line {
             WaitingLine::Task(GroupCommand { re, group, action }) => self.act_on(re, Some(group), action),
-            WaitingLine::Private { re, to, text } => self.write(re, to, text),
+            WaitingLine::Private { re, to, id, text } => self.write_as(re, to, id, text),
             WaitingLine::Again(line) => self.execute(line),
         }
     }
 
     /// Writes a private message. It is sent, queued or refused.
     pub(crate) fn write(&mut self, re: Option<u64>, to: UserName, text: Bytes) {
+        self.write_as(re, to, None, text);
+    }
+
+    fn write_as(&mut self, re: Option<u64>, to: UserName, id: Option<MessageId>, text: Bytes) {
         self.core.meet_absent(to);
         // A lent handle must mean the same stranger after a restart.
         if let Some(key) = self.core.people.key(to) {
             self.core.update_people(|people| people.know(to, key));
         }
         let to = self.core.people.current_name(to);
-        if let Some(text) = self.private.write(&mut self.core, re, to, text) {
-            self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, text });
+        if let Some(text) = self.private.write(&mut self.core, re, to, id, text) {
+            self.waiting.defer(&mut self.core, WaitingLine::Private { re, to, id, text });
         }
     }
 

@@ -192,6 +192,10 @@ impl Session {
             let core = &mut self.core;
             let has_letters = self.group_mail.handle_joined(group, core.group_id(group, view.order));
             self.groups.handle_joined(core, group, view.clone());
+            let sent_before = self.waiting.saved.sent_before(core, group);
+            if !sent_before.is_empty() {
+                self.group_mail.take_last_words(group, sent_before);
+            }
             self.groups.record_presence(core, group, &view, &[], Cause::Join);
             core.enrol_view(group, Some(&view));
             core.note_met(group, &view, |_| true);

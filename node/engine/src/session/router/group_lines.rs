@@ -1,14 +1,15 @@
 //! Executes a command for a group, as far as this node's state in that group allows.
 
 use decury::base::id::GroupName;
+use decury::endpoint::SendError;
 use decury::order::Order;
-use decury_model::SessionEvent;
 use decury_model::payload::group_codec;
 use decury_model::people::choice::Choice;
+use decury_model::{ErrorCode, SessionEvent};
 
 use super::waiting_lines::{GroupAction, GroupCommand, WaitingLine};
 use crate::session::Session;
-use crate::session::context::{GroupState, JoinIntent};
+use crate::session::context::{GroupState, JoinIntent, wrong_size};
 use crate::session::keeper::keep_check::NoStorage;
 use crate::session::queries::list_requests::own_members;
 
@@ -81,11 +82,18 @@ impl Session {
             GroupAction::Send(_) if core.has_shunned_member(group) => {
                 self.waiting.defer(core, waiting(action))
             }
-            GroupAction::Send(payload) => {
-                if let Some(payload) = self.groups.send(core, re, group, payload) {
+            GroupAction::Send(payload) => match core.endpoint.send(core.now, group, payload.clone()) {
+                Ok(id) => {
+                    self.waiting.saved.note_sent(core, group, id, &payload);
+                    core.note_sent(re, group, id, payload);
+                }
+                Err(SendError::Busy) if core.config.input_can_wait => {
                     self.waiting.defer(core, waiting(GroupAction::Send(payload)));
                 }
-            }
+                Err(SendError::Busy) => core.no_room(re),
+                Err(SendError::Size) => core.error(re, ErrorCode::TooLong, wrong_size()),
+                Err(SendError::NotAMember) => core.not_a_member(re, group),
+            },
             GroupAction::Keep { is_on } => {
                 let verdict = match is_on {
                     true => self.keep_checks.poll(core, group),

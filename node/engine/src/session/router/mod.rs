@@ -20,6 +20,7 @@ mod phases;
 mod questions;
 mod recalling;
 mod records;
+mod saved_lines;
 mod screens;
 mod tracker_events;
 mod waiting_lines;

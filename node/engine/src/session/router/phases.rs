@@ -89,8 +89,7 @@ impl Session {
 
     /// Starts to leave all groups. Every unanswered line gets its answer.
     pub(crate) fn leave_all(&mut self, end: Instant) {
-        // Private messages are about to be accepted or refused.
-        self.waiting.save(&mut self.core, Vec::new());
+        self.waiting.save(&mut self.core, self.private.unlocated());
         self.receipts.look(&mut self.core, &self.keeper);
         self.receipts.warn_of_unshared(&mut self.core);
         self.core.phase = SessionPhase::Leaving { end };

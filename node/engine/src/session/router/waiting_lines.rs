@@ -6,12 +6,13 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use decury::base::id::{GroupName, UserName};
+use decury::base::id::{GroupName, MessageId, UserName};
 use decury::order::Order;
 use decury_model::payload::group_codec;
 use decury_model::records::journal_record::UnsentLine;
-use decury_model::{Chat, Command, ErrorCode, InputLine, JournalRecord, Management, SessionEvent, sentence};
+use decury_model::{Chat, Command, ErrorCode, InputLine, Management, SessionEvent, sentence};
 
+use super::saved_lines::SavedLines;
 use crate::session::context::busy;
 use crate::session::context::{Core, Part};
 
@@ -22,8 +23,7 @@ const WAITING_MAX: usize = 64;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct WaitingLines {
     lines: VecDeque<WaitingLine>,
-    /// The messages among them that the store has.
-    saved: Vec<UnsentLine>,
+    pub(super) saved: SavedLines,
 }
 
 impl WaitingLines {
@@ -34,17 +34,23 @@ impl WaitingLines {
                 let action = GroupAction::Send(line.payload.clone());
                 WaitingLine::Task(GroupCommand { re: None, group, action })
             }
-            Chat::User(to) => WaitingLine::Private { re: None, to, text: line.payload.clone() },
+            Chat::User(to) => WaitingLine::Private { re: None, to, id: line.id, text: line.payload.clone() },
         };
-        WaitingLines { lines: saved.iter().map(waiting).collect(), saved }
+        let lines = saved.iter().filter(|line| line.sent_at.is_none()).map(waiting).collect();
+        WaitingLines { lines, saved: SavedLines::new(saved) }
     }
 
     /// Keeps a person's messages in the store for as long as they wait for their groups, and the `private` ones too.
     pub(super) fn save(&mut self, core: &mut Core, private: Vec<UnsentLine>) {
-        if core.phase.is_over() || (self.saved.is_empty() && !core.keeps_unsent()) {
+        if self.saved.is_empty() && !core.keeps_unsent() {
             return;
         }
         let mut unsent = private;
+        // The lines have had their answers, and the next run sends them.
+        if core.phase.is_over() {
+            unsent.extend(self.saved.for_groups().cloned());
+            return self.saved.set_waiting(core, unsent);
+        }
         for (group, payload) in self.lines.iter().filter_map(WaitingLine::group_message) {
             // A line behind a departure or an invitation is meant for another group of the same name.
             let is_meant =
@@ -53,25 +59,19 @@ impl WaitingLines {
             let is_named = core.returns_to(group) || core.public_name(group) == group;
             let Some(state) = core.groups.get(group).filter(|_| is_meant && is_named) else { continue };
             // A pipe that waits for room in the window would write each of its lines twice.
-            if !state.is_member() || !core.config.input_can_wait || self.is_saved(group, payload) {
+            if !state.is_member() || !core.config.input_can_wait || self.saved.has(group, payload) {
                 let key = core.secrets.key(group);
                 unsent.push(UnsentLine {
                     chat: Chat::Group(group),
                     order: state.order(),
                     key,
                     payload: payload.clone(),
+                    id: None,
+                    sent_at: None,
                 });
             }
         }
-        if unsent != self.saved {
-            let kept = unsent.iter().zip(&self.saved).take_while(|(new, old)| new == old).count();
-            core.append(JournalRecord::Unsent { kept, added: unsent[kept..].to_vec() });
-            self.saved = unsent;
-        }
-    }
-
-    fn is_saved(&self, group: GroupName, payload: &Bytes) -> bool {
-        self.saved.iter().any(|line| line.chat == Chat::Group(group) && line.payload == payload)
+        self.saved.set_waiting(core, unsent);
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -98,13 +98,13 @@ impl WaitingLines {
 
     /// Whether a message for this conversation waits.
     pub(super) fn has_message(&self, chat: Chat) -> bool {
-        self.messages().any(|(its, ..)| its == chat)
+        self.saved.has_sent(chat) || self.messages().any(|(its, ..)| its == chat)
     }
 
     /// Returns the messages that wait, with the numbers of their lines.
     pub(super) fn messages(&self) -> impl Iterator<Item = (Chat, Option<u64>, &Bytes)> {
         self.lines.iter().filter_map(|line| match line {
-            WaitingLine::Private { re, to, text } => Some((Chat::User(*to), *re, text)),
+            WaitingLine::Private { re, to, text, .. } => Some((Chat::User(*to), *re, text)),
             line => line.group_message().map(|(group, payload)| (Chat::Group(group), line.re(), payload)),
         })
     }
@@ -155,6 +155,7 @@ impl WaitingLines {
 
     /// Gives up the messages that wait for a conversation, because the user deletes it.
     pub(super) fn drop_messages(&mut self, core: &mut Core, chat: Chat) {
+        self.saved.drop_sent(core, chat);
         for line in self.take() {
             match line.group_message() {
                 Some((group, _)) if chat == Chat::Group(group) => {
@@ -180,7 +181,7 @@ impl Part for WaitingLines {
     fn give_up(&mut self, core: &mut Core) {
         for line in self.take() {
             match line.group_message() {
-                Some((group, payload)) if self.is_saved(group, payload) && !core.journal.is_in_trouble() => {
+                Some((group, payload)) if self.saved.has(group, payload) && !core.journal.is_in_trouble() => {
                     let text = group_codec::decode(payload).excerpt();
                     let text = sentence!("you are not in {group} yet; {text} will be sent at the next start");
                     core.emit_when_stored(SessionEvent::Error {
@@ -232,8 +233,8 @@ pub(crate) enum GroupAction {
 pub(crate) enum WaitingLine {
     /// The line waits for its group.
     Task(GroupCommand),
-    /// The line waits for room behind other private messages.
-    Private { re: Option<u64>, to: UserName, text: Bytes },
+    /// The line waits for room behind other private messages. One from a former run has its id already.
+    Private { re: Option<u64>, to: UserName, id: Option<MessageId>, text: Bytes },
     /// The line waits for the end of another group of that name, for earlier lines to be in the history, or for the
     /// store to answer other requests.
     Again(InputLine),

@@ -37,6 +37,7 @@ mod reachability;
 mod recalling;
 mod returning;
 mod routes;
+mod saved_lines;
 mod screen_names;
 mod searches;
 mod second_thoughts;

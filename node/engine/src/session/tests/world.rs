@@ -111,6 +111,8 @@ pub(super) enum TestDisk {
     Working,
     /// The disk takes no record and does not say why.
     Stalled,
+    /// The disk takes this many records, counted from the first, and then stalls.
+    StallsAfter(u64),
     /// The disk has no room, and the store has reported it.
     Full,
 }
@@ -554,6 +556,7 @@ impl SessionNode {
     fn write_records(&mut self, now: Instant) -> bool {
         let mut busy = false;
         while self.disk != TestDisk::Stalled
+            && self.disk != TestDisk::StallsAfter(self.records)
             && let Some(task) = self.rig.take_task()
         {
             busy = true;
@@ -569,7 +572,7 @@ impl SessionNode {
                 self.write(now);
             }
         }
-        if self.disk == TestDisk::Working && !self.rig.writing.is_empty() {
+        if matches!(self.disk, TestDisk::Working | TestDisk::StallsAfter(_)) && !self.rig.writing.is_empty() {
             busy = true;
             self.write(now);
         }

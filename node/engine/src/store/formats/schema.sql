@@ -237,13 +237,16 @@ CREATE TABLE people (
 ) WITHOUT ROWID;
 
 -- This user's messages that wait for their groups or receivers, numbered from 0. `talk` is a group's name, or a user's
--- behind '@'. The other columns are as in `talks` and `messages`.
+-- behind '@'. The other columns are as in `talks` and `messages`. Others may have a message already if it has an `id`,
+-- and a group's then has the sort time at which it has left.
 CREATE TABLE unsent (
     number INTEGER PRIMARY KEY,
     talk TEXT NOT NULL,
     group_order TEXT,
     secret BLOB,
-    text BLOB NOT NULL
+    text BLOB NOT NULL,
+    id TEXT,
+    sent_at INTEGER
 );
 
 -- System lines. `message` is the `number` of the last message that has arrived before one, and `content` a `SystemLine` as

@@ -42,3 +42,7 @@ DELETE FROM room;
 INSERT INTO room SELECT worth, sum(bytes) FROM copies GROUP BY worth;
 
 CREATE TABLE deleted_files (hash BLOB PRIMARY KEY) WITHOUT ROWID;
+
+ALTER TABLE unsent ADD COLUMN id TEXT;
+
+ALTER TABLE unsent ADD COLUMN sent_at INTEGER;
