@@ -39,6 +39,7 @@ pub(super) struct Open {
     pub(super) token: TokenState,
     /// The time of the sign-in, and the heartbeat interval that the tracker requests.
     pub(super) terms: Option<(Instant, Duration)>,
+    pub(super) standby: Standby,
     pub(super) last_sent: Instant,
     /// Unanswered requests, oldest first, each with the time when it was sent.
     pub(super) unanswered: VecDeque<(u32, Instant)>,
@@ -46,6 +47,16 @@ pub(super) struct Open {
     /// When the next question may leave, if one waits for that.
     pub(super) paused_until: Option<Instant>,
     pub(super) relayed: RelayedDatagrams,
+}
+
+/// Whether a connection stays open while another node of the user is signed in, so that the tracker can relay.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standby {
+    No,
+    /// The tracker has introduced that node, and the answer to the sign-in is due.
+    Offered,
+    /// The client signs in again at this time.
+    Until(Instant),
 }
 
 /// The state of the token on one connection.
@@ -82,6 +93,7 @@ impl Open {
             key: None,
             token: TokenState::Unused,
             terms: None,
+            standby: Standby::No,
             last_sent: now,
             unanswered: VecDeque::new(),
             allowance: Allowance::for_pacing(now),
@@ -102,6 +114,16 @@ impl Open {
     pub(super) fn take_unanswered(&mut self, request: u32) -> Option<Instant> {
         let place = self.unanswered.iter().position(|(number, _)| *number == request)?;
         self.unanswered.remove(place).map(|(_, sent)| sent)
+    }
+
+    /// Whether the tracker passes datagrams on.
+    pub(super) fn can_relay(&self) -> bool {
+        self.terms.is_some() || self.standby != Standby::No
+    }
+
+    /// Returns when a node that stands by signs in again.
+    pub(super) fn sign_in_at(&self) -> Option<Instant> {
+        if let Standby::Until(at) = self.standby { Some(at) } else { None }
     }
 
     /// Returns when the next heartbeat is due.

@@ -49,7 +49,7 @@ use decury::base::rng::Rng;
 use decury::base::time::Instant;
 use decury::machine::Wakeup;
 
-use link::{Open, TrackerLink};
+use link::{Open, Standby, TrackerLink};
 use pending::PendingQuestions;
 use timeouts::AnswerTime;
 use tokens::Tokens;
@@ -249,6 +249,11 @@ impl TrackerClient {
     }
 
     fn sign_in(&mut self, now: Instant) {
+        if let TrackerLink::Open(open) = &mut self.link
+            && open.sign_in_at().is_some()
+        {
+            open.standby = Standby::Offered;
+        }
         let TrackerClientConfig { certificate, incarnation, is_guest, .. } = self.config;
         let groups = self.reports.keys().copied().collect();
         let addresses = self.config.addresses.clone();
@@ -375,7 +380,7 @@ impl TrackerClient {
             TrackerFrame::Notice(notice) => {
                 match &notice {
                     TrackerNotice::GroupReplaced { group, .. } => _ = self.reports.remove(group),
-                    TrackerNotice::Sought { .. } => self.signal_liveness(now),
+                    TrackerNotice::Sought { .. } => self.handle_sought(now),
                     TrackerNotice::Contact { .. }
                     | TrackerNotice::MemberGone { .. }
                     | TrackerNotice::MailWaiting { .. }
@@ -390,11 +395,14 @@ impl TrackerClient {
 
     /// Sends a sign of life, unless the last message was sent a moment ago.
     ///
-    /// The limit keeps the traffic low if many nodes look for this one.
-    fn signal_liveness(&mut self, now: Instant) {
-        if let TrackerLink::Open(open) = &self.link
-            && now.since(open.last_sent) >= LIVENESS_EVERY
-        {
+    /// The limit keeps the traffic low if many nodes look for this one. Before the sign-in, only the user's other nodes do.
+    fn handle_sought(&mut self, now: Instant) {
+        let TrackerLink::Open(open) = &mut self.link else { return };
+        if open.terms.is_none() {
+            if open.standby == Standby::No {
+                open.standby = Standby::Offered;
+            }
+        } else if now.since(open.last_sent) >= LIVENESS_EVERY {
             let number = self.number();
             self.send(now, number, TrackerRequest::Heartbeat);
         }
@@ -411,6 +419,7 @@ impl TrackerClient {
         open.relayed.handle_answer(request);
         match (open.terms, result) {
             (None, Ok(TrackerAnswer::Welcome(welcome))) => self.handle_welcome(now, welcome),
+            (None, Ok(TrackerAnswer::Done)) if open.can_relay() => self.confirm_relayed(now),
             (None, Ok(_)) => self.drop_connection(now, ConnectionTrouble::NoAnswer),
             (None, Err(refusal)) => self.handle_refused(now, refusal),
             (Some(_), result) => {
@@ -434,6 +443,7 @@ impl TrackerClient {
         let TrackerLink::Open(open) = &mut self.link else { return };
         let heartbeat = Duration::from_millis(u64::from(welcome.heartbeat_ms.max(10)));
         open.terms = Some((now, heartbeat));
+        open.standby = Standby::No;
         if let Some(key) = open.key.filter(|_| welcome.keeps_key)
             && let Some(tracker) = self.config.known_trackers.learn(tracker, key)
         {
@@ -469,6 +479,13 @@ impl TrackerClient {
         let reported_after = if refusal == TrackerRefusal::NameTaken { 2 } else { 1 };
         if self.refusals == reported_after {
             self.events.push_back(TrackerClientEvent::Refused(refusal));
+        }
+        if let TrackerLink::Open(open) = &mut self.link
+            && open.can_relay()
+            && refusal == TrackerRefusal::SignedInElsewhere
+        {
+            open.standby = Standby::Until(now + BACK_OFF_MAX);
+            return;
         }
         if let Some(stream) = self.stream() {
             self.actions.push_back(StreamAction::Close { stream });

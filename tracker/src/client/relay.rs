@@ -15,15 +15,15 @@ use super::link::TrackerLink;
 impl TrackerClient {
     /// Whether the tracker can pass on datagrams now.
     pub fn can_relay(&self) -> bool {
-        matches!(&self.link, TrackerLink::Open(open) if open.terms.is_some())
+        matches!(&self.link, TrackerLink::Open(open) if open.can_relay())
     }
 
-    /// Sends a datagram to a node through the tracker, if signed in.
+    /// Sends a datagram to a node through the tracker, if it can relay.
     ///
     /// It does not replace a heartbeat, since no answer shows that the tracker is still there.
     pub fn relay(&mut self, now: Instant, to: Incarnation, datagram: &[u8]) {
         let TrackerLink::Open(open) = &mut self.link else { return };
-        if open.terms.is_none() || !open.relayed.take(now, datagram.len()) {
+        if !open.can_relay() || !open.relayed.take(now, datagram.len()) {
             return;
         }
         let body = TrackerRequest::Relay { to, datagram: datagram.iter().copied().collect() };

@@ -50,6 +50,7 @@ impl TrackerClient {
             }
             TrackerLink::Open(open) => [
                 open.heartbeat_at().map(|at| Wakeup { at, reason: "tracker client: heartbeat" }),
+                open.sign_in_at().map(|at| Wakeup { at, reason: "tracker client: sign in again" }),
                 self.overdue_at(open).map(|at| Wakeup { at, reason: "tracker client: answer timeout" }),
                 open.paused_until.map(|at| Wakeup { at, reason: "tracker client: next request" }),
             ]
@@ -77,6 +78,7 @@ impl TrackerClient {
                 let number = self.number();
                 self.send(now, number, TrackerRequest::Heartbeat);
             }
+            TrackerLink::Open(open) if is_due(open.sign_in_at()) => self.sign_in(now),
             TrackerLink::Open(_) => self.send_pending(now),
             TrackerLink::Ended => {}
         }

@@ -200,13 +200,23 @@ impl Directory {
         Some(contact(name, self.users.get(&name)?))
     }
 
-    /// Returns the node behind a connection, and the connection of the node `to`, if they are in one group.
-    pub fn shared_group(&self, session: SessionId, to: Incarnation) -> Option<(Incarnation, SessionId)> {
-        let sender = self.users.get(self.sessions.get(&session)?)?;
-        let groups = sender.groups.iter().filter_map(|group| self.groups.get(group));
-        let mut others = groups.flat_map(TrackedGroup::names).filter_map(|name| self.users.get(&name));
-        let receiver = others.find(|other| other.connected && other.incarnation == to)?;
-        (to != sender.incarnation).then_some((sender.incarnation, receiver.session))
+    /// Returns the connection of a user who is connected with this key.
+    pub(crate) fn session_of(&self, name: UserName, key: UserKey) -> Option<SessionId> {
+        self.users.get(&name).filter(|user| user.connected && user.key == key).map(|user| user.session)
+    }
+
+    /// Returns the user behind a connection and the connected members of that user's groups, with their nodes and connections.
+    pub(crate) fn companions(
+        &self,
+        session: SessionId,
+    ) -> impl Iterator<Item = (UserName, Incarnation, SessionId)> {
+        let name = self.sessions.get(&session).copied();
+        let groups = name.and_then(|name| self.users.get(&name)).into_iter().flat_map(|user| &user.groups);
+        let members = groups.filter_map(|group| self.groups.get(group)).flat_map(TrackedGroup::names);
+        members.chain(name).filter_map(|name| {
+            let user = self.users.get(&name).filter(|user| user.connected)?;
+            Some((name, user.incarnation, user.session))
+        })
     }
 
     /// Returns the runs after this number, as many as fit one frame.

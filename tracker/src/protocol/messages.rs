@@ -486,6 +486,8 @@ pub enum TrackerNotice {
     ///
     /// That node's firewall may let in answers only. The receiving node should also send something to the tracker, so
     /// that the tracker learns that it is running.
+    ///
+    /// Ahead of [`TrackerRefusal::SignedInElsewhere`], it names another node of the user. The connection may then stay open for the relay.
     Sought {
         /// The node and its addresses.
         contact: TrackerContact,

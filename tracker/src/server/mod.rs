@@ -18,6 +18,7 @@ mod capacity;
 mod changes;
 mod find;
 mod heartbeats;
+mod own_nodes;
 mod quotas;
 mod relay;
 mod sign_in;
@@ -52,6 +53,7 @@ use admission::{Admission, AdmissionVerdict};
 use capacity::CapacityWatch;
 use changes::StoreChanges;
 use heartbeats::{Lapse, Leases};
+use own_nodes::Standby;
 use quotas::DailyQuotas;
 use relay::RelayedTraffic;
 
@@ -96,6 +98,8 @@ struct ClientConnection {
     relayed: RelayedTraffic,
     /// The user's name, once signed in.
     name: Option<UserName>,
+    /// The same while the node stands by, because another one of its user is signed in.
+    stands_by: Option<UserName>,
     /// Whether another tracker waits for a sign of life from this client.
     is_sought: bool,
     /// The bytes behind a request that waits for the store, if there is one.
@@ -115,6 +119,7 @@ pub struct Server<S = MemoryStore> {
     protection: StreamProtection,
     directory: Directory,
     connections: BTreeMap<StreamId, ClientConnection>,
+    standing_by: BTreeMap<(UserName, StreamId), Standby>,
     admission: Admission,
     quotas: DailyQuotas,
     capacity: CapacityWatch,
@@ -157,6 +162,7 @@ impl<S: DirectoryStore> Server<S> {
             protection,
             directory,
             connections: BTreeMap::new(),
+            standing_by: BTreeMap::new(),
             admission: Admission::new(config.limits.connections),
             quotas: DailyQuotas::new(&config.limits),
             capacity: CapacityWatch::default(),
@@ -182,7 +188,7 @@ impl<S: DirectoryStore> Server<S> {
         self.counted.requests += 1;
         // Relayed datagrams have limits of their own. Those beyond these are dropped, and count as requests.
         if let TrackerRequest::Relay { to, datagram } = &asked.body
-            && connection.name.is_some()
+            && connection.name.or(connection.stands_by).is_some()
             && connection.relayed.take(now, datagram.len())
         {
             return self.relay(stream, *to, datagram.clone());
@@ -248,6 +254,14 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::Ban { user } => self.confirm_ban(now, user),
             TrackerRequest::Unban { .. } => Err(self.refusal_of_unknown_ban()),
 
+            // The relay. A datagram gets here only if it is beyond the limit, and is dropped.
+            _ if connection.name.or(connection.stands_by).is_none() => Err(TrackerRefusal::NotSignedIn),
+            TrackerRequest::Relay { .. } => return None,
+            TrackerRequest::Confirm { read } => {
+                connection.relayed.handle_read(read);
+                Ok(TrackerAnswer::Done)
+            }
+
             // Groups and users. A heartbeat has renewed the lease, as every request does.
             _ if connection.name.is_none() => Err(TrackerRefusal::NotSignedIn),
             TrackerRequest::Heartbeat => Ok(TrackerAnswer::Done),
@@ -271,13 +285,6 @@ impl<S: DirectoryStore> Server<S> {
                 self.apply(now, stream, DirectoryChange::Run(figures.with_counts(&counts)))
             }
             TrackerRequest::SignOut => self.apply(now, stream, DirectoryChange::SignOut),
-
-            // The relay. A datagram gets here only if it is beyond the limit, and is dropped.
-            TrackerRequest::Relay { .. } => return None,
-            TrackerRequest::Confirm { read } => {
-                connection.relayed.handle_read(read);
-                Ok(TrackerAnswer::Done)
-            }
 
             // Accounts and mailboxes. `change_for` has found nothing to write, read or remove.
             TrackerRequest::DeleteAccount => Err(self.refusal_of_unknown_account()),
@@ -424,6 +431,7 @@ impl<S: DirectoryStore> Server<S> {
     }
 
     fn forget(&mut self, stream: StreamId) -> Option<ClientConnection> {
+        self.end_standby(stream);
         let connection = self.connections.remove(&stream)?;
         self.leases.close(stream);
         self.admission.remove(stream, IpNetwork::of(connection.peer.ip()));
@@ -498,6 +506,7 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
             allowance: Allowance::for_requests(now).with_rate(self.config.limits.requests_per_second),
             relayed: RelayedTraffic::new(now, self.config.limits.relayed_per_second),
             name: None,
+            stands_by: None,
             is_sought: false,
             unhandled: None,
             queued: 0,

@@ -10,7 +10,7 @@
 use decury::base::id::Incarnation;
 use decury::base::time::Instant;
 
-use super::{Server, session};
+use super::Server;
 use crate::directory::SessionId;
 use crate::limits::{RELAY_DATAGRAM_COST, RELAYED_UNCONFIRMED_MAX, RELAYED_UNREAD_MAX};
 use crate::protocol::allowance::Allowance;
@@ -55,13 +55,23 @@ impl RelayedTraffic {
 }
 
 impl<S: DirectoryStore> Server<S> {
-    /// Passes on a datagram to a node that shares a group with its sender.
+    /// Returns the connection of a node, if its user is that of this session or shares a group with that one.
+    fn companion(&self, session: SessionId, node: Incarnation) -> Option<StreamId> {
+        self.directory.companions(session).find_map(|(name, signed_in, SessionId(stream))| {
+            let standing_by = || self.standbys(name).find(|(_, it)| it.contact.incarnation == node);
+            if signed_in == node { Some(StreamId(stream)) } else { standing_by().map(|(stream, _)| stream) }
+        })
+    }
+
+    /// Passes on a datagram to another node of its sender's user, or of one who shares a group with that user.
     pub(super) fn relay(&mut self, stream: StreamId, to: Incarnation, datagram: SealedDatagram) {
-        let Some((from, SessionId(receiver))) = self.directory.shared_group(session(stream), to) else {
+        let sender = self.node_of(stream).filter(|(from, _)| *from != to);
+        let Some((from, receiver)) =
+            sender.and_then(|(from, session)| Some((from, self.companion(session, to)?)))
+        else {
             log::debug!("dropped a datagram for {to}, which shares no group with its sender");
             return;
         };
-        let receiver = StreamId(receiver);
         let connection = self.connections.get_mut(&receiver);
         if connection.is_some_and(|connection| connection.relayed.give(datagram.len())) {
             self.counted.relayed_bytes += datagram.len() as u64;

@@ -38,9 +38,18 @@ impl<S: DirectoryStore> Server<S> {
             return Err(TrackerRefusal::TrackerFull);
         }
         add_observed(&mut sign_in.addresses, observed);
-        self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in))).inspect_err(
-            |refusal| log::info!(target: ACTIVITY, "refused to sign in {name} from {peer}: {refusal}"),
-        )?;
+        let result = if self.is_standing_by(stream, name) {
+            Err(TrackerRefusal::SignedInElsewhere)
+        } else {
+            self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in.clone()))).inspect_err(
+                |refusal| log::info!(target: ACTIVITY, "refused to sign in {name} from {peer}: {refusal}"),
+            )
+        };
+        match result {
+            Err(TrackerRefusal::SignedInElsewhere) => self.stand_by(stream, sign_in),
+            _ => self.end_standby(stream),
+        }
+        result?;
         self.note_last_seen(now, name);
         self.admission.sign_in(stream, IpNetwork::of(observed));
         if let Some(connection) = self.connections.get_mut(&stream)
