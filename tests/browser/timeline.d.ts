@@ -120,7 +120,11 @@ count: number,
 /**
  * How many of them name the user.
  */
-mentions: number, first: Key | null, };
+mentions: number,
+/**
+ * If the user has skipped some, the number of those below the last one that she has seen.
+ */
+later: number, first: Key | null, };
 export type Alerts = "off" | "mentions" | "all";
 export type Group = {
 /**
@@ -202,6 +206,10 @@ is_blocked: boolean,
  * Whether codes were compared.
  */
 is_verified: boolean,
+/**
+ * Why a private message to the user waits, if being out of reach is not the reason.
+ */
+why_waiting: string | null,
 /**
  * A choice for each known person whose new key this user may be.
  */

@@ -402,6 +402,11 @@ impl NodeArgs {
         self.background == Some(Background::Transient)
     }
 
+    /// Whether the node serves the user's own page.
+    pub(crate) fn has_page(&self) -> bool {
+        self.web.is_some() || self.background == Some(Background::Page)
+    }
+
     /// Whether a browser on this computer reaches the page with plain HTTP. The first page has no certificate and no proxy.
     pub(crate) fn has_page_on_loopback(&self) -> bool {
         let is_reached = |addr: SocketAddr| addr.ip().is_loopback() || addr.ip().is_unspecified();

@@ -5,8 +5,8 @@ use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
 use decury::base::id::{MessageId, UserName};
-use decury::endpoint::Spread;
 use decury_model::input::{self, line_reader::InputText};
+use decury_model::messages::rows::Receipt;
 use decury_model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
 
 use super::connection::{Arrival, Connection, Stop};
@@ -104,8 +104,8 @@ fn unsaved() -> Exit {
 }
 
 /// A member that holds a message delivers it even if its sender crashes, and confirms that much sooner than the delivery.
-fn has_it((_, spread): &(UserName, Spread)) -> bool {
-    matches!(spread, Spread::Held | Spread::Delivered | Spread::Stored)
+fn has_it((_, receipt): &(UserName, Receipt)) -> bool {
+    matches!(receipt, Receipt::Held | Receipt::Delivered | Receipt::Stored)
 }
 
 impl Posting {

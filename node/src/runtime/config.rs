@@ -22,6 +22,7 @@ pub fn config_of_options(args: &NodeArgs, name: UserName, protection: Protection
         tracker_choice: args.tracker_choice(),
         peers: args.peer.clone(),
         lists_nearby: args.program == Program::Decury && args.discover,
+        has_page: args.has_page(),
         subscribes: args.program == Program::Decury,
         suspect_after: args.suspect_after.unwrap_or(SUSPECT_AFTER),
         rests: args.rests,

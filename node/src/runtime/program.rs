@@ -13,6 +13,7 @@ use decury_model::Program;
 use env_logger::Target;
 use log::LevelFilter;
 
+use super::error::RunError;
 use super::{client, lesson, start, welcome};
 use crate::backup::{self, BackupCommand};
 use crate::cli::{Background, NodeArgs, NodeCommand, OwnName, TaskCommand, ask_name, remembered};
@@ -68,13 +69,6 @@ pub fn main(program: Program) -> ExitCode {
         }
         _ => None,
     };
-    if args.background == Some(Background::Welcome) {
-        match welcome::run(&mut args) {
-            Ok(true) => {}
-            Ok(false) => return ExitCode::SUCCESS,
-            Err(error) => return failed(&error.to_string(), 1),
-        }
-    }
     if args.background.is_some() {
         leave_working_directory(&mut args);
     }
@@ -82,6 +76,10 @@ pub fn main(program: Program) -> ExitCode {
     let is_page_found = program == Program::Decury && !args.data.as_deref().is_some_and(is_memory);
     if is_page_found && (platform::is_stderr_journal() || args.background.is_some()) {
         hide_secrets();
+    }
+    if args.background == Some(Background::Welcome) {
+        return begin_on_page(&args)
+            .map_or_else(|error| failed(&error.to_string(), 1), |()| ExitCode::SUCCESS);
     }
     if let Some(code) = &args.device {
         if args.name.as_ref().is_some_and(|name| name.login != code.name) {
@@ -140,6 +138,21 @@ pub fn main(program: Program) -> ExitCode {
         }
     };
     done.map_or_else(|error| failed(&error, 1), |()| ExitCode::SUCCESS)
+}
+
+/// Asks the page who the user is, and runs the node. If that cannot start, the page says why, and asks again.
+fn begin_on_page(options: &NodeArgs) -> Result<(), RunError> {
+    let mut page = welcome::FirstPage::new(options)?;
+    loop {
+        let mut args = options.clone();
+        let Some(name) = page.ask(&mut args)? else { return Ok(()) };
+        leave_working_directory(&mut args);
+        data_dir::repair(args.data.as_deref(), name.login);
+        match start::prepare(args, name.login) {
+            Ok(node) => return node.run(),
+            Err(error) => page.note_failure(&name, &error),
+        }
+    }
 }
 
 /// Lets go of the caller's working directory, which may be on a disk that must be unmounted.

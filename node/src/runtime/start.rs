@@ -32,12 +32,12 @@ use super::network::MachineNetwork;
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
 use super::slow_start::SlowStartWatch;
-use super::upkeep::{Caretaker, Restart};
+use super::upkeep::Caretaker;
 use super::wake;
 use super::{browser, guest, new_device};
 use crate::backup::{BackupError, leftovers};
 use crate::cli::remembered::{self, Remembered};
-use crate::cli::{Background, JoinArg, NodeArgs, Ui};
+use crate::cli::{JoinArg, NodeArgs, Ui};
 use crate::local::{LocalServer, Socket};
 
 /// The file with the keys of the user's browsers. It belongs to this computer, so no backup has it.
@@ -45,13 +45,24 @@ const BROWSERS: &str = "%browsers.json";
 
 /// Runs a node until it is asked to end or cannot continue.
 pub(super) fn run(args: NodeArgs, name: UserName) -> Result<(), RunError> {
-    match run_node(args, name)? {
-        Some(restart) => Err(restart.run()),
-        None => Ok(()),
+    prepare(args, name)?.run()
+}
+
+/// A node that has all it needs.
+pub(super) struct ReadyNode(Host, MainLoop);
+
+impl ReadyNode {
+    pub(super) fn run(self) -> Result<(), RunError> {
+        let ReadyNode(host, main_loop) = self;
+        match host.run(main_loop)? {
+            Some(restart) => Err(restart.run()),
+            None => Ok(()),
+        }
     }
 }
 
-fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunError> {
+/// Opens a node's data, its sockets and its front end.
+pub(super) fn prepare(mut args: NodeArgs, name: UserName) -> Result<ReadyNode, RunError> {
     let mut data = match DataLocation::open(&args, name) {
         Err(RunError::DataTaken(_)) if args.program == Program::Decury => {
             return Err(RunError::Running(name));
@@ -88,8 +99,7 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
     data.note_store();
     // People who begin on the page expect what other messengers do. No one else's default may change.
     let is_new_user = restored.user.key() == fresh.key() && settings.notify == AlertRules::default();
-    let has_page = args.web.is_some() || args.background == Some(Background::Page);
-    if is_new_user && args.program == Program::Decury && has_page {
+    if is_new_user && args.program == Program::Decury && args.has_page() {
         settings.notify.set(None, Alerts::All);
     }
     let own_tracker = OwnTracker::start(args, data.path().is_some(), &restored)?;
@@ -206,7 +216,10 @@ fn run_node(mut args: NodeArgs, name: UserName) -> Result<Option<Restart>, RunEr
         data_checked_at: driver.now(),
         data,
     };
-    host.run(MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files })
+    Ok(ReadyNode(
+        host,
+        MainLoop { epoch: super::config::epoch(&driver), driver, network, session, store, files },
+    ))
 }
 
 /// Starts to serve the page if the user or a visitor wants it. Prints the address of the user's own.

@@ -18,7 +18,7 @@ use decury_files::private_file;
 use decury_model::payload::device::Welcome;
 use decury_model::{AlertRules, Alerts, Argument, DeviceCode, Sentence};
 use decury_tracker::tcp::Streams;
-use decury_web::welcome::{Asker, Beginning, WelcomeServer};
+use decury_web::welcome::{Asker, Beginning, FailedStart, WelcomeServer};
 
 use super::error::RunError;
 use super::network::USUAL_PORT;
@@ -71,27 +71,47 @@ pub(super) fn stop(home: &Path) -> io::Result<bool> {
     daemon::end(process, daemon::Force::Ask).map(|()| true)
 }
 
-/// Serves the page, and completes the options by its answer. Returns false if no one has answered.
-pub(super) fn run(args: &mut NodeArgs) -> Result<bool, RunError> {
-    let home = remembered::home(args).ok_or_else(|| io::Error::other("there is no home directory"))?;
-    let directory = home.join(DIRECTORY);
-    let lock = DataDir::open(&directory)?;
-    let mark = daemon::mark(&directory.join(PROCESS_FILE));
-    let has_user = serve(args, &directory);
-    drop((mark, lock));
-    if let Err(error) = fs::remove_dir_all(&directory) {
-        log::warn!("cannot delete {}: {error}", directory.display());
-    }
-    has_user
+/// The page keeps its address and its secret, however often it is served.
+pub(super) struct FirstPage {
+    address: Option<SocketAddr>,
+    secret: [u8; 32],
+    failure: Option<FailedStart>,
 }
 
-fn serve(args: &mut NodeArgs, directory: &Path) -> Result<bool, RunError> {
+impl FirstPage {
+    pub(super) fn new(args: &NodeArgs) -> Result<FirstPage, RunError> {
+        Ok(FirstPage { address: args.web, secret: random_bytes()?, failure: None })
+    }
+
+    /// Serves the page, and completes the options by its answer. Returns the user, unless no one has answered.
+    pub(super) fn ask(&mut self, args: &mut NodeArgs) -> Result<Option<OwnName>, RunError> {
+        let home = remembered::home(args).ok_or_else(|| io::Error::other("there is no home directory"))?;
+        let directory = home.join(DIRECTORY);
+        let lock = DataDir::open(&directory)?;
+        let mark = daemon::mark(&directory.join(PROCESS_FILE));
+        let served = serve(self, args, &directory);
+        drop((mark, lock));
+        if let Err(error) = fs::remove_dir_all(&directory) {
+            log::warn!("cannot delete {}: {error}", directory.display());
+        }
+        served.map(|()| args.name.clone())
+    }
+
+    /// Notes why this user's node has not started.
+    pub(super) fn note_failure(&mut self, name: &OwnName, error: &RunError) {
+        let name = name.display.as_ref().map_or_else(|| name.login.to_string(), ToString::to_string);
+        self.failure = Some(FailedStart { name, reason: error.to_string() });
+    }
+}
+
+fn serve(page: &mut FirstPage, args: &mut NodeArgs, directory: &Path) -> Result<(), RunError> {
     let mut driver = Driver::new()?;
     let mut streams = Streams::new(&driver)?;
     streams.set_accepted_max(CONNECTIONS_MAX);
-    let bound = listen(&mut streams, args.web)?;
-    let secret = random_bytes()?;
-    let mut server = WelcomeServer::new(bound, &secret, directory);
+    let bound = listen(&mut streams, page.address)?;
+    page.address = Some(bound);
+    let secret = page.secret;
+    let mut server = WelcomeServer::new(bound, &secret, directory, page.failure.take());
     private_file::replace(&directory.join(ADDRESS), |file, _| file.write_all(server.url().as_bytes()))?;
     status::end_start();
 
@@ -128,7 +148,7 @@ fn serve(args: &mut NodeArgs, directory: &Path) -> Result<bool, RunError> {
             break;
         }
     }
-    Ok(args.name.is_some())
+    Ok(())
 }
 
 /// Listens on loopback, where the node will serve the page: at the port of `--web`, or else at the usual one.

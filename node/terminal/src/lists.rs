@@ -1,7 +1,7 @@
 //! Formats the lists with which line mode answers commands.
 
 use decury::base::id::{GroupName, UserName};
-use decury::endpoint::{HeldMessage, OrderState, Reached, Spread, VectorClock};
+use decury::endpoint::{HeldMessage, OrderState, Reached, VectorClock};
 use decury_model::messages::rows::Receipt;
 use decury_model::timeline::lines;
 use decury_model::{FaultRule, GroupSummary, MemberSummary, Sentence, sentence};
@@ -107,12 +107,12 @@ fn numbers(held: &HeldMessage, state: &OrderState, model: &Model) -> Option<Stri
     })
 }
 
-pub(super) fn spread_listed(members: &[(UserName, Spread)], at_host: &[UserName], model: &Model) -> String {
+pub(super) fn spread_listed(members: &[(UserName, Receipt)], at_host: &[UserName], model: &Model) -> String {
     if members.is_empty() {
         return "it is not known who has this message".to_owned();
     }
-    let line = |&(user, spread): &(UserName, Spread)| {
-        let receipt = if at_host.contains(&user) { Receipt::Stored } else { spread.into() };
+    let line = |&(user, receipt): &(UserName, Receipt)| {
+        let receipt = if at_host.contains(&user) { Receipt::Stored } else { receipt };
         receipt_line(&model.short_name(user), receipt)
     };
     members.iter().map(line).collect::<Vec<_>>().join("\n")

@@ -54,7 +54,11 @@ pub(super) fn event(snapshot: &Snapshot, at: u64, event: &SessionEvent, language
             let with_excerpt = |found: &FoundMessage| {
                 let mut fields = past(&found.message);
                 let excerpt = match (found.message.text.stand_in(), &found.excerpt[..]) {
-                    (Some(words), [(shown, false)]) if words.to_string() == *shown => {
+                    // The words that were found may be in the name of a file.
+                    (Some(words), excerpt)
+                        if found.message.text.offer().is_none()
+                            || excerpt == [(words.to_string(), false)] =>
+                    {
                         json!([(words.worded(names), false)])
                     }
                     _ => json!(found.excerpt),

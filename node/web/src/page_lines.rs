@@ -1,11 +1,12 @@
 //! Turns a page's text messages into commands.
 //!
 //! A message is a line as a script sends it, or a JSON object with what a person has typed into a conversation. The
-//! node's one parser decides what either means.
+//! node's one parser decides what either means. The fields of a form pass no parser.
 
 use std::io;
 use std::path::PathBuf;
 
+use decury_model::input::forms::Form;
 use decury_model::input::line_reader::InputText;
 use decury_model::input::typed::{Typed, text_for};
 use decury_model::messages::preview::Preview;
@@ -42,7 +43,7 @@ pub(super) enum LineMeaning {
     Command,
 }
 
-/// A message in JSON. It has one of `typed`, `offer`, `fetch`, `find`, `read` and `upkeep`.
+/// A message in JSON that is no form. It has one of `typed`, `offer`, `fetch`, `find`, `read` and `upkeep`.
 #[derive(Debug, Deserialize)]
 struct PageInput {
     typed: Option<String>,
@@ -149,6 +150,9 @@ pub(super) fn read(
 
 fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>), &'static str> {
     const USAGE: &str = "expected a command, or an object with \"typed\" or \"offer\", and \"in\"";
+    if let Ok(form) = serde_json::from_str::<Form>(message) {
+        return Ok((form.command(), None));
+    }
     let input: PageInput = serde_json::from_str(message).map_err(|_| USAGE)?;
     let chat = input.chat.map(Chat::try_from).transpose().map_err(|_| "\"in\" must be #GROUP or @USER")?;
     let reply_to =
@@ -194,7 +198,14 @@ fn of_json(message: &str, names: &Names) -> Result<(Command, Option<LineMeaning>
         (Some(typed), None, chat) => (typed, chat),
         _ => return Err(USAGE),
     };
-    let entry = Typed { text: &typed, chat, reply_to, is_pasted: input.pasted, is_text: input.as_text };
+    let entry = Typed {
+        text: &typed,
+        chat,
+        reply_to,
+        is_pasted: input.pasted,
+        is_text: input.as_text,
+        is_on_page: true,
+    };
     let command = entry.command(names).ok_or("the line is empty")?;
     let is_invitation = matches!(command, Command::RefuseJoin { code: ErrorCode::LooksLikeInvitation, .. });
     let meaning = match chat.and_then(|chat| text_for(&command, chat)) {

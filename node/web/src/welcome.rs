@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use decury_model::{BACKUP_MAX, Language, PassPhrase, Sentence, english, sentence, translatable};
 use decury_tracker::stream_machine::StreamId;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::access::Access;
@@ -40,6 +40,14 @@ pub enum Beginning {
     },
 }
 
+/// A node that has not started after the user's last answer.
+#[derive(Debug, Serialize)]
+pub struct FailedStart {
+    /// The name that the user has typed.
+    pub name: String,
+    pub reason: String,
+}
+
 /// The line that an answer belongs to.
 #[derive(Clone, Copy, Debug)]
 pub struct Asker {
@@ -55,15 +63,21 @@ pub struct Welcome {
     lines: BTreeMap<StreamId, Asker>,
     uploads: PageUploads,
     wishes: VecDeque<(Asker, Beginning)>,
+    failure: Option<FailedStart>,
 }
 
 pub type WelcomeServer = PageServer<Welcome>;
 
 impl WelcomeServer {
     /// Creates the server. Uploads go into `directory`.
-    pub fn new(bound: SocketAddr, secret: &[u8; 32], directory: &Path) -> WelcomeServer {
+    pub fn new(
+        bound: SocketAddr,
+        secret: &[u8; 32],
+        directory: &Path,
+        failure: Option<FailedStart>,
+    ) -> WelcomeServer {
         let uploads = PageUploads::new(directory.to_owned());
-        let welcome = Welcome { lines: BTreeMap::new(), uploads, wishes: VecDeque::new() };
+        let welcome = Welcome { lines: BTreeMap::new(), uploads, wishes: VecDeque::new(), failure };
         PageServer::for_service(welcome, Access::new(bound, None, secret, false), &SITE)
     }
 
@@ -114,7 +128,7 @@ impl Welcome {
 impl Service for Welcome {
     fn greet(&mut self, stream: StreamId, language: Language) -> Option<String> {
         self.lines.insert(stream, Asker { stream, line: 0, language });
-        Some(json!({ "event": "welcome", "mark": 0 }).to_string())
+        Some(json!({ "event": "welcome", "mark": 0, "failure": self.failure }).to_string())
     }
 
     fn answer(&mut self, stream: StreamId, text: &str) -> Option<String> {

@@ -8,7 +8,7 @@ use decury::membership::KnownSenders;
 use decury::order::Order;
 use decury_model::groups::roster::RosterEntry;
 use decury_model::messages::erasure::Erasure;
-use decury_model::messages::rows::{Quote, SystemLine};
+use decury_model::messages::rows::{GroupChange, Quote, SystemLine};
 use decury_model::people::person::KnownUser;
 use decury_model::people::retirement::{Recantation, Retirement};
 use decury_model::records::files::FileRecord;
@@ -231,6 +231,7 @@ impl<'a> Batch<'a> {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), |talk| talk.give_up(self.me, key, cutoff))
             }
             &JournalRecord::Filed(known, user) => self.file(known, user),
+            JournalRecord::Lineage(lineage) => self.check_proofs(lineage),
             JournalRecord::Misplaced(misplaced) => self.reattribute(misplaced),
             JournalRecord::Recanted(recantation) => self.recanted(recantation),
             JournalRecord::Retired(retirement) => self.retired(retirement),
@@ -301,10 +302,8 @@ impl<'a> Batch<'a> {
             &JournalRecord::Horizon { chat, sort_time } => {
                 self.created(chat)?.raise_horizon(time_column(sort_time))
             }
-            &JournalRecord::ReadElsewhere { chat, sort_time } => {
-                let sql = "UPDATE talks SET read_time = ?1 WHERE number = ?2 AND read_time < ?1";
-                let talk = self.created(chat)?;
-                self.execute(sql, [time_column(sort_time), talk.number])
+            JournalRecord::ReadElsewhere { chat, sort_time, ranges } => {
+                self.created(*chat)?.add_read(*sort_time, ranges)
             }
             JournalRecord::Chosen(chosen) => {
                 let row =
@@ -356,6 +355,9 @@ impl<'a> Batch<'a> {
 
     fn line(&mut self, group: GroupName, line: &SystemLine) -> Result<(), Error> {
         let Some(talk) = self.talk(Chat::Group(group))? else { return Ok(()) };
+        if let SystemLine::Change(GroupChange::Expelled(_)) = line {
+            self.set_of_group("removed", group, true)?;
+        }
         let (at, is_gap) = (self.at, *line == SystemLine::Gap);
         let stored = self.stored(talk.chat)?;
         // The messages of a gap are older than those that are caught up with it.
@@ -431,6 +433,9 @@ impl<'a> Batch<'a> {
         self.settle()?;
         self.created(chat)?.erase(erasure, place)?;
         self.uncache(chat);
+        if let Chat::Group(group) = chat {
+            self.set_of_group("removed", group, false)?;
+        }
         if place == ErasedOn::ThisComputer {
             self.offers().withdraw_unsent(chat)?;
         }
@@ -518,7 +523,7 @@ impl<'a> Batch<'a> {
         let sql = "DELETE FROM roster WHERE talk IN
                    (SELECT name FROM talks WHERE number = ? AND (group_order IS NOT ? OR secret IS NOT ?))";
         self.execute(sql, params![number, order.as_str(), key])?;
-        let sql = "UPDATE talks SET group_order = ?1, secret = ?4, facts = iif(joined, facts, NULL),
+        let sql = "UPDATE talks SET group_order = ?1, secret = ?4, facts = iif(joined, facts, NULL), removed = removed AND joined,
                    since = CASE WHEN group_order IS ?1 AND secret IS ?4 THEN since ELSE ?2 + 1 END,
                    joined = CASE joined WHEN 0 THEN (SELECT max(joined) + 1 FROM talks) ELSE joined END
                    WHERE number = ?3";

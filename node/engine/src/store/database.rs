@@ -222,6 +222,8 @@ impl Database {
     pub(crate) fn discard_user(&self) -> Result<(), Error> {
         let sql = "INSERT OR REPLACE INTO facts SELECT 'discarded', value FROM facts WHERE name = 'user'";
         self.connection.execute(sql, [])?;
+        // The user has chosen that name for the key that goes.
+        self.connection.execute("DELETE FROM choices WHERE subject = 'nick'", [])?;
         self.connection.execute("INSERT OR REPLACE INTO facts VALUES ('awaits_files', 1)", []).map(drop)
     }
 

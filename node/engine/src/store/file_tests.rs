@@ -138,6 +138,7 @@ fn former_store() -> StoreDir {
     db.execute_batch(
         "DROP TRIGGER offer_goes; DROP TRIGGER offer_moves; DROP TABLE files; DROP TABLE copies; DROP TABLE room;
          ALTER TABLE unsent DROP COLUMN id; ALTER TABLE unsent DROP COLUMN sent_at;
+        ALTER TABLE talks DROP COLUMN read_ranges; ALTER TABLE talks DROP COLUMN removed;
          DROP TABLE deleted_files; DELETE FROM facts WHERE name = 'last_file'; PRAGMA user_version = 23;
          CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified)",
     )

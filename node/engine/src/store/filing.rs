@@ -136,6 +136,7 @@ impl Talk<'_> {
         if let Some(read_mark) = read_mark {
             self.keep_read_mark(read_mark)?;
         }
+        target.add_read(0, &self.read_marks()?.ranges)?;
         // One mark can't say that these are read while earlier arrivals are not.
         if was_read && let Some((row, _)) = last_read.map(|id| target.find(id)).transpose()?.flatten() {
             target.keep_read_mark(row.max(target.read_mark()?.unwrap_or(0)))?;
@@ -165,9 +166,8 @@ impl Talk<'_> {
 
     /// Returns the last of these messages that the user has read, on any computer.
     fn last_read(self, messages: &[Misfiled]) -> Result<Option<MessageId>, Error> {
-        let (mark, read_time) =
-            (self.read_mark()?.unwrap_or(0), self.column::<i64>("read_time")?.cast_unsigned());
-        let last = messages.iter().rfind(|message| message.row <= mark || message.sort_time <= read_time);
+        let marks = self.read_marks()?;
+        let last = messages.iter().rfind(|it| marks.has(it.row, it.sort_time.cast_signed(), it.id));
         Ok(last.map(|message| message.id))
     }
 

@@ -127,6 +127,7 @@ mod tests {
             ALTER TABLE outbox DROP COLUMN is_elsewhere; DROP TRIGGER offer_goes; DROP TRIGGER offer_moves;
             DROP TABLE files; DROP TABLE copies; DROP TABLE room; DROP TABLE deleted_files;
             CREATE TABLE files (number INTEGER PRIMARY KEY, sender, kind, recipient, name, bytes, hash, state, path, modified);
+            ALTER TABLE talks DROP COLUMN read_ranges; ALTER TABLE talks DROP COLUMN removed;
             DROP TABLE retirements; ALTER TABLE talks DROP COLUMN public_name;
             ALTER TABLE messages DROP COLUMN placement; PRAGMA user_version = 12;
             INSERT INTO talks (number, kind, name, joined, group_order, last) VALUES (1, 0, 'old', 1, 'causal', 1100);

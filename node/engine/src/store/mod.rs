@@ -43,6 +43,7 @@ mod offers;
 mod opening_tests;
 mod passing_on;
 mod place;
+mod read_marks;
 mod reading;
 mod receipts;
 mod restoring;

@@ -130,6 +130,7 @@ pub(super) fn restored(db: &Connection, me: UserName) -> Result<Restored, Error>
             Ok((parsed(row, 0)?, decoded(row, 1)?))
         })?,
         lost: Vec::new(),
+        removed: list(db, "SELECT name FROM talks WHERE removed", |row| parsed(row, 0))?,
         absences: list(db, "SELECT substr(name, 8), value FROM facts WHERE name LIKE 'absent %'", |row| {
             Ok((parsed(row, 0)?, row.get::<_, i64>(1)?.cast_unsigned()))
         })?,

@@ -12,6 +12,7 @@ use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::offers::Offers;
 use super::place::{Place, Stretch};
+use super::read_marks::ReadMarks;
 use super::reading::Talk;
 use super::row::number;
 
@@ -119,7 +120,10 @@ impl Talk<'_> {
             let Row::Message(row) = row else { continue };
             self.add_quote(&mut row.entry, &query.hidden)?;
             if query.me.is(row.entry.from) {
-                row.receipts = self.receipts(row.entry.id)?;
+                if row.entry.text.is_edited() {
+                    row.edit = row.entry.original(self.chat).latest_edit(self.amendments(row.entry.id)?);
+                }
+                row.receipts = self.receipts(row.ticked())?;
             }
             if row.entry.text.offer().is_some() {
                 row.file = offers.of_line(self, row.entry.id)?;
@@ -169,23 +173,22 @@ impl Talk<'_> {
                 beyond = Some(place);
                 return false;
             }
-            let row = MessageRow { entry, placement, receipts: BTreeMap::new(), file: None };
+            let row = MessageRow { entry, placement, edit: None, receipts: BTreeMap::new(), file: None };
             rows.insert(place, Row::Message(Box::new(row)));
             true
         })?;
         Ok(beyond)
     }
 
-    /// Returns the rows that can be unread, and the sort time up to which the user has read on another computer.
-    fn unread_bounds(self) -> Result<(Range<i64>, i64), Error> {
-        let mut select = self.db.prepare_cached("SELECT last, read_time FROM talks WHERE number = ?")?;
-        let (last, read_time): (i64, i64) = select.query_row([self.number], |row| row.try_into())?;
+    /// Returns the rows that can be unread, and what the user has read.
+    fn unread_bounds(self) -> Result<(Range<i64>, ReadMarks), Error> {
+        let marks = self.read_marks()?;
         let mut rows = self.whole();
-        rows.start += (last - COUNTED_MAX).max(0);
-        if let Some(read) = self.read_mark()? {
+        rows.start += (self.column::<i64>("last")? - COUNTED_MAX).max(0);
+        if let Some(read) = marks.row {
             rows.start = rows.start.max(read + 1);
         }
-        Ok((rows, read_time))
+        Ok((rows, marks))
     }
 
     /// Returns the unread ones among these messages, and the last of them.
@@ -194,13 +197,13 @@ impl Talk<'_> {
         ids: &[MessageId],
         hidden: &[UserName],
     ) -> Result<(Vec<MessageId>, Option<HistoryEntry>), Error> {
-        let (rows, read_time) = self.unread_bounds()?;
+        let (rows, marks) = self.unread_bounds()?;
         let (mut unread, mut latest) = (Vec::new(), None);
         for &id in ids {
             let Some(((number, line), place)) = self.shown(id, hidden)?.zip(self.place(id)?) else {
                 continue;
             };
-            if rows.contains(&number) && place.sort_time() > read_time && counts(&line) {
+            if rows.contains(&number) && !marks.has_elsewhere(place.sort_time(), id) && counts(&line) {
                 unread.push(id);
                 latest = latest.filter(|(later, _)| *later > place).or(Some((place, line)));
             }
@@ -209,10 +212,11 @@ impl Talk<'_> {
     }
 
     fn unread(self, query: &RowQuery) -> Result<Vec<UnreadMessage>, Error> {
-        let (rows, read_time) = self.unread_bounds()?;
+        let (rows, marks) = self.unread_bounds()?;
         let mut found = Vec::new();
         self.scan(&Stretch::ArrivedLast(rows), &query.hidden, |place, _, entry| {
-            if counts(&entry) && !query.me.is(entry.from) && place.sort_time() > read_time {
+            if counts(&entry) && !query.me.is(entry.from) && !marks.has_elsewhere(place.sort_time(), entry.id)
+            {
                 found.push((place, entry.id, query.me.is_mentioned(entry.from, &entry.text)));
             }
             found.len() < UNREAD_MAX

@@ -41,7 +41,7 @@ pub(super) fn answer(talk: Option<Talk<'_>>, serving: &Serving) -> Result<Answer
         first_row: talk.first_shared_row()?,
     };
     let answer = match serving.query {
-        Query::Read if serving.is_own => talk.highest_read().map(Answer::Read),
+        Query::Read if serving.is_own => talk.answer_read(),
         Query::Roster | Query::Read => Ok(Answer::Nothing),
         Query::Parts { span, size } => source.parts(span, size),
         Query::List { span, limit } => source.list(span, limit),
@@ -74,16 +74,14 @@ impl Talk<'_> {
         Ok(exchange.unwrap_or_default())
     }
 
-    /// Returns the highest sort time that the user has read, on any computer.
-    fn highest_read(self) -> Result<u64, Error> {
-        let elsewhere: i64 = self.column("read_time")?;
-        let last = self.read_mark()?;
-        let sql = "SELECT sort_time FROM messages WHERE number >> 40 = ? AND sort_time > ? AND +number <= ?
-                   ORDER BY sort_time DESC";
-        let mut select = self.db.prepare_cached(sql)?;
-        let here = last
-            .map(|last| select.query_row([self.number, elsewhere, last], |row| number(row, 0)).optional());
-        Ok(here.transpose()?.flatten().unwrap_or(elsewhere.cast_unsigned()))
+    /// Returns messages of a group, each with all others under the same signature.
+    pub(super) fn runs(self, ids: &[MessageId]) -> Result<Vec<Run>, Error> {
+        let first_row = self.first_shared_row()?;
+        let source = Source { talk: self, floor: 0, keys: None, has_keyless: false, is_own: true, first_row };
+        let Answer::Messages { runs, .. } = source.messages(ids, usize::MAX, false)? else {
+            return Ok(Vec::new());
+        };
+        Ok(runs.to_vec())
     }
 
     /// Returns the lowest row number of the present group. Earlier messages belong to another one of its name.

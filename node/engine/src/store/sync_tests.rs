@@ -168,6 +168,7 @@ fn format_14_keeps_its_order_and_gives_each_author_a_floor() {
         ALTER TABLE lines DROP COLUMN sort_time; ALTER TABLE talks DROP COLUMN read_time;
         CREATE TABLE subscriptions (talk TEXT, user TEXT, subscription BLOB);
         ALTER TABLE unsent DROP COLUMN id; ALTER TABLE unsent DROP COLUMN sent_at;
+        ALTER TABLE talks DROP COLUMN read_ranges; ALTER TABLE talks DROP COLUMN removed;
         DROP TABLE recantations; DROP TABLE namesakes; ALTER TABLE users DROP COLUMN verified_under;
             DROP TABLE erased; DROP TABLE sweeps; DROP TABLE passed; ALTER TABLE talks DROP COLUMN dated;
             ALTER TABLE talks DROP COLUMN dated_at; ALTER TABLE talks DROP COLUMN dated_heard;

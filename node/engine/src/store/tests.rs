@@ -67,6 +67,7 @@ fn nothing_restored(user: UserSecret) -> Restored {
         read: BTreeMap::new(),
         files: Vec::new(),
         unsent_files: Vec::new(),
+        removed: Default::default(),
         last_file: 0,
         awaits_own_files: false,
         backlogs: BTreeMap::new(),

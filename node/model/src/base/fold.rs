@@ -1,4 +1,4 @@
-//! Folds text for a search, so that spellings which a reader takes for the same become equal.
+//! Folds text for searches, mentions and names, so that spellings which a reader takes for the same become equal.
 
 use std::hint::select_unpredictable;
 
@@ -11,14 +11,32 @@ use super::sanitise::{is_invisible, is_unsafe};
 /// The number of characters that a sieve remembers. The common Chinese ones all get different slots.
 const SIEVE_SLOTS: usize = 1 << 16;
 
-/// Returns a text without differences of case, accents, width and normal form.
+/// Returns a text without differences of case, width, normal form and punctuation. Accents stay, since they tell names apart.
+pub(crate) fn fold_case(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    decomposed(text).nfc().collect()
+}
+
+fn decomposed(text: &str) -> impl Iterator<Item = char> {
+    let typed = |c| match c {
+        '\u{2018}' | '\u{2019}' | '\u{2bb}' | '\u{2bc}' => '\'',
+        '\u{201c}'..='\u{201e}' => '"',
+        '\u{2010}' => '-',
+        c => c,
+    };
+    text.nfkd().default_case_fold().nfkd().map(typed)
+}
+
+/// Does the same, and also removes accents, as a search wants it.
 pub fn fold(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
     let mut plain = String::with_capacity(text.len());
     // Composing again keeps a Korean syllable or a kana from matching the beginning of another one.
-    for c in text.nfkd().default_case_fold().nfkd().filter(|c| !is_optional(*c)).nfc() {
+    for c in decomposed(text).filter(|c| !is_optional(*c)).nfc() {
         match base_letters(c) {
             Some(letters) => plain.push_str(letters),
             None => plain.push(c),
@@ -45,9 +63,6 @@ fn base_letters(c: char) -> Option<&'static str> {
         'đ' => "d",
         'ħ' => "h",
         'ı' => "i",
-        '\u{2018}' | '\u{2019}' => "'",
-        '\u{201c}'..='\u{201e}' => "\"",
-        '\u{2010}' => "-",
         _ => return None,
     })
 }
@@ -209,6 +224,7 @@ mod tests {
             ("שלום", "שָׁלוֹם"),
             ("محمد", "مُحَمَّد"),
             ("don't", "don\u{2019}t"),
+            ("Мар'яна", "Мар\u{2bc}яна"),
             ("zucker", "Zu\u{ad}cker"),
         ] {
             assert_eq!(fold(typed), fold(written), "{written}");

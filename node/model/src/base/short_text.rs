@@ -11,7 +11,7 @@ use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_segmentation::UnicodeSegmentation as _;
 
-use super::fold::fold;
+use super::fold::{fold, fold_case};
 use super::sanitise::{is_invisible, is_unsafe};
 use crate::{Argument, Sentence, sentence};
 
@@ -195,9 +195,24 @@ impl Title {
         if folded.is_ascii() {
             return None;
         }
-        let hash = digest::digest(&digest::SHA256, folded.as_bytes());
-        format!("g{}", data_encoding::HEXLOWER.encode(&hash.as_ref()[..3])).parse().ok()
+        Some(hashed_handle(&folded))
     }
+
+    /// Does the same, and gives a title that has only punctuation a hash too.
+    pub fn any_handle(&self) -> GroupName {
+        self.handle().unwrap_or_else(|| hashed_handle(&self.0))
+    }
+
+    /// Whether a reader takes the other name for this title.
+    pub fn is_like(&self, name: &str) -> bool {
+        caseless(&self.0) == caseless(name)
+    }
+}
+
+#[expect(clippy::expect_used, reason = "a letter and six digits are a group's name")]
+fn hashed_handle(text: &str) -> GroupName {
+    let hash = digest::digest(&digest::SHA256, text.as_bytes());
+    format!("g{}", data_encoding::HEXLOWER.encode(&hash.as_ref()[..3])).parse().expect("a valid name")
 }
 
 impl FromStr for Title {
@@ -222,7 +237,9 @@ impl DisplayName {
         let folded = fold(&self.0);
         let words = folded.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
         let latin = words.collect::<Vec<_>>().join("-");
-        let is_whole = folded.chars().filter(|c| c.is_alphabetic()).all(|c| c.is_ascii());
+        // Folding makes punctuation of these two letters. A login name names a data directory, and must not change with that.
+        let is_whole = folded.chars().filter(|c| c.is_alphabetic()).all(|c| c.is_ascii())
+            && !self.0.nfkd().any(|c| matches!(c, '\u{2bb}' | '\u{2bc}'));
         UserName::unmarked_from(&latin).ok().filter(|_| is_whole).or_else(|| {
             let hash = digest::digest(&digest::SHA256, self.0.as_bytes());
             UserName::unmarked_from(&format!("u{}", data_encoding::HEXLOWER.encode(&hash.as_ref()[..3]))).ok()
@@ -257,9 +274,9 @@ fn visible(name: &str) -> String {
     name.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Returns a name without differences of case, width and normal form. Accents stay, since they tell names apart.
+/// Returns the form in which a typed name finds its bearer.
 pub(crate) fn caseless(name: &str) -> String {
-    visible(name).nfkd().default_case_fold().nfkd().collect()
+    fold_case(&visible(name))
 }
 
 /// Returns the forms in which a name is compared. Two names look alike if they share one.

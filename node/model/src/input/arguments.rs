@@ -49,7 +49,7 @@ pub(super) fn message(to: Option<Chat>, text: &str) -> Result<Command, CommandEr
 }
 
 /// Replaces the unsafe characters in each line of a message, and checks its length.
-fn safe_text(text: &str) -> Result<Bytes, CommandError> {
+pub(super) fn safe_text(text: &str) -> Result<Bytes, CommandError> {
     let safe = text.lines().map(sanitise).collect::<Vec<_>>().join("\n");
     match (safe.len() <= MESSAGE_MAX, text.len() <= MESSAGE_MAX) {
         (true, _) => Ok(safe.into()),
@@ -59,6 +59,17 @@ fn safe_text(text: &str) -> Result<Bytes, CommandError> {
             Err((code, english!("with its control characters replaced, the text is {why}")))
         }
     }
+}
+
+/// Parses a name, a title or a reaction. `code` is that of an invalid one.
+pub(super) fn short_text<T: FromStr<Err = BadShortText>>(
+    text: &str,
+    code: ErrorCode,
+) -> Result<T, CommandError> {
+    text.parse().map_err(|bad: BadShortText| match bad {
+        BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_sentence()),
+        _ => (code, bad.to_sentence()),
+    })
 }
 
 /// Creates the error for a text that is too long.
@@ -476,10 +487,7 @@ impl<'a> Arguments<'a> {
         match self.take_rest().trim() {
             "" => Err(self.wrong("no text given")),
             "-" => Ok(None),
-            text => text.parse().map(Some).map_err(|bad: BadShortText| match bad {
-                BadShortText::TooLong(..) => (ErrorCode::TooLong, bad.to_sentence()),
-                _ => (code, bad.to_sentence()),
-            }),
+            text => short_text(text, code).map(Some),
         }
     }
 

@@ -70,6 +70,11 @@ pub fn chooses_readers(line: &str) -> bool {
     }
 }
 
+/// Whether a line begins with `>>`, or with a doubled slash that escapes no command. Quotations and paths do so too.
+pub(super) fn is_shorthand(line: &str) -> bool {
+    head(line).starts_with(">>") || (line.starts_with("//") && !is_known_command(&line[1..]))
+}
+
 /// Whether a line is a known command, perhaps with stray characters.
 pub(super) fn is_known_command(line: &str) -> bool {
     let head = head(line);

@@ -7,6 +7,7 @@
 
 mod arguments;
 pub mod command_table;
+pub mod forms;
 pub mod line_kind;
 pub mod line_reader;
 pub mod naming;
@@ -117,7 +118,11 @@ pub(super) fn message_in(chat: Chat, reply_to: Option<MessageRef>, text: bytes::
 
 /// Refuses a text in which a later line is a command that chooses other readers.
 pub fn held_command(text: &str) -> Option<Command> {
-    text.lines().skip(1).any(line_kind::chooses_readers).then(|| Command::Refuse {
+    held_lines(text.lines().skip(1))
+}
+
+fn held_lines<'a>(mut later: impl Iterator<Item = &'a str>) -> Option<Command> {
+    later.any(line_kind::chooses_readers).then(|| Command::Refuse {
         code: ErrorCode::LooksLikeCommand,
         text: sentence!("a later line looks like a command for other readers, so nothing was sent"),
     })

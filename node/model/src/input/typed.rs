@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use decury::base::id::MessageId;
 
-use crate::input;
+use crate::input::{self, line_kind};
 use crate::{Chat, Command, ErrorCode, Invitation, MessageRef, Names, PeopleCommand, Response, sentence};
 
 /// An entry of one or more lines.
@@ -18,14 +18,19 @@ pub struct Typed<'a> {
     pub is_pasted: bool,
     /// Whether the user has said that it is text, whatever it looks like.
     pub is_text: bool,
+    /// Whether it is typed on the page, where only the name of a command makes one.
+    pub is_on_page: bool,
 }
 
 impl Typed<'_> {
     /// Returns the entry's command. An empty entry has none.
     pub fn command(self, names: &Names) -> Option<Command> {
-        let Typed { text, chat, reply_to, is_pasted, is_text } = self;
+        let Typed { text, chat, reply_to, is_pasted, is_text, is_on_page } = self;
+        let is_plain = is_on_page && line_kind::is_shorthand(text);
         let Some(chat) = chat else {
-            return Some(match input::parse_typed(text, names)? {
+            let command =
+                if is_plain { input::as_text(text, None) } else { input::parse_typed(text, names)? };
+            return Some(match command {
                 Command::Send { group: None, .. } => Command::Refuse {
                     code: ErrorCode::NoCurrentGroup,
                     text: sentence!("no conversation is open, so this was not sent; choose one first"),
@@ -36,9 +41,12 @@ impl Typed<'_> {
         let mut command = input::parse_in(text, chat, reply_to, names)?;
         if is_text || is_unchanged_text(&command, chat, text, is_pasted) {
             command = message_to(chat, reply_to, text);
+        } else if is_plain {
+            command = input::held_invitation(text).unwrap_or_else(|| message_to(chat, reply_to, text));
         }
+        let commands = text.lines().skip(1).filter(|line| !(is_on_page && line_kind::is_shorthand(line)));
         let is_doubtful = !is_text && text_for(&command, chat).is_some();
-        Some(input::held_command(text).filter(|_| is_doubtful).unwrap_or(command))
+        Some(input::held_lines(commands).filter(|_| is_doubtful).unwrap_or(command))
     }
 }
 

@@ -198,8 +198,8 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             clock(object, &state.clock);
         }
         SessionEvent::Info { id, members, at_host, .. } => {
-            object.string("id", id).list("members", members, |object, &(name, spread)| {
-                object.field("name", name).field("state", Receipt::from(spread));
+            object.string("id", id).list("members", members, |object, &(name, receipt)| {
+                object.field("name", name).field("state", receipt);
                 object.flag("at_host", at_host.contains(&name));
             });
         }

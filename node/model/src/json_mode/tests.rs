@@ -250,7 +250,7 @@ fn answers_have_exactly_their_fields() {
             SessionEvent::Info {
                 re: Some(4),
                 id,
-                members: vec![(name("bob"), Spread::Held), (name("cid"), Spread::Delivered)],
+                members: vec![(name("bob"), Receipt::Held), (name("cid"), Receipt::Delivered)],
                 at_host: vec![name("cid")],
             },
             r#""info","at":7,"re":4,"id":"000000000000000a.0-5","members":[{"name":"bob","state":"held"},{"name":"cid","state":"delivered","at_host":true}]"#,

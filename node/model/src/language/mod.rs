@@ -86,11 +86,19 @@ impl Language {
     /// The crate `accept-language` would panic at some headers with `q=NaN`.
     pub fn preferred<'a>(elements: impl Iterator<Item = &'a str>) -> Language {
         let mut best = (0.0, Language::ENGLISH);
+        let mut has_traditional = false;
         for element in elements {
             let (tag, weight) = element.split_once(';').unwrap_or((element, "q=1"));
+            // Decury's Chinese is simplified. Browsers add a plain `zh` behind `zh-TW`.
+            let tag = tag.trim().to_ascii_lowercase();
+            let is_traditional = ["zh-hant", "zh-tw", "zh-hk", "zh-mo"].iter().any(|it| tag.starts_with(it));
+            has_traditional |= is_traditional;
+            if is_traditional || (has_traditional && tag == "zh") {
+                continue;
+            }
             let weight =
                 weight.trim().strip_prefix(['q', 'Q']).and_then(|it| it.strip_prefix('=')?.parse().ok());
-            if let (Some(language), Some(weight @ 0.0..=1.0_f32)) = (Language::of(tag.trim()), weight)
+            if let (Some(language), Some(weight @ 0.0..=1.0_f32)) = (Language::of(&tag), weight)
                 && weight > best.0
             {
                 best = (weight, language);
@@ -164,6 +172,9 @@ mod tests {
             ("de-AT", "de"),
             ("ZH-Hans-CN,en;q=0.5", "zh"),
             ("fr, es ; q=0.7, uk;q=0.8, en;q=0.1", "uk"),
+            ("zh-TW,zh;q=0.9,en-US;q=0.8,en;q=0.7", "en"),
+            ("zh-HK,zh-CN;q=0.9,zh;q=0.8,en;q=0.7", "zh"),
+            ("zh-CN,zh;q=0.9,zh-TW;q=0.8", "zh"),
             ("en-GB,de", "en"),
             ("de;q=0,fr", "en"),
             ("de;q=NaN,es;q=7,uk;,;;,-,*", "en"),

@@ -100,6 +100,13 @@ impl Original {
         all.into_iter().partition(|one| places.values().any(|id| *id == one.id))
     }
 
+    /// Returns the id and the version of the edit that stands.
+    pub fn latest_edit(&self, all: Vec<Amending>) -> Option<(MessageId, u64)> {
+        let edit =
+            self.sort(all).0.into_iter().find(|one| matches!(one.amendment.change, Change::Edit(_)))?;
+        Some((edit.id, edit.amendment.version))
+    }
+
     /// Returns the amendments that would stand if all edits were proven.
     pub(crate) fn standing_once_proven(&self, mut all: Vec<Amending>) -> Vec<Amending> {
         for one in &mut all {

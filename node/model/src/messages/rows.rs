@@ -138,17 +138,6 @@ impl From<Spread> for Receipt {
     }
 }
 
-impl From<Receipt> for Spread {
-    fn from(receipt: Receipt) -> Spread {
-        match receipt {
-            Receipt::Sent | Receipt::Failed => Spread::Sent,
-            Receipt::Held => Spread::Held,
-            Receipt::Stored => Spread::Stored,
-            Receipt::Delivered => Spread::Delivered,
-        }
-    }
-}
-
 /// The stored messages of each author, the oldest first.
 pub type ByAuthor = BTreeMap<UserName, Vec<MessageRange>>;
 
@@ -209,6 +198,8 @@ pub struct Unread {
     pub count: usize,
     /// How many of them name the user.
     pub mentions: usize,
+    /// If the user has skipped some, the number of those below the last one that she has seen.
+    pub later: usize,
     pub first: Option<Key>,
 }
 

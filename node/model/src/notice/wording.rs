@@ -14,7 +14,6 @@ use super::presentation::Lifetime::{Kept, Standing, Unseen, UntilDismissed};
 use super::presentation::{Lifetime, Presentation, Severity, plain, quiet, warning};
 use super::question::confirmation;
 use crate::base::obstacle::in_tenths;
-use crate::notice::account_notice::name_taken;
 use crate::records::sync::SyncProgress;
 use crate::size;
 use crate::{
@@ -96,7 +95,9 @@ impl Notice {
             ))
             .lasts(Standing),
             Notice::NameTaken { user } => {
-                plain(sentence!("{reason}. Your groups continue without the tracker", reason = name_taken(*user)))
+                plain(sentence!("the tracker knows the name {user:#} under another key, perhaps one that you have lost. Your groups continue without the tracker"))
+                    .typing(english!("restore your key with `identity import FILE`, ask the operator to run `tracker forget {user:#}`, or choose another --name"))
+                    .clicking(sentence!("If the name is yours, ask whoever runs the tracker to run “tracker forget {user:#}”. Decury then signs in by itself"))
                     .lasts(Standing)
             }
             Notice::SignedInElsewhere => plain(

@@ -5,12 +5,13 @@ use decury::base::id::{GroupId, MemberId, MessageId, UserName, ViewId};
 use decury::base::limits::{MEMBERS_MAX, PAYLOAD_MAX};
 use decury::base::list::List;
 use decury::identity::{Author, AuthorProof, MessageHash, UserKey};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::kind::SYNC;
 use super::{decode_kind, encode_kind};
 use crate::Login;
 use crate::groups::roster::{ROSTER_ENTRIES, RosterEntry};
+use crate::messages::rows::MessageRange;
 use crate::messages::times;
 
 /// The number of parts in an answer.
@@ -19,6 +20,8 @@ pub const PARTS_MAX: usize = 64;
 pub const PART_SIZE_MAX: u32 = 4_096;
 /// The number of messages in a list.
 pub const LISTED_MAX: usize = 4_096;
+/// The number of ranges in an answer about what is read.
+pub const READ_RANGES_MAX: usize = 128;
 /// The number of messages that one query asks for.
 pub const ASKED_MAX: usize = 1_024;
 /// The most bytes of messages after which an answer begins no further run.
@@ -170,8 +173,12 @@ pub enum Answer {
         /// Whether the source's user will not return after this run.
         is_guest: bool,
     },
-    /// The highest sort time that the user has read.
-    Read(u64),
+    /// The user has read the messages up to this sort time, and those in the ranges.
+    Read(
+        u64,
+        #[serde(deserialize_with = "if_present", skip_serializing_if = "<[_]>::is_empty")]
+        List<MessageRange, READ_RANGES_MAX>,
+    ),
     /// Adjacent parts.
     Parts {
         parts: List<Part, PARTS_MAX>,
@@ -197,6 +204,11 @@ pub enum Answer {
         /// Those that the source gives.
         runs: List<(Run, Exchange), ASKED_MAX>,
     },
+}
+
+/// Reads a field with which an answer need not end.
+fn if_present<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(from: D) -> Result<T, D::Error> {
+    Ok(T::deserialize(from).unwrap_or_default())
 }
 
 /// What only the user's own computers know about a private message.

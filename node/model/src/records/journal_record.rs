@@ -100,6 +100,8 @@ pub enum JournalRecord {
     NewKey(Box<(UserSecret, Retirement)>),
     /// A secret group continues under a new key, with its history.
     Rekeyed { group: GroupName, key: GroupKey },
+    /// A group has had further ids, under which its unproven messages may be signed.
+    Lineage(Box<Lineage>),
     /// What is known about a group that this node is in.
     Facts { group: GroupName, facts: Box<StoredFacts> },
     /// What is known about a person.
@@ -173,8 +175,10 @@ pub enum JournalRecord {
     /// The user has read a conversation on another computer.
     ReadElsewhere {
         chat: Chat,
-        /// The highest sort time that is read.
+        /// The sort time up to which all is read.
         sort_time: u64,
+        /// The later messages that are read.
+        ranges: Vec<MessageRange>,
     },
     /// The user has decided something, here or on another computer.
     Chosen(Box<DatedChoice>),
@@ -253,6 +257,16 @@ pub enum ErasedOn {
     AnotherComputer,
 }
 
+/// What it takes to check the signatures in a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lineage {
+    pub group: GroupName,
+    /// Its ids under earlier keys.
+    pub ids: Vec<GroupId>,
+    /// The key behind each known handle.
+    pub keys: BTreeMap<UserName, UserKey>,
+}
+
 /// The messages that a user has written while being taken for another one, as far as release 0.7.0 has stored them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misplaced {
@@ -285,6 +299,7 @@ impl JournalRecord {
             | Self::Attributed(group, ..)
             | Self::Voided(group, ..)
             | Self::Trusted(group, ..) => Some(Chat::Group(group)),
+            Self::Lineage(ref lineage) => Some(Chat::Group(lineage.group)),
             Self::Misplaced(ref misplaced) => Some(Chat::User(misplaced.holder)),
             Self::Accepted(Accepted { chat, .. })
             | Self::Moved(chat, _)
@@ -501,6 +516,8 @@ pub struct Restored {
     pub former: BTreeMap<GroupName, Former>,
     /// The messages that waited for their groups or receivers, in the order of writing.
     pub unsent: Vec<UnsentLine>,
+    /// The groups that the user has not left, but was removed from.
+    pub removed: BTreeSet<GroupName>,
     /// The known senders of each of those groups, the oldest first.
     pub senders: BTreeMap<GroupName, Vec<MemberId>>,
     /// The user's unsettled private messages, in the order of writing.

@@ -19,6 +19,7 @@ use crate::groups::roster::AwayMember;
 use crate::messages::amendment::Change;
 use crate::messages::file_report::FileReport;
 use crate::messages::rows::Quote;
+use crate::messages::rows::Receipt;
 use crate::messages::text::Text;
 use crate::notice::Notice;
 use crate::notice::upkeep::Upkeep;
@@ -229,7 +230,7 @@ pub enum SessionEvent {
         re: Option<u64>,
         id: MessageId,
         /// Its state at the other members. Empty for another user's message from before the current view.
-        members: Vec<(UserName, Spread)>,
+        members: Vec<(UserName, Receipt)>,
         /// The visitors among them whose nodes have it, and whose pages do not.
         at_host: Vec<UserName>,
     },

@@ -43,6 +43,13 @@ pub enum Command {
         /// The group's order. `None` means the default.
         order: Option<Order>,
     },
+    /// Create a group with this title, under a handle that is free. Fails if an open one would have to be joined instead.
+    Create {
+        title: Title,
+        /// The group's order. `None` means the default.
+        order: Option<Order>,
+        is_secret: bool,
+    },
     /// Join or create a group with this command, and give it a title unless it has one.
     Titled(Title, Box<Command>),
     /// Join a group with this command, unless that would found it. Its name looks like a mistake, which the sentence explains.

@@ -1,10 +1,9 @@
 //! Finds the user's name in messages, for the terminal and the page.
 
-use caseless::Caseless as _;
 use decury::base::id::UserName;
-use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
+use crate::base::fold::fold_case;
 use crate::base::key_tags;
 use crate::messages::markup::words::{is_latin, is_unspaced};
 use crate::messages::markup::{self, Style};
@@ -51,6 +50,21 @@ impl Me {
         let mut logins = self.login.map(UserName::unmarked).into_iter().chain(marked);
         logins.any(|login| mentions(&rest, login.as_str()))
             || self.display.as_ref().is_some_and(|name| mentions(&rest, name.as_str()))
+            || self.is_called_by_first_name(&rest)
+    }
+
+    /// Whether a text has `@` and the first word of the user's name, which no one else has.
+    fn is_called_by_first_name(&self, words: &str) -> bool {
+        let Some((first, _)) = self.display.as_ref().and_then(|name| name.as_str().split_once(' ')) else {
+            return false;
+        };
+        if !words.contains(['@', '\u{ff20}']) || !mentions(words, &format!("@{first}")) {
+            return false;
+        }
+        let begins_so =
+            |name: &DisplayName| name.as_str().split(' ').next().map(fold_case) == Some(fold_case(first));
+        let bearers = self.names.shown().iter().filter(|(_, name)| begins_so(name)).map(|(user, _)| *user);
+        bearers.chain(self.names.called(first)).all(|user| self.is(user))
     }
 }
 
@@ -85,17 +99,12 @@ pub fn rings(rules: &AlertRules, me: &Me, event: &SessionEvent) -> bool {
 ///
 /// A letter of another script begins another word. Many languages put no space there.
 fn mentions(text: &str, name: &str) -> bool {
-    // Input methods type wide Latin letters, and some systems store an accent apart from its letter.
-    let folded = |text: &str| match text.is_ascii() {
-        true => text.to_ascii_lowercase(),
-        false => text.nfkc().default_case_fold().collect(),
-    };
-    let name: &str = &folded(name);
+    let name: &str = &fold_case(name);
     let Some((first, last)) = name.chars().next().zip(name.chars().next_back()) else { return false };
     // A single Chinese character is a part of many words.
     let is_short = name.len() == first.len_utf8() && is_unspaced(first);
     let has_name = |text: &str| {
-        let text = folded(text);
+        let text = fold_case(text);
         text.match_indices(name).any(|(at, _)| {
             let (before, after) = (&text[..at], &text[at + name.len()..]);
             // `ann~7f3a91c2` is another user.
@@ -110,7 +119,7 @@ fn mentions(text: &str, name: &str) -> bool {
     };
     let is_meant =
         |part: markup::StyledPart| !part.styles.contains(&Style::Link) && has_name(&text[part.range]);
-    folded(text).contains(name) && markup::parts(text).into_iter().any(is_meant)
+    fold_case(text).contains(name) && markup::parts(text).into_iter().any(is_meant)
 }
 
 /// Whether the neighbours of the character at a name's edge make the name a part of a longer word.
@@ -167,6 +176,20 @@ mod tests {
     }
 
     #[test]
+    fn a_first_name_with_a_sign_mentions_its_only_bearer() {
+        let [stone, miller] = ["bob-stone", "bob-miller"].map(|name| name.parse().unwrap());
+        let mut names = Names::default();
+        names.set(stone, "Bob Stone".parse().ok());
+        let texts = ["@Bob, look", "你好@bob", "Bob, look", "@Bobby", "mail@bob.org"];
+        assert_eq!(
+            texts.map(|text| Me::new(Some(stone), &names).is_named_in(text)),
+            [true, true, false, false, false]
+        );
+        names.set(miller, "Bob Miller".parse().ok());
+        assert!(!Me::new(Some(stone), &names).is_named_in("@Bob, look"));
+    }
+
+    #[test]
     fn a_name_is_found_in_all_scripts() {
         for text in ["annさん、元気?", "你好ann你在吗", "ann님", "สวัสดีannครับ", "תודה ל-ann", "وann", "ＡＮＮ"]
         {
@@ -192,6 +215,8 @@ mod tests {
             ("Mary Ann", "Mary Anne", false),
             ("Ян", "ян, привет", true),
             ("Ян", "январь", false),
+            ("Мар'яна", "Мар\u{2019}яна, привіт", true),
+            ("Мар\u{2019}яна", "Мар\u{2bc}яна, привіт", true),
             ("Νίκος", "ΝΊΚΟΣ", true),
         ] {
             let me = Me { login: "u1".parse().ok(), display: name.parse().ok(), ..Me::default() };

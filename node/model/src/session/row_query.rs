@@ -31,10 +31,19 @@ pub struct MessageRow {
     pub entry: HistoryEntry,
     /// How it has come into the conversation.
     pub placement: Placement,
+    /// The user's latest edit of it, with its time. The receipts are then those of the edit.
+    pub edit: Option<(MessageId, u64)>,
     /// Empty unless the message is the user's. In a group, the user's own entry shows that receipts were kept.
     pub receipts: BTreeMap<UserName, Receipt>,
     /// The offer that it makes.
     pub file: Option<FileReport>,
+}
+
+impl MessageRow {
+    /// Returns the message that has brought the text which the ticks are about.
+    pub fn ticked(&self) -> MessageId {
+        self.edit.map_or(self.entry.id, |(id, _)| id)
+    }
 }
 
 /// The rows at a position.
@@ -53,6 +62,12 @@ pub struct Rows {
 impl Rows {
     /// The rows of an empty conversation.
     pub const EMPTY: Rows = Rows { rows: Vec::new(), has_start: true, has_end: true, latest: None };
+
+    /// Returns the last messages, each by the id that its ticks are about.
+    pub fn last_ticked(&self, count: usize) -> impl Iterator<Item = MessageId> {
+        let ticked = |row: &Row| if let Row::Message(row) = row { Some(row.ticked()) } else { None };
+        self.rows.iter().rev().filter_map(ticked).take(count)
+    }
 
     /// Returns the ids of the messages.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = MessageId> {

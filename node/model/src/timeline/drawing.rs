@@ -22,8 +22,8 @@ use crate::people::screen_names::is_hashed_group;
 use crate::session::mentions::{self, Me};
 use crate::session::row_query::{MessageRow, Row, RowAnswer, Rows};
 use crate::{
-    Argument, Chat, FileOffer, FileReport, FileState, GroupSummary, Naming, NoticeChoice, ReadersNames, Text,
-    Title, sentence,
+    Argument, Chat, FileOffer, FileReport, FileState, GroupSummary, Naming, NoticeChoice, ReadersNames,
+    Sentence, Text, Title, sentence,
 };
 
 /// The time after which a held message is shown. Most wait for less than a round trip.
@@ -131,7 +131,8 @@ impl Drawing<'_> {
 
     /// Returns the user's conversations, and those of which only the messages are left.
     fn conversations(&self) -> (Vec<Conversation>, Vec<Conversation>) {
-        let groups = self.present.groups.keys().chain(self.reported.groups.keys());
+        let groups =
+            self.present.groups.keys().chain(self.reported.groups.keys()).chain(&self.present.removed);
         let mut chats: BTreeSet<Chat> = groups.copied().map(Chat::Group).collect();
         chats.extend(self.stored.unread.keys().chain(self.pending.iter().map(|pending| &pending.chat)));
         // The way to a former conversation leads through the present one, even if that is empty.
@@ -174,8 +175,10 @@ impl Drawing<'_> {
     fn group(&self, name: GroupName) -> Option<Group> {
         let mut group = self.reported.groups.get(&name).cloned().unwrap_or_default();
         let Some(&membership) = self.present.groups.get(&name) else {
-            let is_removed = group.membership == Membership::Removed;
-            return is_removed.then(|| Group { members: Vec::new(), absent: Vec::new(), ..group });
+            let title = self.title_of(name).cloned();
+            let removed =
+                Group { membership: Membership::Removed, title, is_secret: true, ..Group::default() };
+            return self.present.removed.contains(&name).then_some(removed);
         };
         group.membership = membership;
         group.title = self.title_of(name).cloned();
@@ -234,6 +237,7 @@ impl Drawing<'_> {
             is_nearby: self.is_nearby(user),
             is_blocked: self.present.blocked.contains(&user),
             is_verified: self.present.verified.contains(&user),
+            why_waiting: self.why_waiting(user).map(|why| why.capitalised().isolated(&self.names)),
             could_be: self.present.candidates.get(&user).into_iter().flatten().map(recognising).collect(),
             host: member.and_then(|member| member.host).or(self.present.hosts.get(&user).copied()),
             route: match member.map(|member| member.reached).or(is_absent.then_some(Reached::No)) {
@@ -253,6 +257,19 @@ impl Drawing<'_> {
         }
     }
 
+    /// Returns what holds private messages to a user back, unless that is only being out of reach.
+    fn why_waiting(&self, user: UserName) -> Option<Sentence> {
+        let Present { awaiting_trust, hosts, members, away, .. } = self.present;
+        if awaiting_trust.contains(&user) {
+            return Some(sentence!("{user} has a new key. Your message waits until you have compared codes"));
+        }
+        let is_member = members.values().flatten().any(|member| member.name == user)
+            || away.values().flatten().any(|member| member.name == user);
+        (hosts.contains_key(&user) && !is_member).then(|| {
+            sentence!("{user} no longer visits any of your groups, and gets your message only by coming back")
+        })
+    }
+
     /// Returns the items of a window. The `former` ones save parsing their markup again.
     pub(super) fn items(&self, chat: Chat, window: &Rows, former: &[Item]) -> Vec<Item> {
         let Present { me, lasting_names, blocked, .. } = self.present;
@@ -260,7 +277,7 @@ impl Drawing<'_> {
         let former: BTreeMap<Key, &Message> =
             former.iter().filter_map(|it| Some((it.key, it.message()?))).collect();
         let followed: Vec<MessageId> =
-            window.ids().rev().take(if window.has_end { FOLLOWED } else { 0 }).collect();
+            window.last_ticked(if window.has_end { FOLLOWED } else { 0 }).collect();
         let mut items = Vec::new();
         for rows in window.rows.chunk_by(presence::belong_together) {
             items.push(match &rows[0] {
@@ -280,7 +297,7 @@ impl Drawing<'_> {
                             row.file.as_ref(),
                             former.get(&key).copied(),
                         );
-                        self.add_stored(&mut message, chat, row, followed.contains(&entry.id));
+                        self.add_stored(&mut message, chat, row, followed.contains(&row.ticked()));
                         Content::Message(message)
                     };
                     Item { key, at: Some(entry.text.written_at.unwrap_or(entry.at)), content }
@@ -369,13 +386,16 @@ impl Drawing<'_> {
             }
         }
         message.receipts.extend(receipts.iter().filter(|(user, _)| **user != me));
-        for &(_, user, live) in self.present.lacking.iter().filter(|(id, ..)| is_followed && *id == entry.id)
+        for &(_, user, live) in
+            self.present.lacking.iter().filter(|(id, ..)| is_followed && *id == row.ticked())
         {
             let known = message.receipts.entry(user).or_insert(live);
             *known = live.max(*known);
         }
         for (user, receipt) in &mut message.receipts {
-            if self.present.pages_seen.lacks(*user, entry, me) {
+            let pages = &self.present.pages_seen;
+            if pages.lacks(*user, entry, me) || row.edit.is_some_and(|(_, at)| pages.is_closed_at(*user, at))
+            {
                 *receipt = Receipt::Stored.min(*receipt);
             }
         }

@@ -213,8 +213,7 @@ impl Timeline {
         if matches!(record, JournalRecord::Accepted(_)) {
             self.arrivals += 1;
         }
-        if let JournalRecord::Erased(chat, ..) = *record {
-            self.reported.forget_removed(chat);
+        if let JournalRecord::Erased(..) = record {
             self.note_deletion();
         }
         if let Some(chat) = record.changed_chat().filter(|_| self.reader.is_some()) {
@@ -386,7 +385,7 @@ impl Timeline {
     pub fn followed(&self) -> Vec<(Chat, MessageId)> {
         let mut followed = Vec::new();
         for (position, window) in self.stored.windows.iter().filter(|(_, window)| window.has_end) {
-            followed.extend(window.ids().rev().take(FOLLOWED).map(|id| (position.chat, id)));
+            followed.extend(window.last_ticked(FOLLOWED).map(|id| (position.chat, id)));
         }
         followed
     }

@@ -130,6 +130,8 @@ pub struct Person {
     pub is_blocked: bool,
     /// Whether codes were compared.
     pub is_verified: bool,
+    /// Why a private message to the user waits, if being out of reach is not the reason.
+    pub why_waiting: Option<String>,
     /// A choice for each known person whose new key this user may be.
     pub could_be: Vec<NoticeChoice>,
     /// The host of a visitor.

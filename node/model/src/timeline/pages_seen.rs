@@ -18,6 +18,11 @@ impl PagesSeen {
             Some(own_time) if message.from == me => own_time,
             _ => message.at,
         };
-        user != message.from && self.0.get(&user).is_some_and(|seen_at| *seen_at <= written_at)
+        user != message.from && self.is_closed_at(user, written_at)
+    }
+
+    /// Whether a user is a visitor whose page has not been there since this time.
+    pub(super) fn is_closed_at(&self, user: UserName, at: u64) -> bool {
+        self.0.get(&user).is_some_and(|seen_at| *seen_at <= at)
     }
 }

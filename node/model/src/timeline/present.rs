@@ -39,6 +39,8 @@ pub struct Present {
     pub retired: BTreeSet<UserName>,
     /// The keys that claim a known person's place. A question stands for each, so no list offers it as a new person.
     pub claims: BTreeSet<UserName>,
+    /// The persons who get no message until the user has answered the question about their new keys.
+    pub awaiting_trust: BTreeSet<UserName>,
     /// The known persons whose new key each user may be.
     pub candidates: BTreeMap<UserName, Vec<UserName>>,
     /// The host of each visitor.
@@ -49,6 +51,8 @@ pub struct Present {
     pub pages_seen: PagesSeen,
     /// The user's state in each group.
     pub groups: BTreeMap<GroupName, Membership>,
+    /// The groups from which the user was removed.
+    pub removed: BTreeSet<GroupName>,
     /// The present and the earlier ids of those that the user is in.
     pub group_ids: BTreeSet<GroupId>,
     /// Their stored titles. Events tell a title only after the group was joined.

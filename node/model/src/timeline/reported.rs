@@ -9,10 +9,10 @@ use decury::base::recent::Recent;
 use decury::base::time::Instant;
 use decury::endpoint::{Cause, HeldMessage};
 
-use super::overview::{Group, Membership};
+use super::overview::Group;
 use super::standing::StandingNotices;
 use crate::records::files::LISTED_MAX;
-use crate::{Chat, FileReport, FileState, GroupSummary, Notice, PeopleNotice, SessionEvent};
+use crate::{FileReport, FileState, GroupSummary, Notice, PeopleNotice, SessionEvent};
 
 /// The time without news after which the speed of a transfer to another user is unknown.
 const STALLED_AFTER: Duration = Duration::from_secs(5);
@@ -65,12 +65,7 @@ impl Reported {
                 group.absent.drain(..group.absent.len().saturating_sub(MEMBERS_MAX));
             }
             SessionEvent::Titled { group, title, .. } => self.group(*group).title.clone_from(title),
-            SessionEvent::Left { group, .. } => {
-                self.groups.retain(|name, it| name != group || it.membership == Membership::Removed);
-            }
-            SessionEvent::Notice { notice: Notice::People(PeopleNotice::Expelled(group, _)), .. } => {
-                self.group(*group).membership = Membership::Removed;
-            }
+            SessionEvent::Left { group, .. } => _ = self.groups.remove(group),
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
                 self.group(*group).absent.retain(|absent| absent != user);
             }
@@ -98,11 +93,6 @@ impl Reported {
         if self.heard.len() > LISTED_MAX {
             self.heard.pop_first();
         }
-    }
-
-    /// Takes a group off the list, if the user has been removed from it.
-    pub(super) fn forget_removed(&mut self, chat: Chat) {
-        self.groups.retain(|&name, it| Chat::Group(name) != chat || it.membership != Membership::Removed);
     }
 
     fn group(&mut self, group: GroupName) -> &mut Group {

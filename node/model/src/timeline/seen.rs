@@ -53,9 +53,12 @@ impl Seen {
     pub(super) fn rest(&self, chat: Chat, unread: &[UnreadMessage], coming: &BTreeSet<Key>) -> Unread {
         let is_unseen = |id| !self.contains(chat, id) && !coming.contains(&Key::Message(id));
         let rest = unread.iter().filter(|message| is_unseen(message.id));
+        let last_seen =
+            unread.iter().filter(|message| !is_unseen(message.id)).map(|message| message.rank).max();
         Unread {
             count: rest.clone().count(),
             mentions: rest.clone().filter(|message| message.is_mention).count(),
+            later: rest.clone().filter(|message| last_seen.is_some_and(|rank| rank < message.rank)).count(),
             first: rest.min_by_key(|message| message.rank).map(|message| Key::Message(message.id)),
         }
     }

@@ -6,9 +6,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use decury::base::id::{Incarnation, MemberId, MessageId, ViewId};
 use decury::endpoint::Cause;
-use decury::endpoint::{HeldMessage, MissingNumber, Reached, Spread, WaitsFor};
+use decury::endpoint::{HeldMessage, MissingNumber, Reached, WaitsFor};
 use decury::endpoint::{VectorClock, ViewInfo, ViewMember};
 use decury::identity::UserKey;
+use decury_model::messages::rows::Receipt;
 use decury_model::records::journal_record::FoundMessage;
 use decury_model::session::sample;
 use decury_model::{Alerts, Notice, PeopleNotice, Program};
@@ -375,7 +376,7 @@ fn an_error_names_its_line_if_the_input_is_no_terminal() {
 fn the_members_that_have_a_message_are_named() {
     let id = MessageId { sender: ANN, count: 1 };
     let members =
-        vec![(name("bob"), Spread::Delivered), (name("cid"), Spread::Held), (name("dan"), Spread::Sent)];
+        vec![(name("bob"), Receipt::Delivered), (name("cid"), Receipt::Held), (name("dan"), Receipt::Sent)];
     for (members, words) in [
         (members, "bob has it\ncid has received it, and it waits there\ndan does not have it yet\n"),
         (vec![], "it is not known who has this message\n"),
@@ -528,7 +529,7 @@ fn notices_and_answers_use_the_name_that_people_see() {
     for event in [
         SessionEvent::Notice { re: None, notice: Notice::PeerSuspected { group: name("lobby"), user } },
         SessionEvent::Stored { id, to: user, text: Text::plain("hi".into()), carrier: None },
-        SessionEvent::Info { re: None, id, members: vec![(user, Spread::Delivered)], at_host: vec![] },
+        SessionEvent::Info { re: None, id, members: vec![(user, Receipt::Delivered)], at_host: vec![] },
         SessionEvent::Nearby { users: vec![user], groups: Vec::new() },
     ] {
         let (_, status) = shown(true, &[SessionEvent::Named { user, name: Some(name("李明")) }, event]);
@@ -545,7 +546,7 @@ fn a_visitor_without_a_page_is_away_in_each_list() {
     let events = [
         SessionEvent::Members { re: None, group: name("lobby"), members, away: vec![] },
         SessionEvent::Users { re: None, users, more_after: None },
-        SessionEvent::Info { re: None, id, members: vec![(pia, Spread::Delivered)], at_host: vec![pia] },
+        SessionEvent::Info { re: None, id, members: vec![(pia, Receipt::Delivered)], at_host: vec![pia] },
     ];
     let lists =
         "in #lobby:\n  pia (away since <7>)\nusers:\n  pia (away since <7>)\npia is away, and it is stored\n";

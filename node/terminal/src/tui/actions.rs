@@ -217,7 +217,7 @@ impl App {
     /// Sends or runs the draft. With `is_text` it is a message, whatever it looks like.
     pub(super) fn enter(&mut self, is_text: bool) {
         let (draft, chat, is_pasted) = (self.draft.text(), self.state.open, self.draft.is_pasted);
-        let typed = Typed { text: draft, chat, reply_to: None, is_pasted, is_text };
+        let typed = Typed { text: draft, chat, reply_to: None, is_pasted, is_text, is_on_page: false };
         let command = match self.purpose {
             Some(Purpose::Edit(id, _)) => {
                 parse(&format!("!edit {id} {draft}"), chat, self.state.model.names())
@@ -363,5 +363,5 @@ fn has_text(command: &Command) -> bool {
 }
 
 fn parse(text: &str, chat: Option<Chat>, names: &Names) -> Option<Command> {
-    Typed { text, chat, reply_to: None, is_pasted: false, is_text: false }.command(names)
+    Typed { text, chat, reply_to: None, is_pasted: false, is_text: false, is_on_page: false }.command(names)
 }

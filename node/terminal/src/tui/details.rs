@@ -55,7 +55,7 @@ pub(super) fn of_person(state: &State, user: UserName) -> Vec<String> {
 pub(super) fn of_message(state: &State, message: &Message) -> String {
     let remarks = [
         (Flag::Unproven, "Unproven: another member passed it on, and could have changed it."),
-        (Flag::CaughtUp, "Written earlier, while you were not here."),
+        (Flag::CaughtUp, "Fetched afterwards, from another computer or a mailbox."),
         (Flag::NotUniform, "Members who lost the connection may lack it."),
     ];
     let remarks = remarks.into_iter().filter(|(flag, _)| message.flags.contains(flag));

@@ -5,8 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use decury::base::id::{MessageId, UserName};
 use decury_engine::rig::NodeDisk;
 use decury_model::messages::rows::Receipt;
+use decury_model::messages::rows::UNREAD_MAX;
 use decury_model::records::journal_record::HistoryEntry;
-use decury_model::{Chat, Restored};
+use decury_model::session::mentions::Me;
+use decury_model::session::row_query::RowQuery;
+use decury_model::{Chat, Names, Restored, StoreReply, StoreTask};
 
 use super::diary::Diary;
 use super::meetings::{self, Meeting};
@@ -125,7 +128,7 @@ pub(super) fn has_history(setup: &Setup, diary: &Diary, newcomer: HostId) -> Ver
 pub(super) fn is_notified(setup: &Setup, diary: &Diary, host: HostId) -> Verdict {
     let user = &diary.users[host.0];
     let Some(disk) = &user.disk else { return Ok(()) };
-    let is_read = |chat, id| diary.is_read(setup, host, chat, id);
+    let is_read = |id| diary.is_read(setup, host, id);
     let missing = user.desktop.missing(disk, is_read);
     require(missing.is_none(), "notifications", || format!("{host} shows none for {missing:?}"))
 }
@@ -258,7 +261,31 @@ pub(super) fn all(setup: &Setup, diary: &Diary, members: &[HostId]) -> Verdict {
             withdrawals(one, other, Chat::Group(setup.group), Chat::Group(setup.group))?;
         }
         causality(&duty, &stores, one)?;
+        unread_marks(setup, diary, one)?;
         diary.deletions.check_disk(setup, members, one.host, one.disk)?;
+    }
+    Ok(())
+}
+
+/// Checks that a message counts as read only if the user has had it before her eyes, on one of her computers.
+fn unread_marks(setup: &Setup, diary: &Diary, store: &Store<'_>) -> Verdict {
+    let me = Me::new(Some(store.name), &Names::default());
+    let query = RowQuery { positions: Vec::new(), counted: None, me, hidden: Vec::new() };
+    let Some(StoreReply::Rows(Ok(rows))) = store.disk.preview(&[StoreTask::Rows(Box::new(query))]).pop()
+    else {
+        return Err(("only what was shown is read", format!("{} cannot count", store.host)));
+    };
+    for (&chat, unread) in rows.unread.iter().filter(|(_, unread)| unread.len() < UNREAD_MAX) {
+        for line in store.disk.messages(chat) {
+            let counts =
+                line.from != store.name && !line.text.is_withdrawn() && line.text.announcement.is_none();
+            let is_seen =
+                diary.may_have_read(store.host, line.id) || diary.is_read(setup, store.host, line.id);
+            let is_true = !counts || is_seen || unread.iter().any(|it| it.id == line.id);
+            require(is_true, "only what was shown is read", || {
+                format!("{} takes {} of {chat:?} for read", store.host, line.id)
+            })?;
+        }
     }
     Ok(())
 }

@@ -128,9 +128,7 @@ pub(super) struct User {
     /// Whether it has ever reported a gap.
     has_gap: bool,
     read_here: BTreeSet<MessageId>,
-    /// The highest sort time that the user has read in each conversation on this computer.
-    read_up_to: BTreeMap<Chat, u64>,
-    /// The messages up to those times. They stay read if an answer about a key moves them to another conversation.
+    /// The messages that were stored when the user read their conversation on this computer.
     read_stored: BTreeSet<MessageId>,
     /// The number of steps after which the program is killed.
     pub(super) steps_left: Option<u64>,
@@ -212,9 +210,6 @@ impl User {
     pub(super) fn note_read(&mut self, chat: Chat, id: MessageId) {
         let listed = Vec::from_iter(self.disk.iter().flat_map(|disk| disk.listed(chat)));
         self.read_stored.extend(listed.iter().map(|listed| listed.id));
-        let highest = listed.iter().map(|listed| listed.sort_time).max().unwrap_or(0);
-        let read_up_to = self.read_up_to.entry(chat).or_default();
-        *read_up_to = highest.max(*read_up_to);
         // The user's own private messages have no event.
         let end = self.arrived.iter().position(|it| it.1 == id).map_or(self.arrived.len(), |place| place + 1);
         let above = self.arrived_before.iter().chain(&self.arrived[..end]);
@@ -354,18 +349,17 @@ impl Diary {
         self.users[twin.0].joined = self.users[owner.0].joined;
     }
 
-    /// Whether the user has read a message on this computer, or a later one on another.
-    pub(super) fn is_read(&self, setup: &Setup, host: HostId, chat: Chat, id: MessageId) -> bool {
+    /// Whether the user has read a message on this computer or another.
+    pub(super) fn is_read(&self, setup: &Setup, host: HostId, id: MessageId) -> bool {
+        let mut others =
+            setup.hosts().filter(|other| *other != host && setup.owner(*other) == setup.owner(host));
+        self.users[host.0].read_here.contains(&id) || others.any(|other| self.may_have_read(other, id))
+    }
+
+    /// Whether a message was on a computer when the user read its conversation there.
+    pub(super) fn may_have_read(&self, host: HostId, id: MessageId) -> bool {
         let user = &self.users[host.0];
-        let own: Vec<HostId> =
-            setup.hosts().filter(|other| setup.owner(*other) == setup.owner(host)).collect();
-        let read_up_to = own.iter().filter_map(|host| self.users[host.0].read_up_to.get(&chat)).max();
-        let mut listed = user.disk.iter().flat_map(|disk| disk.listed(chat));
-        let is_read_elsewhere =
-            own.len() > 1 && listed.any(|it| it.id == id && Some(&it.sort_time) <= read_up_to);
-        let is_moved =
-            own.iter().any(|other| *other != host && self.users[other.0].read_stored.contains(&id));
-        user.read_here.contains(&id) || is_read_elsewhere || is_moved
+        user.read_here.contains(&id) || user.read_stored.contains(&id)
     }
 
     pub(super) fn begin_run(&mut self, setup: &Setup, host: HostId, disk: NodeDisk, is_new: bool) {

@@ -53,15 +53,10 @@ impl Desktop {
     }
 
     /// Returns a message that is still unread and has had no notification. `is_read` knows what the user has read.
-    pub(super) fn missing(
-        &self,
-        disk: &NodeDisk,
-        is_read: impl Fn(Chat, MessageId) -> bool,
-    ) -> Option<MessageId> {
+    pub(super) fn missing(&self, disk: &NodeDisk, is_read: impl Fn(MessageId) -> bool) -> Option<MessageId> {
         for (&chat, due) in self.due.iter().filter(|(_, due)| !due.is_empty()) {
             let mut lines = disk.messages(chat).into_iter().filter(|it| !self.past.contains(&it.id));
-            let missing =
-                lines.find(|it| due.contains(&it.id) && !it.text.is_withdrawn() && !is_read(chat, it.id));
+            let missing = lines.find(|it| due.contains(&it.id) && !it.text.is_withdrawn() && !is_read(it.id));
             if let Some(line) = missing {
                 return Some(line.id);
             }

@@ -2,10 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
 use decury_model::messages::rows::{Key, Receipt};
-use decury_model::timeline::{Content, Delivery, Scene};
-use decury_model::{Chat, JournalRecord, StoreTask};
+use decury_model::payload;
+use decury_model::payload::extra::Extra;
+use decury_model::timeline::{Content, Delivery, Flag, Scene};
+use decury_model::{Change, Chat, JournalRecord, StoreTask};
 
 use super::Verdict;
 
@@ -18,6 +21,8 @@ pub(crate) struct Ledger {
     /// The messages that sessions have given to their stores.
     received: BTreeSet<MessageCopy>,
     durable: BTreeSet<MessageCopy>,
+    /// The edit that has given a message this text.
+    edits: BTreeMap<(MessageId, Bytes), MessageId>,
     /// The users who have ever blocked a correspondent. They confirm private messages that they drop, to hide that.
     blocks: BTreeSet<(UserName, Chat)>,
     /// The receipts that each author has seen last.
@@ -56,6 +61,15 @@ impl Ledger {
             && person.is_blocked
         {
             self.blocks.insert((user, Chat::User(person.name.first_handle())));
+        }
+        if let StoreTask::Append(JournalRecord::Accepted(accepted)) = task {
+            for (message, _) in &accepted.messages {
+                if let Some(Extra::Amendment(amendment)) = payload::hidden(accepted.chat, &message.payload)
+                    && let Change::Edit(text) = amendment.change
+                {
+                    self.edits.insert((amendment.target, text), message.id);
+                }
+            }
         }
         self.received.extend(copies_in(user, task));
     }
@@ -97,6 +111,13 @@ impl Ledger {
         let copies = if matches!(chat, Chat::User(_)) { &self.durable } else { &self.received };
         for item in &scene.items {
             let (Key::Message(id), Content::Message(message)) = (item.key, &item.content) else { continue };
+            // The ticks are about the text that stands beside them.
+            let is_edit = message.author == user && message.flags.contains(&Flag::Edited);
+            let edit = self.edits.get(&(id, message.text.clone().into())).copied().filter(|_| is_edit);
+            if edit.is_some() {
+                *self.reached.entry("ticks of edits").or_default() += 1;
+            }
+            let id = edit.unwrap_or(id);
             let is_for_all = message.delivery == Some(Delivery::Delivered);
             if is_for_all && message.receipts.is_empty() {
                 return Err(("marks are true", format!("{id} is delivered, but to no one")));

@@ -100,7 +100,8 @@ impl SignInStatus {
 
     /// Reports a refusal. Returns the reason to end if it concerns the first sign-in.
     ///
-    /// A tracker that is only remembered, or was just adopted from an invitation, cannot end the session.
+    /// A tracker that is only remembered, or was just adopted from an invitation, cannot end the session. Nor can any
+    /// while the user has a page.
     #[must_use]
     pub(crate) fn handle_refused(
         &mut self,
@@ -110,6 +111,7 @@ impl SignInStatus {
     ) -> Option<Ending> {
         let user = core.config.name;
         core.sign_in_due = Instant::ZERO;
+        core.has_optional_tracker |= core.config.has_page;
         // The account may be with a thief's key, or the tracker may be too old to move it.
         let has_new_key = core.people.is_successor(core.me) || core.people.is_retired(core.me);
         if is_adopted || self.signed_in_before || core.has_optional_tracker || has_new_key {

@@ -39,6 +39,8 @@ pub struct SessionConfig {
     pub discover: bool,
     /// Whether to report the users and groups in reach unasked.
     pub lists_nearby: bool,
+    /// Whether the user has a page, which would only show that the node has gone if a tracker's refusal ended it.
+    pub has_page: bool,
     /// Whether to ask for each group's messages while away, unless the user types `!keep off`.
     pub subscribes: bool,
     /// Time without a message after which a member is suspected.
@@ -90,6 +92,7 @@ impl SessionConfig {
             peers: Vec::new(),
             discover: false,
             lists_nearby: false,
+            has_page: false,
             subscribes: false,
             suspect_after: SUSPECT_AFTER,
             rests: false,

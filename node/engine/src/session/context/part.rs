@@ -104,6 +104,8 @@ pub(crate) enum Effect {
     Rekeyed(GroupName),
     /// This node's user has been removed from a group.
     Expelled(GroupName),
+    /// This user must get an invitation to the group.
+    Invite(GroupName, UserName),
     /// The message that advises a user to follow to this key has waited, and is now on its way.
     RepeatOffer(UserName, GroupKey),
     /// A user must get this private message.

@@ -1,17 +1,23 @@
 //! The user's stays in groups, for the program around the session. Its doors and visits last only as long as these.
 
+use std::collections::BTreeSet;
+
+use decury::base::id::GroupName;
 use decury_model::groups::stay::{self, Stay, Stays};
-use decury_model::{JournalRecord, Restored};
+use decury_model::messages::rows::{GroupChange, SystemLine};
+use decury_model::{Chat, JournalRecord, Restored};
 
 #[derive(Clone, Debug)]
 pub(crate) struct OwnStays {
     pub(crate) of: Stays,
+    /// The groups in which a removal has ended the stay, until the user deletes their messages.
+    pub(crate) removed: BTreeSet<GroupName>,
     begun: u64,
 }
 
 impl OwnStays {
     pub(super) fn new(restored: &Restored) -> OwnStays {
-        OwnStays { of: stay::restore(restored), begun: 0 }
+        OwnStays { of: stay::restore(restored), removed: restored.removed.clone(), begun: 0 }
     }
 
     /// Changes as the store does. Quitting leaves no record, and so ends no stay.
@@ -19,9 +25,15 @@ impl OwnStays {
         match *record {
             JournalRecord::Joined { group, .. } if !matches!(self.of.get(&group), Some(Stay::Lasting(_))) => {
                 self.begun += 1;
+                self.removed.remove(&group);
                 self.of.insert(group, Stay::Lasting(self.begun));
             }
             JournalRecord::Left { group } => _ = self.of.insert(group, Stay::Over),
+            JournalRecord::Line { group, line: SystemLine::Change(GroupChange::Expelled(_)) } => {
+                _ = self.removed.insert(group)
+            }
+            JournalRecord::Erased(Chat::Group(group), ..) => _ = self.removed.remove(&group),
+            JournalRecord::Renamed { from, to } if self.removed.remove(&from) => _ = self.removed.insert(to),
             _ => {}
         }
     }

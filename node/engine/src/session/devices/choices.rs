@@ -114,7 +114,10 @@ impl Choices {
                     self.record(core, DatedChoice { at: at.saturating_add(1), choice });
                 }
             }
-            JournalRecord::Person(ref person) => self.choose(core, of_person(core.me, person)),
+            // The user's own profile also changes without a choice of a name.
+            JournalRecord::Person(ref person) if person.key != core.me => {
+                self.choose(core, of_person(core.me, person))
+            }
             _ => {}
         }
     }

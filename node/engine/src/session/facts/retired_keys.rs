@@ -32,6 +32,24 @@ impl KnownGroup {
         inside.map(|it| (it.old, it.name)).collect()
     }
 
+    /// Invites a member who has started afresh, unless that is up to an admin. An open group has none, and none outranks a founder.
+    fn invite_successor(&self, core: &mut Core, group: GroupName, old: UserKey) {
+        let Some(entry) = core.rosters.get(group, old).filter(|entry| !entry.has_left) else { return };
+        let has_admin = self.stored.facts.charter.as_ref().is_some_and(|charter| charter.founder() != old);
+        if has_admin
+            || core.people.has_statement(old)
+            || core.people.is_own(old)
+            || core.config.host.is_some()
+        {
+            return;
+        }
+        let is_outside =
+            |new: &UserKey| core.people.is_accepted(*new) && core.rosters.get(group, *new).is_none();
+        if let Some(new) = core.people.successors(old).into_iter().find(is_outside) {
+            core.push(Effect::Invite(group, core.people.name_of(entry.name, new)));
+        }
+    }
+
     /// Returns why this computer must not remove a retired key by itself: a wrong answer must not cost a member the place.
     pub(super) fn doubt(&self, core: &Core, key: UserKey) -> Option<Doubt> {
         if core.people.is_contested(key) {
@@ -65,9 +83,10 @@ fn expect_again(core: &mut Core, group: GroupName, key: UserKey, recantation: &R
 
 impl Facts {
     /// Notes that the user has just retired or restored these keys. Such an answer overrules what a group has done about an earlier one.
-    pub(crate) fn note_answer(&mut self, keys: &BTreeSet<UserKey>) {
-        for known in self.groups.values_mut() {
+    pub(crate) fn note_answer(&mut self, core: &mut Core, keys: &BTreeSet<UserKey>) {
+        for (&group, known) in &mut self.groups {
             known.answered_here.extend(keys);
+            keys.iter().for_each(|&old| known.invite_successor(core, group, old));
         }
     }
 
@@ -183,6 +202,10 @@ impl Facts {
         let Some((key, entry)) = accepted else { return };
         core.expect_back(group, key, true);
         self.let_in(core, None, (group, entry.name, key));
+        // Whoever has started afresh has no group that could follow a new key.
+        if !core.people.retirements().any(|it| it.new == key && it.statement.is_some()) {
+            core.push(Effect::Invite(group, core.people.name_of(entry.name, key)));
+        }
         let was_admin = charter.admins().any(|(admin, _)| core.people.has_replaced(key, admin));
         if was_admin && charter.founder() == core.me && charter.has_room() {
             charter.decide(core.letters.user(), Decision::Admin(key, entry.name));

@@ -48,6 +48,13 @@ const LISTED_WITHIN: Duration = Duration::from_secs(5);
 /// The same for the writer of an invitation, who is often gone.
 const INVITER_WITHIN: Duration = Duration::from_secs(3);
 
+/// When a line must not lead into its group, and why.
+#[derive(Clone, Debug)]
+pub(crate) enum Objection {
+    IfNew(Sentence),
+    IfExisting(Sentence),
+}
+
 impl Groups {
     /// Starts to join a group.
     pub(crate) fn join(&mut self, core: &mut Core, group: GroupName, intent: JoinIntent) {
@@ -243,22 +250,23 @@ impl Groups {
         }
     }
 
-    /// Lets the join of this line fail with a hint, if neither a tracker nor a peer knows a member.
-    pub(crate) fn refuse_founding(&mut self, line: u64, hint: Sentence) {
-        self.unless_new.insert(line, hint);
+    /// Lets the join of this line fail if a tracker or a peer knows a member, or if none does.
+    pub(crate) fn object(&mut self, line: u64, objection: Objection) {
+        self.objections.insert(line, objection);
     }
 
-    /// Returns why a request must not found its group, and forgets that.
-    pub(super) fn take_objection(&mut self, intent: JoinIntent) -> Option<Sentence> {
-        self.unless_new.remove(&intent.re?)
+    /// Returns when a request must fail, and forgets that.
+    pub(super) fn take_objection(&mut self, intent: JoinIntent) -> Option<Objection> {
+        self.objections.remove(&intent.re?)
     }
 
     /// Joins the group through its known members.
     pub(super) fn enter(&mut self, core: &mut Core, intent: JoinIntent, join: JoinGroup) {
         let JoinGroup { name: group, id, order, .. } = join;
-        let objection = self.take_objection(intent);
         let is_new = join.contacts.is_empty();
-        if is_new && let Some(hint) = objection {
+        if let (Some(Objection::IfNew(hint)), true) | (Some(Objection::IfExisting(hint)), false) =
+            (self.take_objection(intent), is_new)
+        {
             core.ask_to_leave(group);
             return self.fail(core, group, intent, (ErrorCode::BadCommand, hint));
         }

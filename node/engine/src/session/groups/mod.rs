@@ -18,12 +18,12 @@ use decury::machine::Wakeup;
 use decury::order::Order;
 use decury_model::timeline::Membership;
 use decury_model::{
-    Chat, ErrorCode, JournalRecord, Login, Names, Notice, PeopleNotice, Restored, Sentence, SessionEvent,
-    sentence,
+    Chat, ErrorCode, JournalRecord, Login, Names, Notice, PeopleNotice, Restored, SessionEvent, sentence,
 };
 use decury_tracker::protocol::messages::GroupReport;
 
 use crate::session::context::{Core, Effect, GroupState, JoinIntent, Leave, Part, select};
+pub(crate) use join::Objection;
 pub(crate) use join::node_contact;
 
 /// This node's groups.
@@ -49,8 +49,8 @@ pub(crate) struct Groups {
     pub(crate) has_failed_join: bool,
     /// Groups that this node is looking for among peers, and when it founds them.
     founded_at: BTreeMap<GroupName, Instant>,
-    /// Lines that may join a group but not found it, each with the reason. Its join takes an entry out, however it ends.
-    unless_new: BTreeMap<u64, Sentence>,
+    /// The lines that must only found their groups, or only join them.
+    objections: BTreeMap<u64, Objection>,
     /// Groups in which this node has given its place to another computer of the user, and when it enters them again.
     aside_until: BTreeMap<GroupName, Instant>,
     /// Groups with a full view of which the user has not been told, and when to tell if this node is still outside.

@@ -38,7 +38,7 @@ pub(crate) struct Progress {
 struct AskedInfo {
     re: Option<u64>,
     id: MessageId,
-    members: Vec<(UserName, Spread)>,
+    members: Vec<(UserName, Receipt)>,
     /// Whether those states lack nothing. The store then only says when the message came, which decides if a visitor has it.
     is_complete: bool,
 }
@@ -101,14 +101,15 @@ impl Progress {
         keeper: &Keeper,
         (re, group, id): (Option<u64>, GroupName, MessageId),
     ) {
-        let mut members = spread(core, keeper, group, id);
+        let mut members =
+            Vec::from_iter(spread(core, keeper, group, id).into_iter().map(|(user, it)| (user, it.into())));
         // Members beside another computer of the user confirm through that, and so only to the store.
         if core.endpoint.is_past(group, id) || core.company_elsewhere(group).next().is_some() {
             return self.ask_store(core, AskedInfo { re, id, members, is_complete: false });
         }
         for away in core.away(group) {
             if members.iter().all(|(user, _)| *user != away.name) {
-                members.push((away.name, Spread::Sent));
+                members.push((away.name, Receipt::Sent));
             }
         }
         let PagesSeen(visitors) = core.pages_seen();
@@ -134,14 +135,14 @@ impl Progress {
         let (me, pages) = (core.config.name, core.pages_seen());
         if !is_complete {
             receipts.remove(&me);
-            for (user, spread) in members {
-                let known = receipts.entry(user).or_insert(Receipt::Sent);
-                *known = Receipt::from(spread).max(*known);
+            for (user, live) in members {
+                let known = receipts.entry(user).or_insert(live);
+                *known = live.max(*known);
             }
-            members = receipts.into_iter().map(|(user, receipt)| (user, receipt.into())).collect();
+            members = receipts.into_iter().collect();
         }
         let delivered =
-            members.iter().filter(|(_, spread)| *spread == Spread::Delivered).map(|(user, _)| *user);
+            members.iter().filter(|(_, receipt)| *receipt == Receipt::Delivered).map(|(user, _)| *user);
         let at_host = delivered.filter(|user| message.is_some_and(|it| pages.lacks(*user, it, me))).collect();
         core.emit(SessionEvent::Info { re, id, members, at_host });
     }

@@ -93,6 +93,7 @@ impl Session {
             Command::UnlessNew(hint, command) => self.join_unless_new(re, hint, *command),
             Command::Switch { group } => self.act_on(re, Some(group), GroupAction::Switch),
             Command::CreateSecret { group, order } => self.create_secret(re, group, order),
+            Command::Create { title, order, is_secret } => self.create(re, title, order, is_secret),
             Command::Invite { group } => self.act_on(re, group, GroupAction::Invite),
             Command::Accept { invitation } => self.accept(re, &invitation),
             Command::TalkTo { user } => self.groups.talk_to(core, re, user),

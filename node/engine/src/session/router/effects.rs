@@ -4,10 +4,10 @@
 //! before those of the work that it causes.
 
 use decury::base::address::outside_address;
-use decury_model::Chat;
 use decury_model::payload::extra::Extra;
 use decury_model::payload::group_codec;
 use decury_model::people::choice::{Choice, DatedChoice};
+use decury_model::{Chat, Management};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
@@ -189,6 +189,9 @@ impl Session {
                 self.keeper.handle_rekeyed(core, group);
             }
             Effect::Expelled(group) => self.act_on(None, Some(group), GroupAction::Leave),
+            Effect::Invite(group, user) => {
+                self.act_on(None, Some(group), GroupAction::Manage(Management::Invite(user)))
+            }
             Effect::RepeatOffer(to, key) => self.facts.repeat_offer(core, to, key),
             Effect::Tell(to, text) => self.write(None, to, text),
             Effect::ReceiptsDue => self.receipts.look(core, &self.keeper),

@@ -6,11 +6,14 @@ use decury::base::id::GroupName;
 use decury::order::Order;
 use decury_model::groups::conversation::GroupIdentity;
 use decury_model::groups::invitation::SECRET_NAME_MAX;
-use decury_model::{Chat, Command, ErrorCode, InputLine, Invitation, PeopleNotice, Sentence, sentence};
+use decury_model::{
+    Chat, Command, ErrorCode, InputLine, Invitation, NamedGroup, PeopleNotice, Sentence, Title, sentence,
+};
 
 use super::waiting_lines::GroupAction;
 use crate::session::Session;
 use crate::session::account::tracker_token;
+use crate::session::groups::Objection;
 
 impl Session {
     /// Switches to the group with this handle, or to the secret one that is called so. Otherwise joins the open one with this name.
@@ -51,6 +54,42 @@ impl Session {
         self.act_on(re, Some(group), GroupAction::Join(order));
     }
 
+    /// Creates a group that a person has given this title. Two titles may lead to one name, so it may get another.
+    pub(super) fn create(&mut self, re: Option<u64>, title: Title, order: Option<Order>, is_secret: bool) {
+        let core = &mut self.core;
+        let is_namesake = |(group, named): (GroupName, &NamedGroup)| {
+            let handle = core.public_name(group);
+            !named.is_left && title.is_like(named.title.as_ref().map_or(handle.as_str(), Title::as_str))
+        };
+        if core.group_names().iter().any(is_namesake) {
+            let text = sentence!("you are in a group with this name already. Choose another name");
+            return core.error(re, ErrorCode::AlreadyJoined, text);
+        }
+        let mut name = title.any_handle();
+        // Friends find an open group by its name, so it keeps that of one which the user has left.
+        let has_history = is_secret && core.conversation(name).is_some();
+        if has_history
+            || core.groups.get(name).is_some()
+            || core.returns_to(name)
+            || !core.secret_groups_called(name).is_empty()
+        {
+            name = core.free_handle(name);
+        }
+        if title.as_str() != name.as_str() {
+            self.facts.suggest_title(core, name, title);
+        }
+        if is_secret {
+            return self.create_secret(re, name, order);
+        }
+        if let Some(line) = re {
+            let text = sentence!(
+                "an open group has this name already. Choose another name, or go to “Join a group”"
+            );
+            self.groups.object(line, Objection::IfExisting(text));
+        }
+        self.join(re, name, order);
+    }
+
     /// Returns the user's secret group of this name.
     fn own_secret(&self, name: GroupName) -> Option<GroupName> {
         let core = &self.core;
@@ -64,7 +103,7 @@ impl Session {
                 return self.core.error(re, ErrorCode::BadCommand, hint);
             }
             (None, Some(Chat::Group(name)), Some(line)) if self.core.conversation(name).is_none() => {
-                self.groups.refuse_founding(line, hint);
+                self.groups.object(line, Objection::IfNew(hint));
             }
             _ => {}
         }

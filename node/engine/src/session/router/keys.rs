@@ -122,7 +122,8 @@ impl Session {
             Ok(notice) => notice,
             Err((code, text)) => return core.error(re, code, text),
         };
-        self.facts.note_answer(&(&retired_before ^ core.people.retired()));
+        let changed = &retired_before ^ core.people.retired();
+        self.facts.note_answer(core, &changed);
         // Letters wait for the answer.
         self.inbox.rewind(core);
         core.push(Effect::ShareFacts);

@@ -4,6 +4,7 @@ use decury::base::id::{GroupName, UserName};
 use decury::identity::{KeyChange, UserKey};
 use decury_model::payload::note::Note;
 use decury_model::payload::stamp::Stamp;
+use decury_model::people::choice::Choice;
 use decury_model::records::journal_record::Lookup;
 use decury_model::{
     Chat, Command, DisplayName, DoorRequest, ErrorCode, InvitationLine, JournalRecord, Management,
@@ -45,6 +46,7 @@ impl Session {
         let core = &mut self.core;
         let (user, me) = (core.config.name, core.me);
         core.update_people(|people| people.edit(user, me, |me| me.display_name.clone_from(&name)));
+        self.devices.choices.choose(core, Choice::Nick(name.clone()));
         core.show_card();
         let is_ambiguous = core.people.names().shown().get(&user) != name.as_ref();
         core.report_change(re, PeopleNotice::Nick(name, is_ambiguous));

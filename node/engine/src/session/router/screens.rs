@@ -146,6 +146,12 @@ impl Session {
             former_names: core.people.former_names(),
             retired: core.people.retired_names(),
             claims: claims.map(|(user, _)| user).collect(),
+            awaiting_trust: core
+                .people
+                .iter()
+                .map(|(user, _)| user)
+                .filter(|user| core.people.awaits_trust(*user))
+                .collect(),
             candidates: candidates.filter(|(_, persons)| !persons.is_empty()).collect(),
             hosts: core
                 .people
@@ -161,6 +167,7 @@ impl Session {
             group_ids: core.rosters.groups().flat_map(|group| core.known_ids(group)).collect(),
             titles: core.titles.clone(),
             groups,
+            removed: core.stays.removed.clone(),
             lacking,
             unsent_files: core.offer_numbers.unsent().to_vec(),
             kept: self.files.kept_folder(),

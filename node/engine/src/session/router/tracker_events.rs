@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use bytes::Bytes;
 use decury::base::id::GroupName;
 use decury_model::{AccountNotice, JournalRecord, Notice, SessionEvent};
 use decury_tracker::client::{
@@ -146,6 +147,14 @@ impl Session {
                     self.reachability.forget(group, incarnation);
                 }
                 core.endpoint.probe(core.now, incarnation);
+            }
+            // This is another computer of the user.
+            TrackerNotice::Sought { contact } if contact.name == core.config.name => {
+                if !core.endpoint.reaches(core.now, contact.incarnation) {
+                    // The datagram is empty. It keeps the node wanted.
+                    core.endpoint.send_datagram(core.now, &node_contact(&contact), Bytes::new());
+                    core.endpoint.allow_outside_relay(core.now, contact.incarnation);
+                }
             }
             TrackerNotice::Sought { contact } => {
                 core.endpoint.look_for(core.now, contact.incarnation, &contact.addresses);

@@ -371,9 +371,13 @@ impl Pull {
                 self.wanted.clear();
                 self.has_left_some = true;
             }
-            (Query::Read, Answer::Read(0)) => {}
-            (Query::Read, Answer::Read(sort_time)) => {
-                core.append(JournalRecord::ReadElsewhere { chat: self.chat, sort_time });
+            (Query::Read, Answer::Read(0, ranges)) if ranges.is_empty() => {}
+            (Query::Read, Answer::Read(sort_time, ranges)) => {
+                core.append(JournalRecord::ReadElsewhere {
+                    chat: self.chat,
+                    sort_time,
+                    ranges: ranges.to_vec(),
+                });
             }
             (Query::Roster, Answer::Roster { entries, is_guest }) => {
                 let group = self.chat.group().ok_or(PullError::Misfit)?;

@@ -1,6 +1,6 @@
 //! Features in combination: second computers, notifications, carriers, wrong clocks and crashes.
 
-use decury::endpoint::Spread;
+use decury_model::messages::rows::Receipt;
 use decury_model::{Change, Chat, MessageRef, PeopleCommand, Response};
 
 use super::devices::second;
@@ -14,7 +14,7 @@ use crate::session::context::GroupState;
 
 const MINUTE: u64 = 60_000_000;
 
-fn info(world: &mut SessionWorld, node: usize, id: MessageId, user: &str) -> Option<Spread> {
+fn info(world: &mut SessionWorld, node: usize, id: MessageId, user: &str) -> Option<Receipt> {
     let SessionEvent::Info { members, .. } = world.answer(node, &format!("!info {id}")) else { panic!() };
     members.iter().find(|(name, _)| name.as_str() == user).map(|(_, spread)| *spread)
 }
@@ -117,7 +117,7 @@ fn a_second_computer_does_not_wait_for_the_members_to_refuse_it() {
     world.pass(SECOND);
     let answer = world.nodes[laptop].events.iter().find(|event| answered(event) == Some(line));
     let Some(&SessionEvent::Sent { id, .. }) = answer else { panic!("{answer:?}") };
-    assert_eq!(info(&mut world, laptop, id, "bob"), Some(Spread::Delivered));
+    assert_eq!(info(&mut world, laptop, id, "bob"), Some(Receipt::Delivered));
 }
 
 #[test]
@@ -128,14 +128,14 @@ fn a_member_who_is_always_on_brings_back_the_receipts() {
     let SessionEvent::PrivateSent { id: private, .. } = world.answer(ANN, "!p bob psst") else { panic!() };
     let SessionEvent::Stored { id, carrier, .. } = world.wait(ANN, is_stored) else { panic!() };
     assert_eq!((id, carrier), (private, Some("cid".parse().unwrap())));
-    assert_eq!(info(&mut world, ANN, private, "bob"), Some(Spread::Stored));
+    assert_eq!(info(&mut world, ANN, private, "bob"), Some(Receipt::Stored));
     stop(&mut world, ANN);
 
     let bob = come_back(&mut world, BOB, None);
     stop(&mut world, bob);
     let ann = come_back(&mut world, ANN, None);
     for id in [line, private] {
-        assert_eq!(info(&mut world, ann, id, "bob"), Some(Spread::Delivered));
+        assert_eq!(info(&mut world, ann, id, "bob"), Some(Receipt::Delivered));
     }
 }
 

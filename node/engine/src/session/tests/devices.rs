@@ -78,7 +78,10 @@ fn a_group_rests_beside_a_second_computer_which_still_takes_over() {
     let SessionEvent::Info { members: states, .. } = world.answer(laptop, &format!("!info {id}")) else {
         panic!()
     };
-    assert!(states.contains(&("bob".parse().unwrap(), decury::endpoint::Spread::Delivered)), "{states:?}");
+    assert!(
+        states.contains(&("bob".parse().unwrap(), decury_model::messages::rows::Receipt::Delivered)),
+        "{states:?}"
+    );
 
     stop(&mut world, ann);
     world.pass(5 * SECOND);

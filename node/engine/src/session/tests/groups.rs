@@ -2,6 +2,7 @@
 
 use decury::endpoint::{Cause, Reached, Spread};
 use decury::order::Order;
+use decury_model::messages::rows::Receipt;
 use decury_model::{Command, ErrorCode, InputLine, MemberSummary, MessageRef, SessionEvent};
 use decury_model::{in_group, in_private};
 
@@ -40,7 +41,7 @@ fn info_asks_resting_members_about_another_users_message() {
     let SessionEvent::Sent { id, .. } = world.answer(0, "hello") else { panic!() };
     world.pass(SECOND);
     let SessionEvent::Info { members, .. } = world.answer(1, &format!("!info {id}")) else { panic!() };
-    assert_eq!(members, [("cid".parse().unwrap(), Spread::Delivered)]);
+    assert_eq!(members, [("cid".parse().unwrap(), Receipt::Delivered)]);
 }
 
 #[test]
@@ -55,7 +56,7 @@ fn info_shows_how_far_a_message_has_come() {
         let SessionEvent::Info { members, .. } = world.answer(0, line) else { panic!() };
         members
     };
-    assert_eq!(spread(&format!("!info {id}")), [("bob".parse().unwrap(), Spread::Delivered)]);
+    assert_eq!(spread(&format!("!info {id}")), [("bob".parse().unwrap(), Receipt::Delivered)]);
     assert_eq!(spread("!info 0123456789abcdef.0-1"), []);
 }
 

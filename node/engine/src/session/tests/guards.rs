@@ -10,7 +10,7 @@ use super::*;
 /// Types a line in #camp, on the screen that owns the input or on one beside it. Returns the first answer.
 fn type_in_camp(world: &mut SessionWorld, is_aside: bool, text: &str) -> SessionEvent {
     let chat = Some(decury_model::Chat::Group(group("camp")));
-    let typed = Typed { text, chat, reply_to: None, is_pasted: false, is_text: false };
+    let typed = Typed { text, chat, reply_to: None, is_pasted: false, is_text: false, is_on_page: false };
     let command = typed.command(world.nodes[ANN].session.names()).unwrap();
     let mut line = 1_000 + world.nodes[ANN].events.len() as u64;
     if is_aside {

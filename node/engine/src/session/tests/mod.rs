@@ -52,6 +52,7 @@ mod succession;
 mod sync_limits;
 mod timeline;
 mod tracker_trouble;
+mod true_screens;
 mod two_of_a_name;
 mod who_is_who;
 mod world;

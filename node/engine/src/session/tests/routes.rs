@@ -1,7 +1,7 @@
 //! The same message by each route, with the same consequences.
 
-use decury::endpoint::Spread;
 use decury::group::HistoryBounds;
+use decury_model::messages::rows::Receipt;
 use decury_model::{Arrival, MessageRef, Origin};
 
 use super::devices::{second, unread};
@@ -160,7 +160,7 @@ fn assert_noticed(
     assert_eq!(notifications(world, reader), [format!("{title} | {TEXT}")], "{route:?}");
     assert_eq!(unread(world, reader), 1, "{route:?}");
     let SessionEvent::Info { members, .. } = world.answer(author, &format!("!info {id}")) else { panic!() };
-    assert!(members.contains(&("bob".parse().unwrap(), Spread::Delivered)), "{route:?}: {members:?}");
+    assert!(members.contains(&("bob".parse().unwrap(), Receipt::Delivered)), "{route:?}: {members:?}");
     let to = MessageRef::LatestOf("ann".parse().unwrap());
     world.submit(reader, Command::Reply { group: None, to, text: "yes".into() });
     world.pass(5 * SECOND);

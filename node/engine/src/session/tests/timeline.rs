@@ -589,7 +589,7 @@ fn commands_say_of_a_visitor_without_a_page_what_the_screens_show() {
         world.pass(5 * SECOND);
         let SessionEvent::Info { members, at_host, .. } = world.answer(ANN, "!info last") else { panic!() };
         // A program still learns that her node has the message.
-        assert!(members.iter().all(|(_, spread)| *spread == decury::endpoint::Spread::Delivered));
+        assert!(members.iter().all(|(_, receipt)| *receipt == Receipt::Delivered));
         let SessionEvent::Members { members, .. } = world.answer(ANN, "!lm") else { panic!() };
         let SessionEvent::Users { users, .. } = world.answer(ANN, "!u") else { panic!() };
         let away = members.iter().filter(|it| it.page_closed_at.is_some()).count();

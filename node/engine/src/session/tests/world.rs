@@ -48,6 +48,7 @@ pub(super) struct SessionWorld {
     pub(super) peers: Vec<SocketAddr>,
     pub(super) discover: bool,
     pub(super) lists_nearby: bool,
+    pub(super) has_page: bool,
     /// Pairs of nodes between which all datagrams are lost.
     pub(super) blocked: BTreeSet<(usize, usize)>,
     /// The size above which all datagrams are lost.
@@ -151,6 +152,7 @@ impl SessionWorld {
             peers: Vec::new(),
             discover: false,
             lists_nearby: false,
+            has_page: false,
             blocked: BTreeSet::new(),
             largest: usize::MAX,
             barred: BTreeSet::new(),
@@ -236,6 +238,7 @@ impl SessionWorld {
             peers: self.peers.iter().copied().map(HostName::from).collect(),
             discover: self.discover,
             lists_nearby: self.lists_nearby,
+            has_page: self.has_page,
             suspect_after: Duration::from_secs(2),
             rests: self.rests,
             seed: node as u64,

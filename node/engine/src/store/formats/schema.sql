@@ -15,7 +15,8 @@ CREATE TABLE facts (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
 -- same name. The user may not have seen the messages after `shown`. `secret` is the key of a secret group.
 -- `facts` has a group's title, charter and members (`StoredFacts::encode`). `read` is the id of the last message that
 -- the user has read. Messages with a `sort_time` below `horizon` are not wanted from other stores. Those up to
--- `read_time` are read on another computer. A group's `name` is its handle, and `public_name` what its members call it, if that
+-- `read_time`, and those in `read_ranges`, are read on another computer. `removed` says that the user did not leave, but was
+-- removed. A group's `name` is its handle, and `public_name` what its members call it, if that
 -- may differ. After the user has left, `facts` only says who has founded the group. The `erased` columns are the `dates` of
 -- an `Erasure`, and the `dated` columns its `by_dates`. `unreported_erasure` says where a deletion was made (0 is here) of which
 -- the front ends have not heard. `moved` is the number of messages that have gone to another conversation.
@@ -43,6 +44,8 @@ CREATE TABLE talks (
     dated_heard BLOB,
     moved INTEGER NOT NULL DEFAULT 0,
     unreported_erasure INTEGER,
+    read_ranges BLOB NOT NULL DEFAULT x'00',
+    removed INTEGER NOT NULL DEFAULT 0,
     UNIQUE (kind, name)
 );
 

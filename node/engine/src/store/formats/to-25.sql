@@ -46,3 +46,11 @@ CREATE TABLE deleted_files (hash BLOB PRIMARY KEY) WITHOUT ROWID;
 ALTER TABLE unsent ADD COLUMN id TEXT;
 
 ALTER TABLE unsent ADD COLUMN sent_at INTEGER;
+
+ALTER TABLE talks ADD COLUMN read_ranges BLOB NOT NULL DEFAULT x'00';
+
+ALTER TABLE talks ADD COLUMN removed INTEGER NOT NULL DEFAULT 0;
+
+UPDATE talks SET removed = 1 WHERE kind = 0 AND joined = 0 AND (
+    SELECT content FROM lines WHERE message >> 40 = talks.number AND content GLOB '{"change":{"e[nx]*' ORDER BY number DESC
+) GLOB '{"change":{"expelled"*';

@@ -120,6 +120,7 @@ impl Stage {
             downloads: || Ok("Downloads".into()),
         };
         let people = PEOPLE.map(|name| Person {
+            why_waiting: None,
             could_be: Vec::new(),
             user: user(name),
             name: name.to_owned(),

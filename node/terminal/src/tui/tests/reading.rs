@@ -67,7 +67,8 @@ fn a_conversation_opens_at_its_first_unread_message() {
     }
     let first = stage.items()[100].key;
     stage.items().insert(100, Item { key: Key::Unread, at: None, content: Content::UnreadMarker });
-    stage.conversation(group("camp")).unread = Unread { count: 500, mentions: 0, first: Some(first) };
+    stage.conversation(group("camp")).unread =
+        Unread { count: 500, mentions: 0, later: 0, first: Some(first) };
     stage.settle();
     stage.key(KeyCode::Function(5));
     let shown = numbers(&stage);
@@ -120,7 +121,7 @@ fn only_a_user_who_sees_the_messages_reads() {
 #[test]
 fn a_mention_rings_and_stands_out() {
     let mut stage = Stage::after(0);
-    stage.conversation(group("ops")).unread = Unread { count: 3, mentions: 1, first: None };
+    stage.conversation(group("ops")).unread = Unread { count: 3, mentions: 1, later: 0, first: None };
     stage.hears(sample::delivery(sample::message("bob", "ann: look"), Order::Causal));
     stage.shows("#ops         @3");
     assert_eq!(stage.outputs, [Output::Bell]);

@@ -8,7 +8,7 @@ use crate::welcome::{Beginning, Welcome, WelcomeServer};
 
 fn welcome() -> (TestServer<Welcome>, ScratchDir) {
     let home = ScratchDir::new();
-    (TestServer::of(WelcomeServer::new(name(HOST), &[7; 32], &home.join("uploads"))), home)
+    (TestServer::of(WelcomeServer::new(name(HOST), &[7; 32], &home.join("uploads"), None)), home)
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Lines that a person types into a conversation.
 
-use decury_model::ErrorCode;
+use decury_model::{Change, ErrorCode, Management, PeopleCommand, Response};
 use serde_json::json;
 
 use super::*;
@@ -51,7 +51,7 @@ fn a_paste_arrives_unchanged() {
 
 #[test]
 fn a_command_is_text_only_if_the_user_says_so() {
-    for typed in ["!p bob psst", " !p bob psst", "\u{feff}!p bob psst", "!pp bob psst", ">> bob: psst"] {
+    for typed in ["!p bob psst", " !p bob psst", "\u{feff}!p bob psst", "!pp bob psst"] {
         for pasted in [false, true] {
             let (command, meaning) = meaning(json!({ "typed": typed, "in": "#lobby", "pasted": pasted }));
             assert!(
@@ -62,6 +62,28 @@ fn a_command_is_text_only_if_the_user_says_so() {
         }
         assert_eq!(meaning(json!({ "typed": typed, "in": "#lobby", "as_text": true })), to_lobby(typed));
     }
+}
+
+#[test]
+fn a_quotation_or_a_path_is_text() {
+    for typed in [">> Cleo: I bring the tent", " >> bob: psst", ">>", "a\n>> bob: psst", "//server/share"] {
+        assert_eq!(meaning(json!({ "typed": typed, "in": "#lobby" })), to_lobby(typed));
+    }
+    assert_eq!(meaning(json!({ "typed": "//help", "in": "#lobby" })), to_lobby("/help"));
+    let (command, _) = meaning(json!({ "typed": ">> bob: psst" }));
+    assert_eq!(command.refusal(), Some(ErrorCode::NoCurrentGroup));
+}
+
+#[test]
+fn a_form_takes_its_fields_as_they_are() {
+    let title = Management::Title("-".parse().ok());
+    let command = Command::People(PeopleCommand::Manage(Some(name("lobby")), title));
+    assert_eq!(meaning(json!({ "title": "-", "in": "#lobby" })).0, command);
+    assert_eq!(meaning(json!({ "name": " " })).0, Command::People(PeopleCommand::Nick(None)));
+    let (command, _) =
+        meaning(json!({ "edit": "0123456789abcdef.0-1", "text": "  !e \"a\"\n", "in": "@bob" }));
+    let Command::People(PeopleCommand::Respond { response, .. }) = command else { panic!("{command:?}") };
+    assert_eq!(response, Response::Amend(Change::Edit("  !e \"a\"\n".into())));
 }
 
 #[test]
@@ -79,6 +101,8 @@ fn a_page_learns_of_a_join_even_if_it_is_refused() {
 fn a_wrong_object_is_refused() {
     for message in [
         json!({ "other": 1 }),
+        json!({ "create": "a", "order": "sorted" }),
+        json!({ "unsend": "last", "in": "#lobby" }),
         json!({ "typed": " ", "in": "#lobby" }),
         json!({ "typed": "a", "in": "lobby" }),
         json!({ "typed": "a", "in": "#lobby", "reply_to": "b" }),

@@ -1,0 +1,255 @@
+//! A screen says what is there, and leads somewhere.
+
+use decury_model::input::forms::Form;
+use decury_model::messages::rows::Receipt;
+use decury_model::timeline::{Delivery, Flag, Membership, Scene};
+use decury_model::{Chat, DisplayName, PeopleCommand};
+use serde_json::{Value, json};
+
+use super::devices::{second, unread};
+use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, remove, start, stop};
+use super::stories::{has_notice, run, typed};
+use super::timeline::open;
+use super::who_is_who::{accept_key, second_bob};
+use super::world::{SessionWorld, group};
+use super::*;
+
+fn submit(world: &mut SessionWorld, node: usize, form: Value) -> SessionEvent {
+    let line = world.submit(node, serde_json::from_value::<Form>(form).unwrap().command());
+    let answer =
+        world.wait(node, |event| event.re() == Some(line) && !matches!(event, SessionEvent::Notice { .. }));
+    world.pass(5 * SECOND);
+    answer
+}
+
+fn titles(world: &mut SessionWorld, node: usize) -> Vec<String> {
+    let mut titles =
+        Vec::from_iter(open(world, node, "#camp").conversations.into_iter().filter_map(|it| it.title));
+    titles.sort();
+    titles
+}
+
+fn last_delivery(scene: &Scene) -> Option<Delivery> {
+    scene.items.iter().rev().find_map(|item| item.message())?.delivery
+}
+
+#[test]
+fn a_new_group_has_the_title_as_it_was_typed() {
+    for is_secret in [true, false] {
+        let mut world = camp();
+        let typed = ["\"Kegeln\" total --secret", "???", "Kegeln", "Urlaub 🎿", "Urlaub 🏖️"];
+        for title in typed {
+            let answer = submit(&mut world, ANN, json!({ "create": title, "secret": is_secret }));
+            let SessionEvent::Joined { group, is_open, .. } = answer else { panic!("{answer:?}") };
+            assert_eq!(is_open, !is_secret);
+            assert_eq!(
+                open(&mut world, ANN, &format!("#{group}")).items.len(),
+                1,
+                "no line about a new name"
+            );
+        }
+        assert_eq!(titles(&mut world, ANN), typed);
+        for title in ["KEGELN", "Camp"] {
+            let answer = submit(&mut world, ANN, json!({ "create": title, "secret": is_secret }));
+            assert_eq!(code(&answer), Some(ErrorCode::AlreadyJoined));
+        }
+    }
+}
+
+#[test]
+fn a_form_neither_joins_a_group_that_it_should_create_nor_the_reverse() {
+    let mut world = super::routes::camp();
+    assert_eq!(code(&submit(&mut world, BOB, json!({ "join": "Chess club" }))), Some(ErrorCode::BadCommand));
+    submit(&mut world, ANN, json!({ "create": "Chess club" }));
+    assert_eq!(
+        code(&submit(&mut world, BOB, json!({ "create": "Chess Club" }))),
+        Some(ErrorCode::BadCommand)
+    );
+    let answer = submit(&mut world, BOB, json!({ "join": " chess club" }));
+    assert!(matches!(answer, SessionEvent::Joined { view, .. } if view.members.len() == 2));
+    assert_eq!(titles(&mut world, BOB), ["Chess club"]);
+}
+
+#[test]
+fn whoever_starts_afresh_is_invited_to_each_group_again() {
+    for mut world in [camp(), super::routes::camp()] {
+        let SessionEvent::Joined { .. } = run(&mut world, ANN, "!j chess") else { panic!() };
+        run(&mut world, BOB, "!j chess");
+        run(&mut world, BOB, "!j band --secret");
+        let SessionEvent::Invite { text, .. } = run(&mut world, BOB, "!invite band") else { panic!() };
+        run(&mut world, ANN, &format!("!j {text}"));
+        stop(&mut world, BOB);
+        world.has_page = true;
+        let fresh = second_bob(&mut world);
+        world.pass(10 * SECOND);
+        assert_eq!(has_notice(&world, fresh, "name_taken"), world.tracker.is_some());
+        run(&mut world, fresh, "!p ann I have lost my laptop");
+        accept_key(&mut world, ANN, "bob");
+        world.pass(30 * SECOND);
+
+        let scene = open(&mut world, fresh, "@ann");
+        let invitations =
+            Vec::from_iter(scene.items.iter().filter_map(|item| item.message()?.invitation.clone()));
+        let mut names = Vec::from_iter(invitations.iter().map(|it| it.name.as_str()));
+        names.sort_unstable();
+        assert_eq!(names, ["#band", "#camp", "#chess"]);
+        for invitation in &invitations {
+            submit(&mut world, fresh, json!({ "join": invitation.code }));
+            run(&mut world, fresh, &format!("!p {} back again", invitation.name));
+            assert_eq!(typed(&mut world, ANN, &invitation.name).last().unwrap(), "back again");
+        }
+    }
+}
+
+#[test]
+fn computers_that_share_only_a_tracker_meet_there() {
+    for is_blocked in [false, true] {
+        let mut world = super::routes::camp();
+        stop(&mut world, BOB);
+        stop(&mut world, CID);
+        world.peers.clear();
+        let mut own = vec![ANN];
+        for _ in 0..2 {
+            if is_blocked {
+                world.blocked.extend(own.iter().map(|node| (*node, world.nodes.len())));
+            }
+            own.push(world.add_computer(ANN));
+            world.pass(30 * SECOND);
+        }
+        for &node in &own {
+            run(&mut world, node, &format!("!p #camp from {node}"));
+        }
+        world.pass(60 * SECOND);
+        for &node in &own {
+            assert_eq!(typed(&mut world, node, "#camp"), ["from 0", "from 3", "from 4"], "{is_blocked}");
+            assert!(!has_notice(&world, node, "tracker_back"), "the computers take no turns");
+        }
+        stop(&mut world, own[2]);
+        world.pass(30 * SECOND);
+        assert_eq!(own[..2].iter().filter(|node| world.nodes[**node].session.core.is_signed_in()).count(), 1);
+    }
+}
+
+#[test]
+fn an_edited_message_has_the_ticks_of_its_edit() {
+    for (chat, waiting) in [("#camp", Delivery::Sent), ("@bob", Delivery::Pending)] {
+        let mut world = camp();
+        stop(&mut world, CID);
+        remove(&mut world, ANN, "cid");
+        let (SessionEvent::Sent { id, .. } | SessionEvent::PrivateSent { id, .. }) =
+            run(&mut world, ANN, &format!("!p {chat} at five"))
+        else {
+            panic!()
+        };
+        assert_eq!(last_delivery(&open(&mut world, ANN, chat)), Some(Delivery::Delivered));
+        stop(&mut world, BOB);
+        submit(&mut world, ANN, json!({ "edit": id.to_string(), "text": "at six", "in": chat }));
+        assert_eq!(last_delivery(&open(&mut world, ANN, chat)), Some(waiting));
+        come_back(&mut world, BOB, None);
+        world.pass(30 * SECOND);
+        assert_eq!(last_delivery(&open(&mut world, ANN, chat)), Some(Delivery::Delivered));
+    }
+}
+
+#[test]
+fn info_calls_a_message_that_is_given_up_failed() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    let SessionEvent::PrivateSent { id, .. } = run(&mut world, ANN, "!p bob hello") else { panic!() };
+    run(&mut world, ANN, "!block bob");
+    let SessionEvent::Info { members, .. } = world.answer(ANN, &format!("!info {id}")) else { panic!() };
+    assert_eq!(members, [("bob".parse().unwrap(), Receipt::Failed)]);
+}
+
+#[test]
+fn a_late_message_is_unread_on_both_computers() {
+    let mut world = camp();
+    stop(&mut world, CID);
+    stop(&mut world, BOB);
+    stop(&mut world, ANN);
+    let cid = come_back(&mut world, CID, None);
+    run(&mut world, cid, "written first");
+    stop(&mut world, cid);
+    let ann = come_back(&mut world, ANN, None);
+    let bob = come_back(&mut world, BOB, None);
+    let laptop = second(&mut world, ann);
+    let SessionEvent::Sent { id, .. } = run(&mut world, bob, "written later") else { panic!() };
+    world.submit(ann, Command::Read { chat: Chat::Group(group("camp")), id });
+    world.pass(10 * SECOND);
+    assert_eq!([ann, laptop].map(|node| unread(&mut world, node)), [0, 0]);
+    come_back(&mut world, cid, None);
+    world.pass(30 * SECOND);
+    assert_eq!([ann, laptop].map(|node| unread(&mut world, node)), [1, 1]);
+}
+
+#[test]
+fn a_removal_is_known_as_one_after_each_start() {
+    let mut world = super::routes::camp();
+    run(&mut world, BOB, "hello");
+    stop(&mut world, BOB);
+    remove(&mut world, ANN, "bob");
+    let mut bob = BOB;
+    for _ in 0..2 {
+        bob = come_back(&mut world, bob, None);
+        world.pass(10 * SECOND);
+        let scene = open(&mut world, bob, "#camp");
+        let memberships = scene.conversations.iter().filter_map(|it| Some(it.group.as_ref()?.membership));
+        assert_eq!(Vec::from_iter(memberships), [Membership::Removed]);
+        stop(&mut world, bob);
+    }
+}
+
+#[test]
+fn pairing_keeps_the_name_that_the_user_has_chosen() {
+    let mut world = camp();
+    let name: DisplayName = "Ann Miller".parse().unwrap();
+    ask(&mut world, ANN, PeopleCommand::Nick(Some(name.clone())));
+    world.peers.clear();
+    let fresh = start(&mut world, "ann", None);
+    ask(&mut world, fresh, PeopleCommand::Nick("ANN".parse().ok()));
+    stop(&mut world, fresh);
+    let user = world.nodes[ANN].restored().user;
+    world.nodes[fresh].store.pair(&user);
+    world.peers = vec![world::address(ANN)];
+    let laptop = world.restart(fresh);
+    world.pass(10 * SECOND);
+    run(&mut world, laptop, "!p #camp hello");
+    for node in [ANN, BOB, laptop] {
+        assert_eq!(
+            world.nodes[node].session.names().shown().get(&"ann".parse().unwrap()),
+            Some(&name),
+            "{node}"
+        );
+    }
+}
+
+#[test]
+fn a_message_that_waits_for_an_answer_says_so() {
+    let mut world = camp();
+    stop(&mut world, BOB);
+    let why = |world: &mut SessionWorld| {
+        open(world, ANN, "@bob").people.into_iter().find(|it| it.user.as_str() == "bob").unwrap().why_waiting
+    };
+    assert_eq!(why(&mut world), None);
+    let bob = come_back(&mut world, BOB, None);
+    run(&mut world, bob, "!newkey");
+    world.pass(10 * SECOND);
+    assert_eq!(
+        why(&mut world).unwrap(),
+        "bob has a new key. Your message waits until you have compared codes"
+    );
+}
+
+#[test]
+fn a_newcomer_can_prove_the_messages_from_before_a_removal() {
+    let mut world = camp();
+    super::stories::write(&mut world, BOB, super::stories::numbers(90));
+    stop(&mut world, BOB);
+    remove(&mut world, ANN, "cid");
+    let dee = enter(&mut world, "dee", ANN, None);
+    world.pass(10 * SECOND);
+    let scene = open(&mut world, dee, "#camp");
+    let unproven =
+        scene.items.iter().filter_map(|item| item.message()).map(|it| it.flags.contains(&Flag::Unproven));
+    assert_eq!(Vec::from_iter(unproven), [false; 90]);
+}
