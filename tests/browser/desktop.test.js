@@ -1,6 +1,8 @@
 // Tests of a person who never types a command. They find each other by discovery, so they need a network of their own.
 
 import assert from 'node:assert/strict';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +12,7 @@ import { gzipSync } from 'node:zlib';
 import { launch } from 'puppeteer-core';
 import { Computer } from './computer.js';
 import { ip, isolate } from './namespace.js';
+import { PROGRAMS } from './world.js';
 
 const PHOTO = fileURLToPath(new URL('photos/tagged.jpg', import.meta.url));
 const FIREFOX = ['/usr/bin/firefox-esr', '/usr/bin/firefox'].find(existsSync);
@@ -24,9 +27,9 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
   const computer = (t) => new Computer(t, join(homes, `${++count}`));
   const dialog = (page) => page.getByRole('dialog');
 
-  async function begin(t, name) {
+  async function begin(t, name, ...options) {
     const own = computer(t);
-    const page = await steps.world.page(await own.open());
+    const page = await steps.world.page(await own.open(...options));
     await page.getByRole('textbox').fill(name);
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: `Welcome, ${name}` }).waitFor();
@@ -55,7 +58,9 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     await page.getByLabel('Pass phrase', { exact: true }).fill(phrase);
     await page.getByLabel('Repeat the pass phrase').fill(phrase);
     await isAccessible(page);
-    const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Save the backup').click()]);
+    const progress = page.getByRole('progressbar', { name: 'Making the backup' }).waitFor();
+    await page.route('**/exports/*', (route) => progress.then(() => route.continue()));
+    const [download] = await Promise.all([page.waitForEvent('download'), progress, button(page, 'Save the backup').click()]);
     const path = steps.world.path(download.suggestedFilename());
     await download.saveAs(path);
     return path;
@@ -176,6 +181,54 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     assert.match(await own.run('status'), /is running, and waits for your name/);
     assert.equal(JSON.parse(await own.run('status', '--json')).running, true);
     assert.match(await own.run('stop'), /has stopped/);
+  });
+
+  test('a start that fails brings the first page back, with its reason and the name', async (t) => {
+    const obstacle = createSocket('udp4').unref();
+    await once(obstacle.bind(7001, '127.0.0.1'), 'listening');
+    const page = await steps.world.page(await computer(t).open('--bind', '127.0.0.1:7001'));
+    await page.getByRole('textbox').fill('Ann Lee');
+    await page.keyboard.press('Enter');
+    await page.getByRole('alert').getByText(/That has not worked: .*7001/).waitFor();
+    assert.equal(await page.getByRole('textbox').inputValue(), 'Ann Lee');
+    await isAccessible(page);
+    await once(obstacle.close(), 'close');
+    await button(page, 'Start').click();
+    await page.getByRole('heading', { name: 'Welcome, Ann Lee' }).waitFor();
+  });
+
+  test('whoever has lost his computer gets back into all his groups by the screens, while the tracker refuses his name', async (t) => {
+    const tracker = steps.world.program(join(PROGRAMS, 'tracker'), '--listen', '127.0.0.1:7000', '--data', ':memory:');
+    await tracker.says(/listening/);
+    const [, ann] = await begin(t, 'ann', '--tracker', '127.0.0.1:7000');
+    const [lost, bob] = await begin(t, 'bob', '--tracker', '127.0.0.1:7000');
+    const invite = async (guest) => {
+      await ann.locator('#invite').click();
+      const invitation = await ann.locator('#invitation').textContent();
+      await ann.keyboard.press('Escape');
+      await button(guest.getByRole('navigation'), 'Join a group').click();
+      await dialog(guest).getByRole('textbox').fill(invitation);
+      await guest.keyboard.press('Enter');
+    };
+    for (const title of ['Camp', 'Choir']) {
+      await startGroup(ann, title);
+      await invite(bob);
+      await sees(ann, 'ann', 'bob');
+    }
+    await lost.run('stop');
+    const [, afresh] = await begin(t, 'bob', '--tracker', '127.0.0.1:7000');
+    await afresh.getByRole('status').getByText('ask whoever runs the tracker to run “tracker forget bob”').waitFor();
+    await isAccessible(afresh);
+
+    await invite(afresh);
+    await button(ann.getByRole('status'), 'It is bob').first().click();
+    await button(dialog(ann), 'The codes match').click();
+    await button(afresh.getByRole('status').locator('div', { hasText: 'invites you to Camp' }), 'Join').click();
+    for (const title of ['Camp', 'Choir']) {
+      for (const page of [ann, afresh]) await button(page.locator('#conversations'), new RegExp(`^${title}`)).click();
+      await write(afresh, `back in ${title}`);
+      await says(ann, `back in ${title}`);
+    }
   });
 
   test('a bookmark and an open tab come back after a restart, and nothing else of the browser opens the page', async (t) => {

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
-import { attach, host, visitor } from './phone.js';
-import { box, landscape } from './samples.js';
+import { attach, downloaded, host, visitor } from './phone.js';
+import { box, landscape, padded } from './samples.js';
 import { button, isAccessible, says, sees, world } from './steps.js';
 
 const recording = (name) => ({ name, buffer: readFileSync(new URL(`recordings/${name}`, import.meta.url)) });
@@ -142,17 +142,14 @@ test('the viewer reaches photos beyond the rows that are drawn, and the end of t
     await shows('first.jpg');
     await button(screen, 'Next photo').click();
     await shows('second.jpg');
+    await screen.locator('.sought').waitFor({ state: 'detached' });
     // Closing it in the middle of a search leads back to the photo.
     await screen.evaluate(() => ['#earlier-photo', '#viewer .cancel'].forEach((selector) => document.querySelector(selector).click()));
     await rowOf(screen, 'second.jpg').and(screen.locator('.sought')).waitFor();
 
     const log = screen.locator('#log');
-    // The page may still be on its way to the photo, and then undoes a scroll.
-    await screen.waitForFunction(() => {
-      const element = document.querySelector('#log');
-      element.scrollTop = element.scrollHeight - element.clientHeight - 300;
-      return document.querySelector('#latest').checkVisibility();
-    }, undefined, { polling: 200 });
+    await log.evaluate((element) => { element.scrollTop = element.scrollHeight - element.clientHeight - 300; });
+    await screen.locator('#latest').waitFor();
     const placeAtEnd = await log.evaluate((element) => {
       element.scrollTop = element.scrollHeight;
       return element.lastElementChild.getBoundingClientRect().bottom;
@@ -161,6 +158,32 @@ test('the viewer reaches photos beyond the rows that are drawn, and the end of t
     const shift = await log.evaluate((element) => element.lastElementChild.getBoundingClientRect().bottom) - placeAtEnd;
     assert.ok(Math.abs(shift) < 1, `by ${shift} pixels`);
   }
+});
+
+test('the viewer fetches a large photo, and its sender can download what she has sent', async (t) => {
+  const { screens: [page, phone], send } = await camp(t);
+  const small = await landscape(page, 'small.jpg', 400, 300);
+  const large = await landscape(page, 'large.jpg', 800, 600, 100);
+  send('lobby', small);
+  await rowOf(page, 'small.jpg').waitFor();
+  send('lobby', { ...large, buffer: padded(large.buffer, 16e6) });
+  await rowOf(page, 'large.jpg').waitFor();
+  await rowOf(page, 'small.jpg').locator('.picture:has(img[src])').click();
+  await button(page, 'Next photo').click();
+  await page.waitForFunction(() => document.querySelector('#stage img')?.naturalWidth === 800);
+  await page.keyboard.press('Escape');
+
+  const notes = { name: 'notes.pdf', buffer: Buffer.from('%PDF-1.4 notes') };
+  await attach(page, notes);
+  assert.deepEqual(await downloaded(page, notes.name), notes.buffer);
+
+  await attach(page, { name: 'own.jpg', buffer: padded(small.buffer, 16e6) });
+  await rowOf(phone, 'own.jpg').getByRole('button').first().click();
+  await rowOf(phone, 'own.jpg').locator('.picture img[src]').waitFor();
+  await rowOf(page, 'own.jpg').hover();
+  assert.equal(await rowOf(page, 'own.jpg').getByText('has it').count(), 0);
+  await button(rowOf(page, 'own.jpg'), 'More').click();
+  await page.locator('.about').getByText('Pia has it').waitFor();
 });
 
 test('the modules of the page import each other in no circle', () => {

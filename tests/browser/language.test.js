@@ -68,3 +68,20 @@ test('the page and the node agree on plurals, and sizes and lists are the langua
     if (samples[tag]) assert.equal(sample.replace(/\s/g, ' '), samples[tag]);
   }
 });
+
+test('the clock is that of the browser’s first language, and traditional Chinese gets English before simplified', async () => {
+  const node = await world.node('ann', '--join', 'lobby');
+  await node.says(/"event":"joined"/);
+  node.types('hello');
+  const lists = [['fr-FR,fr,en-US,en', 'en', /^\d\d:\d\d$/], ['en-US,en', 'en', /M$/], ['zh-TW,zh,en-US,en', 'en', /^\p{sc=Han}/u], ['zh-CN,zh,en', 'zh', /^\d\d:\d\d$/]];
+  for (const [list, tag, time] of lists) {
+    const prepare = async (page) => {
+      await page.route('**', (route) => route.continue({ headers: { ...route.request().headers(), 'accept-language': list } }));
+      await page.addInitScript((tags) => Object.defineProperty(navigator, 'languages', { value: tags }), list.split(','));
+    };
+    const page = await world.page(node, { prepare });
+    await says(page, 'hello');
+    assert.equal(await languageOf(page), tag, list);
+    assert.match(await page.locator('.meta').last().textContent(), time, list);
+  }
+});

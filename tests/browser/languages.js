@@ -152,7 +152,7 @@ async function settings(the, page) {
   await the.presses(page, 'Settings');
   await the.presses(page, 'Advanced');
   await page.locator('#sheet input').fill('boat');
-  await the.presses(page, 'Connect', 'This is no address. Write it with its port, as in 192.0.2.7:7467.');
+  await the.presses(page, 'Connect', 'this is no address. Write it with its port, as in 192.0.2.7:7467');
 }
 
 async function conversation(the, page, bob) {

@@ -97,10 +97,10 @@ test('markup looks as in the terminal, and a message has several lines', async (
   examples.forEach(([typed]) => node.types(`!text ${JSON.stringify(typed)}`));
   await bob.locator('#log .text').nth(examples.length).waitFor();
   const shown = await bob.locator('#log .text').evaluateAll((texts) => {
-    const hex = (color) => color.match(/\d+/g).map((part) => Number(part).toString(16).padStart(2, '0')).join('');
     const name = ({ localName, className, style, textContent, attributes }) => {
       if (localName === 'a') return attributes.href.value === textContent ? 'link' : 'wrong link';
-      return className || (localName !== 'span' ? localName : style.color ? `color=${hex(style.color)}` : `size=${parseInt(style.fontSize)}`);
+      if (className === 'coloured') return `color=${style.getPropertyValue('--given').slice(1)}`;
+      return className || (localName !== 'span' ? localName : `size=${parseInt(style.fontSize)}`);
     };
     const flat = (node, names) => {
       if (node.nodeType === 3) return names.length ? `<${names.join(' ')}:${node.data}>` : node.data;

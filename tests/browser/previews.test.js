@@ -84,7 +84,10 @@ test('a quote shows the preview, a forwarded file keeps it, and a deletion leave
 });
 
 test('a preview travels once, and only for a row in sight', async () => {
-  const [[, bob], [anns]] = await lobby('ann', 'bob');
+  // Bob has no page yet, so that all stays unread.
+  const [, [anns]] = await lobby('ann');
+  const bob = await world.node('bob', '--join', 'lobby');
+  await sees(anns, 'ann', 'bob');
   await attach(anns, video('early.mp4'));
   await bob.says(/"name":"early.mp4"/);
   for (let line = 0; line < 30; line++) bob.types(`line ${line}`);

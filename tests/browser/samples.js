@@ -28,6 +28,14 @@ export const box = (type, ...content) => bytes(uint32(8 + bytes(...content).leng
 /** @type {(file: Buffer, at: number, ...parts: Buffer[]) => Buffer} */
 export const inserted = (file, at, ...parts) => bytes(file.subarray(0, at), ...parts, file.subarray(at));
 
+/** @type {(jpeg: Buffer, size: number) => Buffer} Repeats a table, which cleaning keeps, until a photo has about this size. */
+export function padded(jpeg, size) {
+  const at = jpeg.indexOf(bytes([0xff, 0xdb]));
+  const table = jpeg.subarray(at + 4, at + 69);
+  const filler = segment(0xdb, ...Array(1000).fill(table));
+  return inserted(jpeg, at, ...Array(Math.floor(size / filler.length)).fill(filler));
+}
+
 /** @type {(file: Buffer, from: string, to: string) => Buffer} */
 export const replaced = (file, from, to) => bytes(file.toString('latin1').replace(from, to));
 

@@ -44,7 +44,7 @@ test('--web alone leads to a group with a friend on another computer, also after
   await says(bob, 'hello');
   assert.equal(await bob.locator('.name').textContent(), 'ann');
   await bob.locator('#log .text').click();
-  await bob.getByText('Written while you were away').waitFor();
+  await bob.getByText('Fetched afterwards').waitFor();
   node.types('!q');
   await node.says(/"bye"/);
   await node.kill();

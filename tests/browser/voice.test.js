@@ -102,3 +102,74 @@ test('a refused microphone gets one line, and plain HTTP has no button', async (
   await page.getByRole('status').getByText('Allow it in the browser’s settings').waitFor();
   assert.ok(await page.locator('#line').isVisible());
 });
+
+test('a recorder that fails at its start makes way for the next format, and the last failure gets one line', async () => {
+  const ann = await world.node('ann', '--join', 'lobby');
+  // As in Chrome on Windows, which takes any bit rate, and fails once it encodes.
+  const prepare = (page) => page.addInitScript(() => {
+    window.tried = [];
+    window.failures = 0;
+    window.MediaRecorder = class extends MediaRecorder {
+      static isTypeSupported = () => true;
+
+      constructor(stream, options) {
+        super(stream);
+        window.tried.push(`${options.mimeType} ${options.audioBitsPerSecond}`);
+        if (window.failures-- > 0) setTimeout(() => this.dispatchEvent(new Event('error')));
+      }
+    };
+  });
+  const page = await world.page(ann, { prepare });
+  await sees(page, 'ann');
+  await watchMicrophone(page);
+  const formats = ['audio/mp4;codecs=mp4a.40.2 24000', 'audio/webm;codecs=opus 24000', 'audio/mp4;codecs=mp4a.40.2 96000'];
+  for (const [failures, ending] of ['m4a', 'webm', 'm4a'].entries()) {
+    await page.evaluate((count) => Object.assign(window, { tried: [], failures: count }), failures);
+    await speak(page);
+    await button(page, 'Send').click();
+    await ann.says(new RegExp(`"number":${failures + 1},.*"name":"voice-\\w+\\.${ending}"`));
+    assert.deepEqual(await page.evaluate(() => window.tried), formats.slice(0, failures + 1));
+  }
+  await page.evaluate(() => { window.failures = 3; });
+  await record(page).click();
+  await page.getByRole('status').getByText('This browser cannot record').waitFor();
+  assert.equal(await isMicrophoneOn(page), false);
+});
+
+test('a double click sends nothing, and a recording without a duration gets one', async () => {
+  const [, [page, bobs]] = await lobby('ann', 'bob');
+  await page.evaluate(() => {
+    const at = performance.now();
+    performance.now = () => at;
+  });
+  await record(page).click();
+  await button(page, 'Send').click();
+  await page.getByRole('status').getByText('too short, and was not sent').waitFor();
+  assert.equal(await page.locator('#log .msg').count(), 0);
+
+  // With time slices, Chromium writes no duration either.
+  await bobs.evaluate(() => {
+    window.MediaRecorder = class extends MediaRecorder {
+      parts = [];
+
+      start() {
+        super.start(100);
+        const { ondataavailable } = this;
+        this.ondataavailable = null;
+        this.addEventListener('dataavailable', ({ data }) => {
+          this.parts.push(data);
+          const whole = new Blob(this.parts);
+          if (this.state === 'inactive') (this.whole ?? ondataavailable)({ data: whole });
+        });
+        Object.defineProperty(this, 'ondataavailable', { set: (handler) => { this.whole = handler; } });
+      }
+    };
+  });
+  await speak(bobs);
+  await button(bobs, 'Send').click();
+  await voiceRows(page).locator('audio[src]').waitFor();
+  await page.waitForFunction(() => {
+    const { duration, currentTime } = document.querySelector('#log audio');
+    return duration > 0.5 && duration < Infinity && currentTime === 0;
+  });
+});

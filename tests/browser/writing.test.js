@@ -20,20 +20,19 @@ const burst = (page, ...lines) => page.locator('#line').evaluate((line, lines) =
   line.form.requestSubmit();
 }), lines);
 
-test('text after a join goes to that group, or nowhere', async () => {
+test('text after a join goes to that group, or back into the line', async () => {
   const [[node], [page]] = await lobby('ann');
   const refused = `!j ${'n'.repeat(101)}`;
   await burst(page, 'before', refused, 'secret');
-  await page.getByRole('heading', { name: 'No conversation is open' }).waitFor();
   await page.waitForFunction((text) => document.querySelector('#line').value === text, `${refused}\nsecret`);
-  await write(page, 'still secret');
-  await page.waitForFunction(() => document.querySelector('#line').value === 'still secret');
+  await says(page, 'before');
   await isAccessible(page);
   await burst(page, '!j ops', 'plans');
   await node.says(/"message".*"group":"ops".*"plans"/);
   await says(page, 'plans');
   await write(page, '!w nowhere');
-  await page.getByRole('heading', { name: 'No conversation is open' }).waitFor();
+  await page.waitForFunction(() => document.querySelector('#line').value === '!w nowhere');
+  await says(page, 'plans');
   await write(page, '!w lobby');
   await says(page, 'before');
   // The terminal has kept its group.
@@ -41,7 +40,7 @@ test('text after a join goes to that group, or nowhere', async () => {
   await says(page, 'after');
   assert.deepEqual(await log(page), ['before', 'after']);
   node.types('!e lobby');
-  await page.getByRole('heading', { name: 'You have left #lobby' }).waitFor();
+  await page.getByRole('heading', { name: 'You are no longer in #lobby' }).waitFor();
 });
 
 test('a line for a group leaves a private conversation open', async () => {

@@ -19,6 +19,7 @@ static FILES: &[(&str, &[u8])] = files![
     "attachments.js",
     "attention.js",
     "backups.js",
+    "changes.js",
     "clipboard.js",
     "computers.js",
     "copies.js",

@@ -4,7 +4,7 @@ import { make } from './dom.js';
 import { showRestart } from './door.js';
 import { download } from './download.js';
 import { t } from './language.js';
-import { ask, newId } from './link.js';
+import { OFFLINE, ask, isConnected, newId } from './link.js';
 import { nameOf } from './names.js';
 import { me } from './scene.js';
 import { form, labelled, paragraph, showSheet } from './sheet.js';
@@ -27,14 +27,18 @@ function backupForm() {
   const [first, phrase] = labelled(t('Pass phrase'), { type: 'password', autocomplete: 'new-password', autofocus: '' });
   const [second, again] = labelled(t('Repeat the pass phrase'), { type: 'password', autocomplete: 'new-password' });
   const advice = make('p', { class: 'soft' }, t('No one can open the backup if you forget it.'));
-  return form([first, second, advice], t('Save the backup'), async () => {
+  const bar = make('progress', { 'aria-label': t('Making the backup'), hidden: '' });
+  const save = async () => {
     if (phrase.value !== again.value) throw { text: t('The two pass phrases differ.') };
     const id = newId();
     const name = `${nameOf(me.user)}-${new Date().toLocaleDateString('sv')}.decury`;
-    await ask(JSON.stringify({ upkeep: { backup: { export: id, pass_phrase: phrase.value } } }));
-    download(await takeExport(id), name);
+    bar.removeAttribute('value');
+    bar.hidden = false;
+    await ask({ upkeep: { backup: { export: id, pass_phrase: phrase.value } } });
+    download(await takeExport(id, { progress: (done, bytes) => { bar.value = done / bytes; } }), name);
     showSheet(t('Your backup is ready'), () => [paragraph(t('Your browser saves it as {file}. Keep a copy away from this computer, such as on a USB stick.', { file: name }))]);
-  });
+  };
+  return form([first, second, advice, bar], t('Save the backup'), () => save().finally(() => { bar.hidden = true; }));
 }
 
 export function showRestore() {
@@ -65,11 +69,12 @@ export function restoreForm(line) {
     const head = await headOf(file);
     if (!head.startsWith(SEALED) && !head.startsWith(GZIP)) throw { text: t('This file is not a backup of Decury. Nothing was changed.') };
     if (file.size > BACKUP_MAX) throw { text: t('This file is larger than 8 GiB. Nothing was changed.') };
+    if (!isConnected()) throw OFFLINE;
     bar.hidden = false;
     id ||= newId();
     await upload(id, file.name, file, { progress: (done, bytes) => { bar.value = done / bytes; } });
     bar.removeAttribute('value');
-    await ask(JSON.stringify(line({ upload: id, pass_phrase: phrase.value })));
+    await ask(line({ upload: id, pass_phrase: phrase.value }));
     showRestart(t('Restoring your backup …'));
   };
   return form([fileLabel, phraseLabel, bar], t('Restore'), () => restore(/** @type {FileList} */ (chooser.files)[0]).finally(() => { bar.hidden = true; }));

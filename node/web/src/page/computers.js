@@ -45,7 +45,7 @@ export function showPairing() {
     const [label, code] = labelled(t('Code'), { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
     return form([label], t('Connect'), async () => {
       try {
-        await ask(JSON.stringify({ upkeep: { device: code.value } }));
+        await ask({ upkeep: { device: code.value } });
         showRestart(t('Getting your messages …'));
       } catch (error) {
         if (code.isConnected) throw error;

@@ -2,8 +2,8 @@
 
 import { $, make } from './dom.js';
 import { download } from './download.js';
-import { t } from './language.js';
-import { ask } from './link.js';
+import { size, t } from './language.js';
+import { ask, isConnected } from './link.js';
 import { hasPictures, isSmall, isVoice, kindOf, load, typeOf, unload } from './media.js';
 import { isPlaying } from './player.js';
 import { dropPreviews } from './previews.js';
@@ -12,7 +12,7 @@ import { report } from './sheet.js';
 import { hasFile, readFile } from './transfer.js';
 import { changed, view } from './view.js';
 
-/** @import { File } from 'timeline' */
+/** @import { File, Transfer } from 'timeline' */
 /** @import { Failure } from './link.js' */
 /** @import { KeyedMessage } from './scene.js' */
 
@@ -86,9 +86,8 @@ export function advance(copy) {
   if (state !== 'complete') copy.isGone = false;
   copy.wasHere ||= state === 'complete';
   const isMissing = (state === 'offered' && !copy.wasHere) || copy.isGone;
-  // A refusal means that another tab was faster.
-  if (isSmall(copy.file) && isMissing && !copy.isFetched) fetchToNode(copy).catch(() => {});
-  copy.isFetched = isMissing;
+  if (isMissing) fetchUnasked(copy);
+  else copy.isFetched = false;
   if (state !== 'complete') return;
   if (!copy.isChecked && (me.isLocal || copy.isGone)) check(copy);
   const { purpose } = copy;
@@ -97,10 +96,12 @@ export function advance(copy) {
   purpose(copy);
 }
 
-/** @param {Copy} copy The user's own file, which is not where it was sent from. Someone else may have it. */
-export function replaceOwn(copy) {
-  if (isSmall(copy.file) && !copy.isFetched) fetchToNode(copy).catch(() => {});
+/** @param {Copy} copy Fetches a small file once. Someone else may also have one of the user's own. */
+export function fetchUnasked(copy) {
+  if (!isSmall(copy.file) || copy.isFetched || !isConnected()) return;
   copy.isFetched = true;
+  // A refusal means that another tab was faster.
+  fetchToNode(copy).catch(() => { copy.isFetched = isConnected(); });
 }
 
 /** @param {Copy} copy */
@@ -113,8 +114,9 @@ async function check(copy) {
 /**
  * Lets the node get a file: by default into a place of its own, from which the page reads it.
  * @param {Copy} copy
+ * @param {string | object} line
  */
-export async function fetchToNode(copy, line = JSON.stringify({ fetch: copy.number })) {
+export async function fetchToNode(copy, line = { fetch: copy.number }) {
   if (copy.isGone && copy.file.transfers[0].state === 'complete') await ask(`!cancel ${copy.number}`);
   await ask(line);
   copy.isChecked = false;
@@ -159,6 +161,18 @@ export async function withContent(copy, use) {
 /** @param {Copy} copy */
 export const save = (copy) => withContent(copy, (content) => download(content, copy.file.name));
 
+/**
+ * Returns how soon a file is read: the viewer's first, then the small ones in sight, then what the user has asked for.
+ * @type {(copy: Copy, isDownload: boolean) => number}
+ */
+function rankOf({ key, file }, isDownload) {
+  if (key === view.enlarged) return 0;
+  if (isDownload || !isSmall(file)) return 2;
+  const row = $(`[data-key="${CSS.escape(key)}"]`)?.getBoundingClientRect();
+  const log = $('#log').getBoundingClientRect();
+  return row && row.bottom > log.top && row.top < log.bottom ? 1 : 3;
+}
+
 /** @type {(copy: Copy, type?: string) => Promise<Blob>} */
 async function read(copy, type) {
   const upload = uploads.get(copy.number);
@@ -173,7 +187,7 @@ async function read(copy, type) {
   copy.reading = reading;
   changed();
   try {
-    return await readFile(copy.number, { type, progress: advanced, signal: reading.stop.signal });
+    return await readFile(copy.number, { type, progress: advanced, signal: reading.stop.signal, rank: () => rankOf(copy, !type) });
   } catch (error) {
     copy.isGone = /** @type {Failure} */ (error).code === 'no_such_file';
     throw error;
@@ -237,7 +251,7 @@ export function play(copy) {
   }
   const player = /** @type {HTMLMediaElement} */ (elementOf(copy));
   // The user may have gone elsewhere by then. A phone may want another tap, for which the player has its button.
-  player.addEventListener('loadedmetadata', () => player.offsetParent && player.play().catch(() => {}), { once: true });
+  player.addEventListener(player instanceof HTMLVideoElement ? 'loadedmetadata' : 'measured', () => player.offsetParent && player.play().catch(() => {}), { once: true });
   changed();
 }
 
@@ -276,3 +290,19 @@ function releaseUnseen() {
 addEventListener('focus', () => {
   for (const copy of copies.values()) copy.isChecked = false;
 });
+
+/**
+ * Says how far a file has come, as in `45 %, 12.3 MB/s, 3 s left`.
+ * @type {(file: File, transfer: Transfer) => string}
+ */
+export function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author, follows }) {
+  if (author) return t('No one in reach has it. {name} may be away, or have deleted it', { name: author });
+  if (follows) return t('{name} gets it first, and passes it on', { name: follows });
+  const percent = Math.floor((100 * done) / (bytes || 1));
+  if (!speed) return `${percent} %`;
+  const seconds = Math.ceil((bytes - done) / speed);
+  const values = { percent, size: size(speed) };
+  if (seconds < 120) return t('{percent} %, {size}/s, {seconds} s left', { ...values, seconds });
+  if (seconds < 7200) return t('{percent} %, {size}/s, {minutes} min left', { ...values, minutes: Math.round(seconds / 60) });
+  return t('{percent} %, {size}/s, {hours} h left', { ...values, hours: Math.round(seconds / 3600) });
+}

@@ -64,7 +64,7 @@ function aboutGroup(chat) {
   const away = awayFrom(group);
   const presence = isConnected() ? tn(['{count} online', '{count} online'], group.members.length) : t('Not connected');
   return [
-    field(t('Group name'), { value: group.title ?? '', placeholder: titleOf(chat) }, (title) => command(`!topic ${title}`, chat)),
+    field(t('Group name'), { value: group.title ?? '', placeholder: titleOf(chat) }, (title) => run({ title, in: chat })),
     heading(listed([presence, group.is_secret ? t('by invitation') : t('open to all')])),
     ...[...group.members].sort().map((user) => member(chat, user)),
     away.length > 0 && heading(group.waits_for_room ? t('Not with you') : t('Away')),

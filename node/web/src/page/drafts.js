@@ -1,5 +1,6 @@
 // What the user is about to send in each conversation, and the line that shows it. A draft outlasts a reload, and tabs share it.
 
+import { waitingText } from './changes.js';
 import { $, make, setText } from './dom.js';
 import { t } from './language.js';
 import { plain } from './markup.js';
@@ -103,7 +104,7 @@ export function setContext({ answers, edits }, chat = view.chat) {
   const draft = draftOf(chat);
   if (answers || (!edits && !draft.edits)) draft.answers = answers;
   draft.edits = edits;
-  setDraft(chat, edits?.text ?? savedText(chat));
+  setDraft(chat, edits ? waitingText(chat, edits.key) ?? edits.text ?? '' : savedText(chat));
   changed();
   line.focus();
 }
@@ -119,6 +120,17 @@ export function insert(text) {
 export function insertPasted(text) {
   if (line.selectionStart === 0) draftOf(view.chat).isPasted = true;
   insert(text);
+}
+
+/**
+ * Returns the words for a message whose text is not shown.
+ * @param {Chosen} message
+ */
+export function standIn({ author, flags, invitation }) {
+  if (flags?.includes('withdrawn')) return t('This message was deleted.');
+  if (!invitation) return undefined;
+  const group = invitation.name;
+  return author === me.user ? t('You have sent an invitation to {group}.', { group }) : t('{name} invites you to {group}.', { name: named(author), group });
 }
 
 export function drawDraft() {
@@ -140,8 +152,9 @@ export function drawDraft() {
   const chosen = edits ?? answers;
   $('#context').hidden = !chosen || isClosed;
   if (!chosen) return;
-  const { author, file, text = '', parts = [] } = findMessage(chosen.key) ?? chosen;
-  const summary = excerpt(file ? fileInWords(file) : plain({ text, parts }), 200);
+  const message = findMessage(chosen.key) ?? chosen;
+  const { author, file, text = '', parts = [] } = message;
+  const summary = excerpt(standIn(message) ?? (file ? fileInWords(file) : plain({ text, parts })), 200);
   $('#context q').replaceChildren(make('b', {}, edits ? t('Edit message') : t('Reply to {name}', { name: named(author) })), make('bdi', { dir: direction(summary) }, summary));
   $('#drop-context').setAttribute('aria-label', edits ? t('Cancel the edit') : t('Cancel the reply'));
 }

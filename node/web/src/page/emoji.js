@@ -37,6 +37,7 @@ export function chooseEmoji(button, use) {
   if (button === opener) return closePicker();
   /** @param {string} emoji */
   const choose = (emoji) => {
+    if (!emoji) return;
     closePicker();
     use(emoji);
   };

@@ -6,12 +6,13 @@ import { dropCopies } from './copies.js';
 import { draftOf, dropDraft, setContext } from './drafts.js';
 import { stopForwarding } from './forwarding.js';
 import { sentences, t } from './language.js';
+import { OFFLINE, isConnected } from './link.js';
 import { recall, remember } from './memory.js';
 import { titled } from './names.js';
 import { discardAll } from './outbox.js';
 import { conversationOf, forgetWindow, isFormer, isGroup, me } from './scene.js';
 import { searchAgain } from './search.js';
-import { confirmFirst, run } from './sheet.js';
+import { confirmFirst, report, run } from './sheet.js';
 import { showList, shut, view } from './view.js';
 
 /** @param {string} chat A group that the user is in stays in the list. */
@@ -29,6 +30,8 @@ export function askToErase(chat) {
   const others = isGroup(chat) ? members : t('{name} keeps a copy.', { name: titled(chat) });
   const text = sentences(where, others, t('Files that no one has downloaded yet are no longer offered.'));
   confirmFirst({ title: t('Delete this conversation?'), text, yes: t('Delete') }, () => {
+    // What waits here must not leave after the deletion, nor be lost without it.
+    if (!isConnected()) return report(OFFLINE);
     discardAll(chat);
     run(`!erase ${chat}`);
   });

@@ -1,10 +1,10 @@
 // What a message shows of its file: the picture or the player, how far it has come, and the ways to get it.
 
-import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, isReceived, obtain, play, replaceOwn, save, shownAs, want } from './copies.js';
+import { COPYABLE_MAX, advance, cancel, copies, copyOf, elementOf, fetchToNode, fetchUnasked, isReceived, obtain, play, progress, save, shownAs, want } from './copies.js';
 import { make } from './dom.js';
 import { icon } from './icons.js';
-import { size, t } from './language.js';
-import { duration, isSmall, kindOf } from './media.js';
+import { t } from './language.js';
+import { duration, hasPreview, isSmall, kindOf } from './media.js';
 import { named } from './names.js';
 import { me } from './scene.js';
 import { action, paragraph, report } from './sheet.js';
@@ -23,30 +23,36 @@ export const progressBar = (name, done, bytes) => ['progress', () => make('progr
 
 /** @type {(message: KeyedMessage, file: File) => MaybeItem[]} */
 export function fileParts({ key, at, author }, file) {
-  const [here, ...others] = file.transfers;
+  const [here] = file.transfers;
   if (file.number === null || !here) return at ? [paragraph(t('Not available here'))] : [];
   const copy = copyOf(key, file, file.number);
   if (isReceived(author, file)) return receivedParts(copy, here);
-  const receivers = others.filter(({ by }) => by !== me.user).map((other) => paragraph(receiverInWords(file, other)));
-  if (here.state === 'cancelled') return [paragraph(t('No longer offered')), ...receivers];
+  const receivers = receiversInWords(file).map((words) => paragraph(words));
+  if (here.state === 'cancelled') return [paragraph(t('No longer offered')), ...(file.path && !copy.isGone ? downloadParts(copy) : []), ...receivers];
   const again = action(t('Get it from the others'), () => fetchToNode(copy).catch(report));
   if (here.state === 'failed') return [paragraph(t('No longer offered: {reason}', { reason: here.why ?? t('send it again') })), again, ...receivers];
   if (copy.isGone) {
-    replaceOwn(copy);
+    fetchUnasked(copy);
     return [paragraph(t('Moved or deleted')), again];
   }
-  // A visitor's own files come from the same device.
-  const isLinked = !me.isLocal && !me.host;
   const media = mediaParts(copy);
-  // The ticks say enough about what comes with its message.
-  if (media) return isSmall(file) ? media : [...media, ...receivers];
-  return [...(isLinked ? downloadParts(copy) : []), ...receivers];
+  // The ticks say enough about what comes with its message, and words would cover a picture.
+  if (media) return isSmall(file) || kindOf(file) !== 'audio' ? media : [...media, ...receivers];
+  return [...downloadParts(copy), ...(hasPreview(file) ? [] : receivers)];
 }
 
-/** @type {(file: File, transfer: Transfer) => string} */
-function receiverInWords(file, transfer) {
-  const name = named(transfer.by ?? '');
-  return transfer.state === 'complete' ? t('{name} has it', { name }) : `${name}: ${progress(file, transfer)}`;
+/** @param {File} file One of the user's. */
+function receiversInWords(file) {
+  return file.transfers.slice(1).filter(({ by }) => by !== me.user).map((transfer) => {
+    const name = named(transfer.by ?? '');
+    return transfer.state === 'complete' ? t('{name} has it', { name }) : `${name}: ${progress(file, transfer)}`;
+  });
+}
+
+/** @param {KeyedMessage} message Returns who gets the user's large photo or video, which its bubble has no room for. */
+export function receiversOfPicture({ author, file }) {
+  const isPicture = file && (hasPreview(file) || /image|video/.test(kindOf(file) ?? ''));
+  return isPicture && author === me.user && !isSmall(file) ? receiversInWords(file) : [];
 }
 
 /** @type {(copy: Copy, here: Transfer) => MaybeItem[]} */
@@ -98,22 +104,6 @@ export function downloading(message) {
   const copy = copies.get(message.key);
   if (!copy || !shownAs(message) || copy.file.transfers[0].state === 'running') return undefined;
   return () => obtain(copy, message.author, save);
-}
-
-/**
- * Says how far a file has come, as in `45 %, 12.3 MB/s, 3 s left`.
- * @type {(file: File, transfer: Transfer) => string}
- */
-function progress({ bytes }, { done, bytes_per_s: speed, waits_for: author, follows }) {
-  if (author) return t('No one in reach has it. {name} may be away, or have deleted it', { name: author });
-  if (follows) return t('{name} gets it first, and passes it on', { name: follows });
-  const percent = Math.floor((100 * done) / (bytes || 1));
-  if (!speed) return `${percent} %`;
-  const seconds = Math.ceil((bytes - done) / speed);
-  const values = { percent, size: size(speed) };
-  if (seconds < 120) return t('{percent} %, {size}/s, {seconds} s left', { ...values, seconds });
-  if (seconds < 7200) return t('{percent} %, {size}/s, {minutes} min left', { ...values, minutes: Math.round(seconds / 60) });
-  return t('{percent} %, {size}/s, {hours} h left', { ...values, hours: Math.round(seconds / 3600) });
 }
 
 /**

@@ -6,7 +6,7 @@ import { ask, query } from './link.js';
 import { titleOf } from './names.js';
 import { close } from './notices.js';
 import { groupOf } from './scene.js';
-import { closeSheet, command, drawSheet, form, heading, labelled, paragraph, run, showSheet } from './sheet.js';
+import { closeSheet, drawSheet, form, heading, labelled, paragraph, report, run, showSheet } from './sheet.js';
 import { open } from './view.js';
 import { isolated } from './words.js';
 
@@ -21,40 +21,23 @@ const ORDERS = [
   ['fifo', t('as soon as they arrive')],
 ];
 
-/**
- * Finds a group by its name as people write it: an open one, or one of the user's.
- * @param {string} name
- * @returns {Promise<string | undefined>} Its name in commands.
- */
-const findGroup = async (name) => (await query(`!lm "${name.trim()}"`)).group;
-
-/**
- * No name is that long. The node finds the invitation in such a text, or says what is wrong.
- * @param {string} text
- */
-const mayBeInvitation = (text) => /decury:|\S{52}/i.test(text);
-
 /** @param {string} name */
 const isMember = (name) => Boolean(groupOf(`#${name}`)?.members.length);
 
 /** @returns {Promise<Listed[]>} */
 const openGroups = async () => (await query('!g')).groups ?? [];
 
-/** @param {string} line */
-async function enter(line) {
-  const { group } = await ask(line);
+/** @param {object} fields */
+async function enter(fields) {
+  const { group } = await ask(fields);
   closeSheet();
   open(`#${group}`);
-  return `#${group}`;
 }
 
 /** @param {string} code */
 export async function acceptInvitation(code) {
   close(({ kind }) => kind === 'invitation');
-  const answer = await run(`!j ${code}`);
-  if (!answer) return;
-  closeSheet();
-  open(`#${answer.group}`);
+  await enter({ join: code }).catch(report);
 }
 
 export function askForNewGroup() {
@@ -76,15 +59,8 @@ function newGroupForm() {
   const orders = ORDERS.map(([value, words], index) => make('label', { class: 'check' }, make('input', { type: 'radio', name: 'order', value, checked: index ? null : '' }), words));
   const advanced = make('details', {}, make('summary', {}, t('Advanced')), make('fieldset', {}, make('legend', {}, t('Messages appear')), ...orders));
   return form([label, access, advanced], t('Create'), async () => {
-    if (!name.value.replace('#', '').trim()) throw { text: t('Give the group a name.') };
-    if (mayBeInvitation(name.value)) throw { text: t('This looks like an invitation. Paste it under “Join a group”.') };
-    const namesake = await findGroup(name.value);
-    if (namesake && isMember(namesake)) throw { text: t('You are in a group with this name already. Choose another name.') };
-    if (namesake && !invited.checked) throw { text: t('An open group has this name already. Choose another name, or go to “Join a group”.') };
-    const typed = name.value.trim();
-    const chat = await enter(`!j "${typed}" ${$(':checked', advanced).value}${invited.checked ? ' --secret' : ''}`);
-    // The node makes a title only of a name that commands cannot use, so "Camp" would lose its capital.
-    if (typed !== typed.toLowerCase() && /^[\w.-]+$/.test(typed)) await command(`!topic ${typed}`, chat);
+    if (!name.value.trim()) throw { text: t('Give the group a name.') };
+    await enter({ create: name.value, order: $(':checked', advanced).value, secret: invited.checked });
   });
 }
 
@@ -113,13 +89,5 @@ const listed = ({ name, members, limit }) => [`group ${name}`, () => {
 
 function joinForm() {
   const [label, input] = labelled(t('Invitation, or the name of an open group'), { required: '', autofocus: '', autocapitalize: 'none', spellcheck: 'false' });
-  return form([label], t('Join'), async () => {
-    if (mayBeInvitation(input.value)) return enter(`!j ${input.value.trim()}`);
-    const name = await findGroup(input.value);
-    // The node would start a group of this name, and the user would wait there for friends who are in another one.
-    if (!name) {
-      throw { text: t('No open group has this name. If your friends’ group is secret, ask them for an invitation.') };
-    }
-    return enter(`!j #${name}`);
-  });
+  return form([label], t('Join'), () => enter({ join: input.value }));
 }

@@ -44,10 +44,12 @@ const qrCode = (rows) => ['code', () => {
  * Whether a person is not in a group of the user yet, and could accept an invitation.
  * @type {(chat: string, person: Person) => boolean}
  */
-export function canInvite(chat, { user, host, is_blocked: isBlocked }) {
+export function canInvite(chat, { user, host, route, is_nearby: isNearby, is_blocked: isBlocked }) {
   const group = groupOf(chat);
   if (group?.membership !== 'member' || me.host || host || isBlocked) return false;
-  return ![...group.members, ...awayFrom(group)].includes(user);
+  // A member who is in reach, and yet away from this group, may have lost it with a computer.
+  const isInReach = route ? route.kind !== 'lost' : isNearby;
+  return ![...group.members, ...(isInReach ? group.absent : awayFrom(group))].includes(user);
 }
 
 /** @type {(chat: string, user: string) => HTMLButtonElement} */

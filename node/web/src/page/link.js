@@ -26,6 +26,7 @@ import { forgetSecret, hasVisitEnded, isScanned, keepSecret, nextSecret, noteVis
  * @property {number} [mark] The node's mark when the line first left. By it, the node knows whether it may have forgotten the id.
  * @property {(mark: number) => void} [leaving] Is called before it first leaves.
  * @property {(event: NodeEvent) => void} [understood] Gets the meaning of a typed line, ahead of the answer.
+ * @property {boolean} [isRequest] Whether it fails without a connection. Only the outbox outlasts the page, and so may wait.
  * @property {(event: NodeEvent) => void} resolve
  * @property {(error: Failure) => void} reject
  */
@@ -38,6 +39,10 @@ const ANSWER_MS = 10_000;
 const ANSWER_MAX_MS = 160_000;
 /** The time for the answer when the browser says that the network may have changed. */
 const DOUBTED_MS = 4000;
+/** The time without a connection after which requests fail. */
+const OFFLINE_MS = 3000;
+export const OFFLINE = { code: 'offline', text: t('There is no connection to Decury, so this was not done. Try again when it is back.') };
+const BROKEN = { code: 'unsure', text: t('The connection to Decury broke, so this may not have been done. Check when it is back.') };
 /** The node closes the socket for a longer message, or for many more lines in a second. */
 const MESSAGE_MAX = 262144;
 const LINES_PER_SECOND = 400;
@@ -66,6 +71,7 @@ let lineCount = 0;
 let mark = 0;
 let second = { began: 0, lines: 0 };
 let heardAt = 0;
+let lostAt = 0;
 let deadline = Infinity;
 let answerMs = ANSWER_MS;
 let retry = 0;
@@ -241,6 +247,7 @@ function drop(end, reason = '') {
   socket = null;
   isOpen = false;
   door = '';
+  if (isIn) lostAt = performance.now();
   isIn = false;
   deadline = Infinity;
   unsent.unshift(...unanswered.values());
@@ -256,12 +263,21 @@ function ping(timeout) {
   deadline = Math.min(deadline, performance.now() + timeout);
 }
 
+function failRequests() {
+  if (isIn || performance.now() - lostAt < OFFLINE_MS) return;
+  for (const line of unsent.splice(0)) {
+    if (line.isRequest) line.reject(line.mark === undefined ? OFFLINE : BROKEN);
+    else unsent.push(line);
+  }
+}
+
 let watchedAt = 0;
 setInterval(() => {
   const now = performance.now();
   // If the page itself has not run, the answer may be here and unread.
   const hasRun = now - watchedAt < 2000 || document.hidden;
   watchedAt = now;
+  failRequests();
   if (!socket) return;
   if (now > deadline && hasRun) {
     if (isIn) answerMs = Math.min(2 * answerMs, ANSWER_MAX_MS);
@@ -331,17 +347,20 @@ export function submit(line) {
   }
   unsent.push(line);
   flush();
+  failRequests();
 }
 
 /**
- * Sends a line as a script would, and returns the first event that answers it. An `error` is thrown.
- * @param {string} line
+ * Sends a line as a script would, or the fields of a form, and returns the first event that answers it. An `error` is thrown.
+ * @param {string | object} line
  * @returns {Promise<NodeEvent>}
  */
-export const ask = (line) => new Promise((resolve, reject) => submit({ id: newId(), line, resolve, reject }));
+export const ask = (line) => new Promise((resolve, reject) => {
+  submit({ id: newId(), line: typeof line === 'string' ? line : JSON.stringify(line), isRequest: true, resolve, reject });
+});
 
 /**
  * Does the same, and returns an empty object instead of an error.
- * @param {string} line
+ * @param {string | object} line
  */
 export const query = (line) => ask(line).catch(() => ({}));

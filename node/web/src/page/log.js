@@ -50,7 +50,7 @@ let drawnEnd = {};
 
 export function drawLog() {
   // The browser reports a scroll only with its next frame, and this drawing would undo it.
-  if (box.scrollTop < followedTop) followScroll();
+  if (box.scrollTop < followedTop || hasScrolledAway()) followScroll();
   $('#chat').classList.toggle('group', isGroup(view.chat));
   drawHeld();
   const top = box.scrollTop;
@@ -64,6 +64,7 @@ export function drawLog() {
   // Any assignment ends a swipe on iOS.
   if (wanted !== box.scrollTop) box.scrollTop = wanted;
   reveal();
+  if (view.reveal) view.reveal.top = box.scrollTop;
   placeMenu();
   followScroll();
 }
@@ -120,18 +121,23 @@ function placeMenu() {
 
 const isAnswered = () => shown()?.window.position.around === position?.around;
 
+/** Whether the user has scrolled while a jump waits for its rows. */
+const hasScrolledAway = () => view.reveal?.top !== undefined && box.clientHeight > 0 && box.scrollTop !== view.reveal.top;
+
 /** Moves the window to where the user has scrolled. */
 function followScroll() {
   const window = shown()?.window;
   // Something below the log may have taken room, although the user has not scrolled.
   const hasStayed = followedTop > 0 && box.scrollTop >= followedTop;
   followedTop = 0;
+  const isJumpCancelled = hasScrolledAway();
+  if (isJumpCancelled) view.reveal = null;
   if (!window || !box.clientHeight || view.reveal) return drawReading();
   const below = box.scrollHeight - box.scrollTop - box.clientHeight;
   const isNearEdge = (!window.has_start && box.scrollTop < AHEAD) || (!window.has_end && below < AHEAD);
   const wasFollowing = !position?.around;
   if (wasFollowing ? hasStayed || below < NEAR_END : window.has_end && below < NEAR_END) look(view.chat);
-  else if (wasFollowing || (isNearEdge && isAnswered())) {
+  else if (wasFollowing || isJumpCancelled || (isNearEdge && isAnswered())) {
     const rows = storedRows();
     const middle = rows.find((row) => row.offsetTop > box.scrollTop + box.clientHeight / 2) ?? rows.pop();
     look(view.chat, middle?.dataset.key);

@@ -33,7 +33,7 @@ import { changed, draw, narrow, open, shut, view } from './view.js';
 import { drawViewer } from './viewer.js';
 import { drawRecording } from './voice.js';
 import { showDigits, showWelcome } from './welcome.js';
-import { answered, refused, understood } from './writing.js';
+import { answered, cancelled, refused, understood } from './writing.js';
 
 const CHOOSE = t('Choose a conversation, or join a group.');
 const NO_STORAGE = t('The browser stores nothing for this page, perhaps because cookies are blocked. Drafts and waiting messages are lost when it closes.');
@@ -47,6 +47,10 @@ const DAY_MS = 86_400_000;
 const { classList } = document.body;
 /** The group to which a visitor was admitted last. */
 let visited = '';
+/** The group that the user has last left on this page. */
+let leftHere = '';
+/** @type {{ chat: string, title: string } | undefined} The open group that has last ended. */
+let ended;
 /** The connections that have ended or failed in a row. */
 let failures = 0;
 /** When the first of them did. */
@@ -70,7 +74,7 @@ const INSIDE = {
     rememberFor(user, { changed: changedElsewhere, refused: () => explain(NO_STORAGE) });
     applyTheme();
     hideDoor();
-    openOutbox(user, { changed, understood, answered, refused });
+    openOutbox(user, { changed, understood, answered, refused, cancelled });
     if (visits && isGroup(view.chat) && !visits.includes(view.chat.slice(1))) shut({ title: t('Your visit to {group} has ended', { group: titled(view.chat) }), text: CHOOSE });
     subscribe();
     offerNotifications();
@@ -84,7 +88,7 @@ const INSIDE = {
     const title = titled(view.chat);
     apply(update);
     takePreviews(update.previews ?? []);
-    if (wasIn && !groupOf(view.chat) && !me.host) shut({ title: t('You have left {group}', { group: title }), text: CHOOSE });
+    if (wasIn && !groupOf(view.chat) && !me.host) showEnded(title);
     // Someone may have knocked before this page was opened.
     scene.notices.forEach(noteKnock);
     showStanding();
@@ -110,7 +114,12 @@ const INSIDE = {
     if (event.kind === 'admitted') personalCodeUsed(event.user);
     showPassing(event);
   },
-  left: () => close(({ kind }) => kind === 'successor_asked'),
+  left({ re, group }) {
+    close(({ kind }) => kind === 'successor_asked');
+    if (!re) return;
+    leftHere = `#${group}`;
+    if (!view.chat && ended?.chat === leftHere) showEnded(ended.title, leftHere);
+  },
   error(event) {
     if (!event.id && !event.re) report(event);
   },
@@ -125,6 +134,13 @@ const OUTSIDE = { door: showDoor, knocked: showKnocked, error: showRefusal };
  */
 function noteKnock({ kind, user }) {
   if (kind === 'knock' && user) knockedHere.add(user);
+}
+
+/** @param {string} title A second computer only learns that the user is out of a group, and not whether she was removed. */
+function showEnded(title, chat = view.chat) {
+  ended = { chat, title };
+  const values = { group: title };
+  shut({ title: chat === leftHere ? t('You have left {group}', values) : t('You are no longer in {group}', values), text: CHOOSE });
 }
 
 /** Returns the conversation that opens by itself, if any. */

@@ -17,7 +17,7 @@ const STYLES = {
   link: (content, _, text) => link(content, text),
   www: (content, _, text) => link(content, `https://${text}`),
   email: (content, _, text) => make('a', { href: `mailto:${text}`, dir: 'ltr' }, content),
-  color: (content, value) => make('span', { style: `color:#${value}` }, content),
+  color: (content, value) => make('span', { class: 'coloured', style: `--given:#${value}` }, content),
   size: (content, value) => make('span', { style: `font-size:${Math.max(8, Math.min(40, Number(value)))}px` }, content),
 };
 

@@ -24,6 +24,8 @@ const SIZES = {
   video: { shown: 256e6, small: 8e6 },
   audio: { shown: 256e6, small: 2e6 },
 };
+/** Five minutes at any bit rate that a browser insists on. */
+const VOICE_MAX = 8e6;
 /** No camera makes more. */
 const SIDE_MAX = 65_535;
 const PIXELS_MAX = 256e6;
@@ -87,7 +89,7 @@ export const hasPreview = ({ has_preview: isThere, name, shape }) => Boolean(isT
 /** @param {File} file */
 export function isSmall(file) {
   const kind = kindOf(file);
-  return kind !== undefined && file.bytes <= SIZES[kind].small;
+  return kind !== undefined && file.bytes <= (isVoice(file) ? VOICE_MAX : SIZES[kind].small);
 }
 
 /** @param {File} file Returns the style that gives its frame its shape, if the offer has one. */
@@ -158,11 +160,25 @@ const sight = new IntersectionObserver((entries) => {
   }
 });
 
+/**
+ * Reports `measured` once a player knows its duration. Firefox writes none, and a player then learns it only by going to the end.
+ * @param {HTMLAudioElement} player
+ */
+async function findDuration(player) {
+  if (!player.duration || player.duration === Infinity) {
+    player.currentTime = MILLIS_MAX / 1000;
+    await new Promise((resolve) => player.addEventListener('seeked', resolve, { once: true }));
+    player.currentTime = 0;
+  }
+  player.dispatchEvent(new Event('measured'));
+}
+
 /** @type {(element: HTMLImageElement | HTMLMediaElement, content: Blob) => void} */
 export function load(element, content) {
   const url = URL.createObjectURL(content);
   if (!(element instanceof HTMLVideoElement)) {
     element.src = url;
+    if (element instanceof HTMLAudioElement) element.addEventListener('loadedmetadata', () => findDuration(element), { once: true });
     return;
   }
   videos.set(element, { url, time: FIRST_PICTURE });

@@ -14,7 +14,9 @@ const list = $('#mentions');
 let offered = [];
 let chosen = 0;
 
-const typed = () => line.value.slice(Math.max(0, line.selectionStart - 80), line.selectionStart).match(/(?:^|\s)@([^\s@]*)$/)?.[1];
+/** Behind a letter, the sign belongs to an address. But some scripts put no space between words. */
+const MENTION = /(?:^|[^\p{L}\p{N}_]|[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Thai}])[@＠]([^\s@＠]*)$/u;
+const typed = () => line.value.slice(Math.max(0, line.selectionStart - 80), line.selectionStart).match(MENTION)?.[1];
 
 /** @param {string[]} users */
 function offer(users, index = 0) {

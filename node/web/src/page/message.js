@@ -1,9 +1,11 @@
 // The row of one message, or of several photos.
 
+import { advise, openQuestions } from './advice.js';
+import { changesOf } from './changes.js';
 import { shownAs } from './copies.js';
 import { $, make, setText, update } from './dom.js';
-import { setContext } from './drafts.js';
-import { fileParts, progressBar, savedAt } from './files.js';
+import { setContext, standIn } from './drafts.js';
+import { fileParts, progressBar, receiversOfPicture, savedAt } from './files.js';
 import { acceptInvitation } from './groups.js';
 import { icon } from './icons.js';
 import { joined, size, t } from './language.js';
@@ -47,7 +49,7 @@ const RECEIPTS = {
 const WARNINGS = { unproven: t('unproven'), not_uniform: t('others may lack this') };
 /** @type {Partial<Record<Flag, string>>} What the details of a message say about its way here. */
 const REMARKS = {
-  caught_up: t('Written while you were away.'),
+  caught_up: t('Fetched afterwards, from another computer or a mailbox.'),
   unproven: t('Unproven: another member passed this on, and could have changed it.'),
   not_uniform: t('Members who were cut off may lack it.'),
 };
@@ -105,7 +107,8 @@ export function messageRow(message, place) {
         at && [`shortcuts ${choosable}`, () => shortcutsFor(message)],
       ])],
       reactions.length > 0 && [`reactions ${reacted}`, () => reactionsTo(message)],
-      states.picked && [`about ${choosable} ${reacted}`, () => about(message), (/** @type {Element} */ menu) => setText($('.spread', menu), deliveryInWords(message))],
+      ...changesOf(view.chat, key),
+      states.picked && [`about ${choosable} ${reacted} ${whyWaiting(message)}`, () => about(message), (/** @type {Element} */ menu) => setText($('.spread', menu), listed([deliveryInWords(message), ...receiversOfPicture(message)]))],
     ]);
   };
   return [JSON.stringify([view.chat, key, Boolean(at), states.unsent]), () => row(key, Boolean(at)), refresh];
@@ -184,12 +187,18 @@ function receiptInWords(user, receipt, file) {
 /** @param {KeyedMessage['delivery']} delivery Whether a private message has reached a mailbox, a carrier or its receiver. */
 const isPassedOn = (delivery) => delivery === 'stored' || delivery === 'delivered';
 
+/** @param {KeyedMessage} message Returns what holds a private one back, unless that is only its receiver's absence. */
+function whyWaiting({ delivery }) {
+  return delivery === 'pending' && !isGroup(view.chat) ? personOf(view.chat.slice(1))?.why_waiting ?? undefined : undefined;
+}
+
 /** @param {KeyedMessage} message */
-function deliveryInWords({ at, delivery, receipts, clock, flags, file }) {
+function deliveryInWords(message) {
+  const { at, delivery, receipts, clock, flags, file } = message;
   if (!isGroup(view.chat)) {
     if (file?.is_only_here && isPassedOn(delivery)) return t('The file waits on your computer. They can get it only while Decury runs here');
     const host = delivery === 'stored' && keeperFor(view.chat.slice(1));
-    if (delivery === 'pending' && at) return t('Waiting until they can be reached');
+    if (delivery === 'pending' && at) return whyWaiting(message) ?? t('Waiting until they can be reached');
     if (host) return host === me.user ? t('Kept for them on your computer') : t('Kept for them on {host}’s computer', { host: named(host) });
     return delivery ? MARKS[delivery].words : '';
   }
@@ -242,13 +251,11 @@ function quotation({ key, said, has_preview: isPreviewed }) {
  * @type {(message: KeyedMessage) => (() => Element)[]}
  */
 function body(message) {
-  const { author, text, flags, invitation } = message;
-  if (flags.includes('withdrawn')) return [() => make('div', { class: 'text' }, t('This message was deleted.'))];
-  if (!invitation) return [() => make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
-  const group = invitation.name;
-  const words = author === me.user ? t('You have sent an invitation to {group}.', { group }) : t('{name} invites you to {group}.', { name: named(author), group });
-  const mayJoin = author !== me.user && !me.host && !invitation.is_spent;
-  const join = () => make('button', { class: 'main', onclick: () => acceptInvitation(invitation.code) }, t('Join'));
+  const { author, text, invitation } = message;
+  const words = standIn(message);
+  if (!words) return [() => make('div', { class: 'text', dir: direction(text) }, ...markup(message))];
+  const mayJoin = invitation && author !== me.user && !me.host && !invitation.is_spent;
+  const join = () => make('button', { class: 'main', onclick: () => acceptInvitation(invitation?.code ?? '') }, t('Join'));
   return [() => make('div', { class: 'text' }, words), ...(mayJoin ? [join] : [])];
 }
 
@@ -272,7 +279,15 @@ function about(message) {
   const { reactions, flags, file } = message;
   const reactors = listed(reactions.map(([emoji, users]) => `${isolated(emoji)} ${joined(users.map(named))}`));
   const remarks = [...flags.map((flag) => REMARKS[flag]), file && savedAt(file), reactors].map((text) => text && make('p', { class: 'soft' }, text));
-  return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), ...remarks);
+  return make('div', { class: 'about' }, ...choicesFor(message), make('p', { class: 'soft spread', 'aria-live': 'off' }), ...remarks, whyWaiting(message) && question());
+}
+
+/** Returns the answers to the question for which the messages of a private conversation wait. */
+function question() {
+  const [first] = openQuestions(view.chat);
+  if (!first) return undefined;
+  const { text, choices = [] } = advise(first);
+  return make('div', {}, make('p', { class: 'soft' }, text), make('div', { class: 'choices' }, ...choices.map(([words, onclick]) => make('button', { onclick }, words))));
 }
 
 /**

@@ -98,7 +98,7 @@ export function askAboutInvitation({ from, id, display_name: name, invitation })
   if (isDoubtful(from)) return;
   const join = () => {
     // Earlier messages of this person must stay unread.
-    if (conversationOf(`@${from}`)?.unread.count === 1) query(JSON.stringify({ read: id, in: `@${from}` }));
+    if (conversationOf(`@${from}`)?.unread.count === 1) query({ read: id, in: `@${from}` });
     acceptInvitation(invitation.code);
   };
   const choices = [[t('Join'), join], [t('Not now'), () => {}]];

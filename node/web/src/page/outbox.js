@@ -1,4 +1,4 @@
-// What the user has typed or attached, until the node has answered it.
+// What the user has typed, attached or done to a message, until the node has answered it.
 //
 // A tab that connects sends the entries of all tabs, the oldest first, and the node executes each id once. So tabs need no
 // lock, which browsers offer only over HTTPS. After a line that may be a join, the next one waits until the node has
@@ -14,15 +14,17 @@ import { upload } from './transfer.js';
 
 /** @typedef {{ pasted?: boolean, as_text?: boolean, reply_to?: string, caption?: string, shape?: Shape, preview?: string }} How */
 /** @typedef {'text' | 'change' | 'command'} Meaning */
+/** @typedef {{ kind: 'edit' | 'react' | 'unsend', key: string }} Change Of the message with this key. */
 
 /**
  * @typedef {object} Entry
  * @property {string} id
  * @property {number} rank Its place in the order.
  * @property {string} chat `#GROUP`, `@USER`, or empty for none.
- * @property {string} text The line, or the file's name.
+ * @property {string} text The line, the file's name, or the new text or emoji of a change.
  * @property {How} how
  * @property {{ bytes: number, done: number }} [file]
+ * @property {Change} [change]
  * @property {'waiting' | 'sending' | 'unsure'} state `unsure`: the node has restarted without an answer, so the user decides.
  * @property {number} [mark] The node's mark when it first left.
  * @property {Meaning} [as]
@@ -34,11 +36,14 @@ import { upload } from './transfer.js';
  * @property {() => void} changed
  * @property {(entry: Entry, as: Meaning) => void} understood
  * @property {(entry: Entry, answer: NodeEvent) => void} answered
- * @property {(entry: Entry, error: Failure) => void} refused
+ * @property {(entry: Entry, error: Failure, followers: Entry[]) => void} refused `followers` are the lines that have waited for a join.
+ * @property {(entry: Entry) => void} cancelled
  */
 
 /** The longest time for which a sent line stands in for its item. */
 const HANDOVER_MS = 5000;
+/** A change shows after this time. Most are done sooner, and would only make the log jump. */
+const LATE_MS = 700;
 /** Lines that leave together. They cannot be cancelled, and if the node restarts, the user is asked about each. */
 const IN_FLIGHT_MAX = 8;
 const NO_COPY = { text: t('the page was reloaded before it was sent. Attach it again.') };
@@ -89,6 +94,25 @@ export const post = (chat, text, how = {}) => add({ chat, text, how });
  */
 export const postFile = (chat, file, how = {}) => add({ chat, text: file.name, how, file: { bytes: file.size, done: 0 } }, file);
 
+/** @type {(chat: string, change: Change, text: string) => void} */
+export function postChange(chat, change, text) {
+  add({ chat, text, how: {}, change, as: 'command' });
+  setTimeout(handlers.changed, LATE_MS + 1);
+}
+
+/** @type {(chat: string, key: string, which?: { isLate?: boolean }) => Entry[]} */
+export function waitingChanges(chat, key, { isLate = false } = {}) {
+  const all = entries.filter((entry) => entry.chat === chat && entry.change?.key === key);
+  return isLate && isConnected() ? all.filter(({ rank }) => Date.now() - rank >= LATE_MS) : all;
+}
+
+/** @type {(entry: Entry) => object} */
+function fieldsOf({ change, text, how }) {
+  if (!change) return { typed: text, ...how };
+  const { kind, key } = change;
+  return { edit: { edit: key, text }, react: { react: key, emoji: text }, unsend: { unsend: key } }[kind];
+}
+
 /**
  * Returns the messages and files to show after the items of a conversation.
  * @param {string} chat
@@ -112,7 +136,10 @@ export function waiting(chat, items) {
  */
 export function discard(id) {
   const entry = entries.find((it) => it.id === id);
-  if (entry && entry.state !== 'sending') remove(entry);
+  if (entry && entry.state !== 'sending') {
+    remove(entry);
+    handlers.cancelled(entry);
+  }
   advance();
 }
 
@@ -133,7 +160,7 @@ export function resend(id) {
 }
 
 /**
- * @param {Pick<Entry, 'chat' | 'text' | 'how' | 'file'> & { rank?: number }} content
+ * @param {Pick<Entry, 'chat' | 'text' | 'how' | 'file' | 'change' | 'as'> & { rank?: number }} content
  * @param {Blob} [blob]
  */
 function add(content, blob) {
@@ -199,7 +226,7 @@ function sendLines() {
       if (mayBeCommand(entry)) held.add(entry.chat);
       continue;
     }
-    if (!submitted.has(entry)) send(entry, { typed: entry.text, ...entry.how });
+    if (!submitted.has(entry)) send(entry, fieldsOf(entry));
     if (!entry.as) inFlight++;
     if (!entry.as && (mayChangeChat(entry) || inFlight === IN_FLIGHT_MAX)) return;
     if (entry.as === 'change') held.add('');
@@ -304,14 +331,20 @@ async function refused(entry, error) {
   const blob = isUploadLost && await store.blob(entry.id);
   // Otherwise the user has discarded it, or another tab has dealt with it.
   const isOpen = Boolean(store.get(entry.id));
-  if (error.code === 'unsure' && (entry.as ?? 'text') === 'text') {
+  if (error.code === 'unsure' && entry.change) {
+    // Doing it twice has the same result.
+    submitted.delete(entry);
+    change(entry, { state: 'waiting', mark: undefined });
+  } else if (error.code === 'unsure' && (entry.as ?? 'text') === 'text') {
     submitted.delete(entry);
     change(entry, { state: 'unsure', as: undefined, keys: [] });
   } else {
     remove(entry);
     const { chat, text, how, file, rank } = entry;
+    const followers = entry.as === 'change' ? entries.filter((it) => !it.chat && it.state === 'waiting' && it.rank > rank) : [];
+    followers.forEach(remove);
     if (isOpen && blob) repeated.add(add({ chat, text, how, file, rank }, blob));
-    else if (isOpen || entry.as === 'change') handlers.refused(entry, error);
+    else if (isOpen || entry.as === 'change') handlers.refused(entry, error, followers);
   }
   advance();
 }

@@ -13,7 +13,7 @@ const VISIBLE_MIN = 30;
 /** @type {HTMLElement} */
 const box = $('#log');
 const rows = () => /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.msg[data-key]')]);
-const unread = () => conversationOf(view.chat)?.unread ?? { count: 0, first: null };
+const unread = () => conversationOf(view.chat)?.unread ?? { count: 0, later: 0, first: null };
 
 export function drawReading() {
   // During a jump, the rows of the former window pass by.
@@ -36,7 +36,7 @@ function visibleRows() {
 }
 
 function drawJumps() {
-  const { count, first } = unread();
+  const { count, later, first } = unread();
   const row = rows().find(({ dataset }) => dataset.key === first);
   const isAbove = row ? row.offsetTop + row.offsetHeight < box.scrollTop + VISIBLE_MIN : !isBelowWindow();
   const hasSkipped = count > 0 && isAbove && !view.reveal;
@@ -45,7 +45,7 @@ function drawJumps() {
   const words = tn(['{count} unread', '{count} unread'], Math.min(count, COUNTED_MAX), { count: counted(count) });
   $('#unread').textContent = row || shown()?.window.has_end ? `${words} ↑` : words;
   $('#jumps').hidden = !position?.around || Boolean(view.reveal);
-  update($('#latest span'), badge(hasSkipped ? 0 : count));
+  update($('#latest span'), badge(hasSkipped ? later : count));
 }
 
 /** Whether a message that the page does not have must be a later one. */

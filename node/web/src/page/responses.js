@@ -1,5 +1,6 @@
 // What people do with a message: reactions below it, shortcuts beside it, and the choices that a tap opens.
 
+import { askToDelete, react } from './changes.js';
 import { copyButton } from './clipboard.js';
 import { $, make } from './dom.js';
 import { setContext } from './drafts.js';
@@ -10,20 +11,15 @@ import { icon } from './icons.js';
 import { joined, t } from './language.js';
 import { named } from './names.js';
 import { isFormer, me } from './scene.js';
-import { command, confirmFirst } from './sheet.js';
 import { pick, view } from './view.js';
 
 /** @import { KeyedMessage } from './scene.js' */
 
-/**
- * Sets the user's reaction, or takes it back if it is this one already.
- * @type {(chat: string, message: KeyedMessage, emoji: string) => unknown}
- */
-function react(chat, { key, reactions }, emoji) {
-  const isSet = reactions.some(([other, users]) => other === emoji && users.includes(me.user));
+/** @type {(chat: string, message: KeyedMessage, emoji: string) => void} */
+function reactWith(chat, message, emoji) {
   // The button is drawn anew, which would drop the focus.
   $('#log').focus({ preventScroll: true });
-  return command(`!react ${key} ${isSet ? '-' : emoji}`, chat);
+  react(chat, message, emoji);
 }
 
 /**
@@ -34,7 +30,7 @@ export function reactionsTo(message) {
   const chips = message.reactions.map(([emoji, users]) => {
     const words = t('{emoji} from {names}', { emoji, names: joined(users.map(named)) });
     const chip = make('span', {}, make('bdi', {}, emoji), users.length > 1 && ` ${users.length}`);
-    return make('button', { title: words, 'aria-label': words, 'aria-pressed': users.includes(me.user), onclick: () => react(view.chat, message, emoji) }, chip);
+    return make('button', { title: words, 'aria-label': words, 'aria-pressed': users.includes(me.user), onclick: () => reactWith(view.chat, message, emoji) }, chip);
   });
   return chips.length > 0 && make('div', { class: 'reactions' }, ...chips);
 }
@@ -47,7 +43,7 @@ export function shortcutsFor(message) {
   const { chat } = view;
   /** @type {(glyph: string, label: string, onclick: () => void) => HTMLElement} */
   const button = (glyph, label, onclick) => make('button', { class: `icon ${glyph}`, tabindex: -1, title: label, 'aria-label': label, onclick }, icon(glyph));
-  const reacting = button('emoji', t('React'), () => chooseEmoji(reacting, (emoji) => react(chat, message, emoji)));
+  const reacting = button('emoji', t('React'), () => chooseEmoji(reacting, (emoji) => reactWith(chat, message, emoji)));
   const replying = button('reply', t('Reply'), () => setContext({ answers: message }));
   const responses = isFormer(chat) || message.flags.includes('withdrawn') ? [] : [reacting, replying];
   return make('div', { class: 'shortcuts', 'aria-live': 'off' }, ...responses, button('more', t('More'), () => pick(message.key)));
@@ -70,9 +66,7 @@ export function choicesFor(message) {
     return element;
   };
   /** @param {HTMLElement} pressed */
-  const other = (pressed) => chooseEmoji(pressed, (emoji) => react(chat, message, emoji));
-  const title = message.file?.caption ? t('Delete this message and its caption for everyone?') : t('Delete this message for everyone?');
-  const question = { title, text: t('People may have read or copied it already.'), yes: t('Delete') };
+  const other = (pressed) => chooseEmoji(pressed, (emoji) => reactWith(chat, message, emoji));
   const isText = !message.file && !message.invitation;
   const copy = (isText || message.file?.caption) && copyButton(() => $(isText ? '.text' : '.caption', $('.picked').closest('#log > *')));
   const save = downloading(message);
@@ -80,7 +74,7 @@ export function choicesFor(message) {
   if (isFormer(chat)) return [make('div', { class: 'choices' }, copy, download)];
   const isOwn = message.author === me.user;
   return [
-    make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => react(chat, message, emoji), t('React with {emoji}', { emoji }))), button('+', other, t('Another reaction'))),
+    make('div', { class: 'emojis' }, ...USUAL.map((emoji) => button(emoji, () => reactWith(chat, message, emoji), t('React with {emoji}', { emoji }))), button('+', other, t('Another reaction'))),
     make(
       'div',
       { class: 'choices' },
@@ -89,7 +83,7 @@ export function choicesFor(message) {
       download,
       canForward(message) && button(t('Forward'), () => forward(message)),
       isOwn && isText && button(t('Edit'), () => setContext({ edits: message })),
-      isOwn && button(t('Delete for everyone'), () => confirmFirst(question, () => command(`!unsend ${message.key}`, chat))),
+      isOwn && button(t('Delete for everyone'), () => askToDelete(chat, message)),
     ),
   ];
 }

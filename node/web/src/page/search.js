@@ -56,7 +56,7 @@ export function drawSearch() {
   if (!words.length) found = NOTHING;
   const isAnswered = words.join(' ') === found.words.join(' ');
   const isOld = words.length > 0 && performance.now() - found.at > FRESH_MS && !document.hidden && Boolean(input.offsetParent);
-  if ((!isAnswered || isOld) && !isAsking) search(words);
+  if ((!isAnswered || isOld) && !isAsking && isConnected()) search(words);
   update($('#found'), found.messages.map(result));
   if (isAnswered) $('#found').removeAttribute('aria-busy');
   else $('#found').setAttribute('aria-busy', 'true');
@@ -68,9 +68,10 @@ export function drawSearch() {
 async function search(words) {
   isAsking = true;
   const chat = scope;
-  const { messages = [], failure } = await ask(JSON.stringify({ find: input.value, in: chat || undefined })).catch((error) => ({ failure: error }));
+  const { messages = [], failure } = await ask({ find: input.value, in: chat || undefined }).catch((error) => ({ failure: error }));
   isAsking = false;
-  if (chat === scope) found = { words, messages: messages.reverse(), failure, at: performance.now() };
+  // Without a connection, the search waits for the next one.
+  if (chat === scope && isConnected()) found = { words, messages: messages.reverse(), failure, at: performance.now() };
   draw();
 }
 

@@ -44,11 +44,11 @@ export function notifications(chat = '') {
 }
 
 export function showSettings() {
-  if (me.isLocal) query(JSON.stringify({ upkeep: { start_at_login: null } })).then(noteStart);
-  if (me.isLocal) query(JSON.stringify({ upkeep: 'measure_replaced' })).then(noteReplaced);
+  if (me.isLocal) query({ upkeep: { start_at_login: null } }).then(noteStart);
+  if (me.isLocal) query({ upkeep: 'measure_replaced' }).then(noteReplaced);
   showSheet(t('Settings'), () => [
     // The brackets that tell namesakes apart are no part of the name.
-    field(t('Your name'), { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => command(`!nick ${name}`)),
+    field(t('Your name'), { value: nameOf(me.user).replace(/ \(.*\)$/, ''), placeholder: '' }, (name) => run({ name })),
     ['theme', theme],
     ['language', languages],
     startsAtLogin !== undefined && toggle(t('Start at login'), startsAtLogin, setStartAtLogin),
@@ -117,12 +117,12 @@ function storageItems() {
 
 function deleteStrayFiles() {
   const text = t('These files are newer than your stored messages. They return to their messages when others bring those back. You may have the only copies.');
-  confirmFirst({ title: t('Delete the files without a message?'), text, yes: t('Delete') }, () => ask(JSON.stringify({ upkeep: 'delete_stray_files' })).catch(report));
+  confirmFirst({ title: t('Delete the files without a message?'), text, yes: t('Delete') }, () => ask({ upkeep: 'delete_stray_files' }).catch(report));
 }
 
 function deleteReplaced() {
   const text = t('It may have messages and files that are newer than the backup, and that no one else has.');
-  confirmFirst({ title: t('Delete the data from before a restore?'), text, yes: t('Delete') }, () => ask(JSON.stringify({ upkeep: 'delete_replaced' })).then(noteReplaced, report));
+  confirmFirst({ title: t('Delete the data from before a restore?'), text, yes: t('Delete') }, () => ask({ upkeep: 'delete_replaced' }).then(noteReplaced, report));
 }
 
 /** @param {{ bytes?: number }} answer */
@@ -134,14 +134,9 @@ function noteReplaced({ bytes }) {
 /** @returns {MaybeItem[]} */
 const advancedItems = () => [
   scene.conversations.length > 0 && ['export', exporter],
-  !me.host && field(t('Look for a friend’s computer at an address'), { value: '', placeholder: '192.0.2.7:7467' }, lookAt, t('Connect')),
+  !me.host && field(t('Look for a friend’s computer at an address'), { value: '', placeholder: '192.0.2.7:7467' }, (peer) => run({ peer }), t('Connect')),
   table([[t('Your name in commands'), `@${me.user}`]]),
 ];
-
-/** @param {string} address The node's refusal explains the command, which the user has not typed. */
-const lookAt = (address) => ask(JSON.stringify({ typed: `!peer ${address}` })).catch((error) => {
-  report(error.code === 'bad_command' ? { text: t('This is no address. Write it with its port, as in 192.0.2.7:7467.') } : error);
-});
 
 /** @param {{ kind?: string }} answer */
 function noteStart({ kind }) {
@@ -150,7 +145,7 @@ function noteStart({ kind }) {
 }
 
 /** @param {boolean} isOn */
-const setStartAtLogin = (isOn) => ask(JSON.stringify({ upkeep: { start_at_login: isOn } })).then(noteStart, report);
+const setStartAtLogin = (isOn) => ask({ upkeep: { start_at_login: isOn } }).then(noteStart, report);
 
 const help = () => command('!help').then((answer) => answer && showHelp(answer, Boolean(me.host)));
 
@@ -159,8 +154,13 @@ function quit() {
   const own = me.isLocal ? t('You get no messages until you start it again.') : t('You get no messages until you start it again on its computer.');
   const files = scene.only_here.length > 0 && t('No one else has these files yet, and no one can get them meanwhile: {names}', { names: scene.only_here.join(', ') });
   confirmFirst({ title: t('Quit Decury?'), text: sentences(own, visitors, files), yes: t('Quit') }, () => {
-    query('!q');
     addEventListener('bye', showQuit, { once: true });
+    // The node ends instead of answering.
+    ask('!q').catch((error) => {
+      if (error.code !== 'offline') return;
+      removeEventListener('bye', showQuit);
+      report(error);
+    });
   });
 }
 

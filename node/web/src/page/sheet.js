@@ -78,21 +78,26 @@ export const table = (rows) => [
 ];
 
 /**
- * Returns a text that the user can change. An empty one is saved as a hyphen, which the node takes for none.
+ * Returns a text that the user can change.
  * @param {string} label
  * @param {{ value: string, placeholder: string }} state
  * @param {(text: string) => unknown} save
  * @param {string} [words] Those of the button.
  * @returns {Item}
  */
-export const field = (label, { value, placeholder }, save, words = t('Save')) => [`${label} ${value}`, () => {
+export const field = (label, { value, placeholder }, save, words = t('Save')) => [`field ${label}`, () => {
   const input = make('input', { value, placeholder, dir: 'auto', autocomplete: 'off' });
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    save(input.value.trim() || '-');
+    save(input.value.trim());
   };
   return make('form', { class: 'row', onsubmit }, make('label', {}, label, input), make('button', {}, words));
+}, (element) => {
+  // What the user is typing stays, also if someone else changes the value.
+  const input = $('input', element);
+  if (input.value === input.defaultValue && input.value !== value) input.value = value;
+  Object.assign(input, { defaultValue: value, placeholder });
 }];
 
 /**
@@ -186,15 +191,16 @@ export function confirmFirst({ title, text, yes }, act) {
 }
 
 /**
- * Gives a command, and returns its answer. A refusal becomes a notice, and returns nothing.
+ * Gives a command that has nothing typed in it, and returns its answer. A refusal becomes a notice, and returns nothing.
  * @param {string} typed
  * @param {string} [key] The conversation that it concerns.
  */
-export const command = (typed, key) => ask(JSON.stringify({ typed, in: key })).catch(report);
+export const command = (typed, key) => ask({ typed, in: key }).catch(report);
 
 /**
- * Does the same with a line as a script sends it, in which a login name never means another user's display name.
- * @param {string} line
+ * Does the same with a line as a script sends it, in which a login name never means another user's display name, or with
+ * the fields of a form.
+ * @param {string | object} line
  */
 export const run = (line) => ask(line).catch(report);
 

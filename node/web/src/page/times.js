@@ -2,8 +2,8 @@
 
 import { chosenLanguage, language } from './language.js';
 
-/** The browser knows the user's region. One whose language Decury lacks keeps its own dates and its own clock. */
-const locale = navigator.languages.find((tag) => tag.split('-')[0] === language) ?? (chosenLanguage() || language !== 'en' ? language : undefined);
+/** A browser keeps its own dates and its own clock, also if Decury lacks its language. Only the user's choice overrules it. */
+const locale = chosenLanguage() ? navigator.languages.find((tag) => tag.split('-')[0] === language) ?? language : navigator.languages[0];
 /** @type {Map<string, Intl.DateTimeFormat>} Making a format takes much longer than using it. */
 const formats = new Map();
 

@@ -6,7 +6,8 @@
 import { language, t } from './language.js';
 import { currentSecret, isConnected, linkEvents } from './link.js';
 
-/** @typedef {{ type?: string, progress?: (done: number, bytes: number) => void, signal?: AbortSignal }} Options */
+/** @typedef {{ type?: string, progress?: (done: number, bytes: number) => void, signal?: AbortSignal, rank?: () => number }} Options */
+/** @typedef {{ rank: () => number, resume?: (value?: unknown) => void }} Reader */
 /** @typedef {{ method?: string, headers?: Record<string, string>, body?: ArrayBuffer }} Part */
 /** @typedef {{ status: number, headers: Headers, content: ArrayBuffer }} Answer */
 
@@ -82,6 +83,30 @@ class Lane {
 const up = new Lane();
 const down = new Lane();
 
+/** @type {Set<Reader>} Those with the lowest rank go first, one after the other. Half a photo shows nothing. */
+const readers = new Set();
+/** @type {Reader | undefined} The one whose part is on its way. */
+let reading;
+
+function passTurn() {
+  if (reading) return;
+  let lowest = Infinity;
+  for (const reader of readers) {
+    const rank = reader.rank();
+    if (rank < lowest) [reading, lowest] = [reader, rank];
+  }
+  reading?.resume?.();
+}
+
+/**
+ * Ends a reader's turn, if it has one. The next one begins after the present drawing, which may change the ranks.
+ * @param {Reader} reader
+ */
+function endTurn(reader) {
+  if (reading === reader) reading = undefined;
+  queueMicrotask(passTurn);
+}
+
 /** @param {Answer} answer */
 function failure({ status, headers, content }) {
   const isFromNode = headers.get('Content-Type')?.startsWith('text/plain');
@@ -103,24 +128,37 @@ function encode(name) {
  * @param {string} path
  * @param {Options} options
  */
-async function read(path, { type = 'application/octet-stream', progress, signal }) {
+async function read(path, { type = 'application/octet-stream', progress, signal, rank = () => 0 }) {
+  /** @type {Reader} */
+  const reader = { rank };
   const parts = [];
   let done = 0;
   let bytes = Infinity;
-  while (done < bytes) {
-    const answer = await down.exchange(path, (size) => ({ headers: { Range: `bytes=${done}-${done + size - 1}` } }), signal);
-    if (answer.status === 200) return new Blob([answer.content], { type });
-    const range = answer.headers.get('Content-Range');
-    if (!range) throw failure(answer);
-    const total = Number(range.split('/')[1]);
-    if (answer.status !== 206 || (done && total !== bytes)) throw { text: t('the file has changed meanwhile; try again') };
-    // A browser can move a blob to the disk.
-    parts.push(new Blob([answer.content]));
-    bytes = total;
-    done += answer.content.byteLength;
-    progress?.(done, bytes);
+  readers.add(reader);
+  signal?.addEventListener('abort', () => reader.resume?.());
+  try {
+    while (done < bytes) {
+      await new Promise((resume) => {
+        reader.resume = resume;
+        endTurn(reader);
+      });
+      const answer = await down.exchange(path, (size) => ({ headers: { Range: `bytes=${done}-${done + size - 1}` } }), signal);
+      if (answer.status === 200) return new Blob([answer.content], { type });
+      const range = answer.headers.get('Content-Range');
+      if (!range) throw failure(answer);
+      const total = Number(range.split('/')[1]);
+      if (answer.status !== 206 || (done && total !== bytes)) throw { text: t('the file has changed meanwhile; try again') };
+      // A browser can move a blob to the disk.
+      parts.push(new Blob([answer.content]));
+      bytes = total;
+      done += answer.content.byteLength;
+      progress?.(done, bytes);
+    }
+    return new Blob(parts, { type });
+  } finally {
+    readers.delete(reader);
+    endTurn(reader);
   }
-  return new Blob(parts, { type });
 }
 
 /**
@@ -142,10 +180,11 @@ export async function hasFile(number) {
 /**
  * Reads an export, and deletes it at the node.
  * @param {string} name
+ * @param {Options} options
  */
-export async function takeExport(name) {
+export async function takeExport(name, options = {}) {
   const path = `exports/${encode(name)}`;
-  const blob = await read(path, {});
+  const blob = await read(path, options);
   up.exchange(path, () => ({ method: 'DELETE' }));
   return blob;
 }

@@ -19,8 +19,10 @@ export const view = {
   reason: /** @type {Reason | null} */ (null),
   /** The key of the chosen message. */
   picked: /** @type {string | null} */ (null),
-  /** The message to scroll to once it is drawn, and its place on the screen. */
-  reveal: /** @type {{ key: string, block: ScrollLogicalPosition } | null} */ (null),
+  /** The key of the photo in the viewer. */
+  enlarged: '',
+  /** The message to scroll to once it is drawn, its place on the screen, and where the log stands meanwhile. */
+  reveal: /** @type {{ key: string, block: ScrollLogicalPosition, top?: number } | null} */ (null),
 };
 
 let timer = 0;

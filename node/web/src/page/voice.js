@@ -12,9 +12,16 @@ import { stopPlayer } from './player.js';
 import { isFormer } from './scene.js';
 import { canWrite, draw, toEnd, view } from './view.js';
 
-/** AAC plays in most places. A browser without it would accept plain `audio/mp4` too. */
-const FORMATS = [['audio/mp4;codecs=mp4a.40.2', 'm4a'], ['audio/webm;codecs=opus', 'webm']];
-const BITS_PER_S = 24_000;
+/**
+ * The types, endings and bit rates to try. AAC plays in most places, but Windows encodes it only from 96 kbit/s on, and says so
+ * only once it records. A browser without AAC would accept plain `audio/mp4` too.
+ * @type {[type: string, ending: string, bitsPerS: number][]}
+ */
+const FORMATS = [['audio/mp4;codecs=mp4a.40.2', 'm4a', 24_000], ['audio/webm;codecs=opus', 'webm', 24_000], ['audio/mp4;codecs=mp4a.40.2', 'm4a', 96_000]];
+/** A double click takes less. */
+const SHORTEST_MS = 500;
+/** An encoder that fails within this time has not worked at all. */
+const STARTS_WITHIN_MS = 2000;
 const LONGEST_MS = 5 * 60_000;
 const TICK_MS = 200;
 /** @type {Record<string, string>} */
@@ -24,16 +31,17 @@ const REFUSALS = {
 };
 
 /** Browsers have a microphone only for a page on their own computer, or over HTTPS. */
-const format = navigator.mediaDevices && window.MediaRecorder && FORMATS.find(([type]) => MediaRecorder.isTypeSupported(type));
+const formats = navigator.mediaDevices && window.MediaRecorder ? FORMATS.filter(([type]) => MediaRecorder.isTypeSupported(type)) : [];
+const BROKEN = t('The microphone does not work. Perhaps another program uses it.');
 
 /** @typedef {'send' | 'keep' | 'discard'} Fate */
-/** @type {{ chat: string, recorder: MediaRecorder, began: number, timer: number } | undefined} */
+/** @type {{ chat: string, recorder: MediaRecorder, ending: string, began: number, timer: number } | undefined} */
 let recording;
 let isAsking = false;
 
 async function begin() {
   const { chat } = view;
-  if (isAsking || recording || !format) return;
+  if (isAsking || recording) return;
   isAsking = true;
   /** @type {MediaStream | undefined} */
   let stream;
@@ -41,20 +49,46 @@ async function begin() {
     stream = await navigator.mediaDevices.getUserMedia({ audio: true });
     // The user may have gone elsewhere while the browser asked.
     if (chat !== view.chat || !canWrite()) return switchOff(stream);
-    const recorder = new MediaRecorder(stream, { mimeType: format[0], audioBitsPerSecond: BITS_PER_S });
-    // It also ends by itself, if the microphone is unplugged.
-    recorder.ondataavailable = ({ data }) => end('keep', data);
-    // Time slices would make the duration infinite.
-    recorder.start();
     stopPlayer();
-    recording = { chat, recorder, began: performance.now(), timer: setInterval(drawRecording, TICK_MS) };
+    record(chat, stream, formats);
     draw();
     $('#send-voice').focus();
   } catch (error) {
     if (stream) switchOff(stream);
-    notice({ kind: 'microphone', text: REFUSALS[/** @type {Error} */ (error).name] ?? t('The microphone does not work. Perhaps another program uses it.') });
+    notice({ kind: 'microphone', text: REFUSALS[/** @type {Error} */ (error).name] ?? BROKEN });
   } finally {
     isAsking = false;
+  }
+}
+
+/**
+ * Records in the first of these formats that works.
+ * @type {(chat: string, stream: MediaStream, left: typeof FORMATS) => void}
+ */
+function record(chat, stream, [format, ...others]) {
+  if (!format) {
+    switchOff(stream);
+    return notice({ kind: 'microphone', text: t('This browser cannot record. Try another one.') });
+  }
+  const [mimeType, ending, audioBitsPerSecond] = format;
+  const began = performance.now();
+  try {
+    const recorder = new MediaRecorder(stream, { mimeType, audioBitsPerSecond });
+    // It also ends by itself, if the microphone is unplugged.
+    recorder.ondataavailable = ({ data }) => end('keep', data);
+    recorder.onerror = () => {
+      if (recording?.recorder !== recorder || performance.now() - began > STARTS_WITHIN_MS) return;
+      recorder.ondataavailable = null;
+      clearInterval(recording.timer);
+      recording = undefined;
+      record(chat, stream, others);
+      draw();
+    };
+    // Time slices would make the duration infinite.
+    recorder.start();
+    recording = { chat, recorder, ending, began, timer: setInterval(drawRecording, TICK_MS) };
+  } catch {
+    record(chat, stream, others);
   }
 }
 
@@ -67,14 +101,15 @@ const switchOff = (stream) => stream.getTracks().forEach((track) => track.stop()
  */
 function end(fate, content) {
   if (!recording) return;
-  const { chat, recorder, began, timer } = recording;
+  const { chat, recorder, ending, began, timer } = recording;
   const shape = { width: 0, height: 0, millis: Math.round(Math.min(performance.now() - began, LONGEST_MS)) };
+  const isSent = fate === 'send' && shape.millis >= SHORTEST_MS;
   const reply_to = draftOf(chat).answers?.key;
   /** @param {Blob} data */
   const finish = (data) => {
     if (fate === 'discard') return;
-    if (!data.size) return notice({ kind: 'microphone', text: t('The recording was too short, and is empty.') });
-    const file = new File([data], `voice-${newId().slice(0, 8)}.${format?.[1]}`);
+    if (!data.size || shape.millis < SHORTEST_MS) return notice({ kind: 'microphone', text: t('The recording was too short, and was not sent.') });
+    const file = new File([data], `voice-${newId().slice(0, 8)}.${ending}`);
     if (fate === 'send') sendFiles(chat, [{ id: newId(), file, original: file, shape }], { reply_to });
     else add(chat, file, file, { shape });
   };
@@ -85,14 +120,14 @@ function end(fate, content) {
   else if (recorder.state !== 'inactive') recorder.stop();
   // Stopping the recorder leaves the microphone on.
   switchOff(recorder.stream);
-  if (fate === 'send') draftOf(chat).answers = undefined;
-  if (fate === 'send') toEnd();
+  if (isSent) draftOf(chat).answers = undefined;
+  if (isSent) toEnd();
   else draw();
 }
 
 /** Must follow the drawing of the draft. */
 export function drawRecording() {
-  $('#record').hidden = !format || !view.chat || Boolean(draftOf(view.chat).edits);
+  $('#record').hidden = !formats.length || !view.chat || Boolean(draftOf(view.chat).edits);
   $('#recording').hidden = !recording;
   if (!recording) return;
   $('#write').hidden = true;

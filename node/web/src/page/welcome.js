@@ -12,18 +12,20 @@ const logo = () => make('img', { class: 'logo', src: 'icon.svg', alt: '' });
 /** @type {(words: string, onclick: () => void, style?: string) => HTMLElement} */
 const button = (words, onclick, style = 'quiet') => make('button', { class: style, onclick }, words);
 
-export function showWelcome() {
+/** @param {{ failure?: { name: string, reason: string } | null }} event */
+export function showWelcome({ failure }) {
   document.title = 'Decury';
-  showOutside('welcome', () => {
-    const [label, name] = labelled(t('Your name'), { required: '', autocomplete: 'name', placeholder: t('First and last name'), enterkeyhint: 'go' });
+  showOutside(`welcome ${failure?.reason}`, () => {
+    const [label, name] = labelled(t('Your name'), { value: failure?.name, required: '', autocomplete: 'name', placeholder: t('First and last name'), enterkeyhint: 'go' });
     const begin = async () => {
-      await ask(JSON.stringify({ name: name.value }));
+      await ask({ name: name.value });
       showRestart(t('Starting …'));
     };
     return [
       logo(),
       make('h2', {}, t('Welcome to Decury')),
       make('p', {}, t('Chat from computer to computer, without an account. People in your network will see your name.')),
+      failure ? make('p', { class: 'wrong', role: 'alert' }, t('That has not worked: {reason}.', { reason: failure.reason })) : undefined,
       form([label], t('Start'), begin),
       button(t('I already use Decury'), showWaysBack),
     ];
@@ -37,7 +39,7 @@ function showWaysBack() {
     make('p', {}, t('Bring your name, groups and messages to this computer.')),
     button(t('Connect to my other computer'), () => showPairing(), 'main wide'),
     button(t('Restore a backup'), showRestore, 'main wide'),
-    button(t('Back'), showWelcome),
+    button(t('Back'), () => showWelcome({})),
   ]);
 }
 
@@ -47,7 +49,7 @@ function showPairing(failure = '') {
     const [label, code] = labelled(t('Code'), { required: '', autocapitalize: 'none', spellcheck: 'false' });
     const pair = async () => {
       try {
-        await ask(JSON.stringify({ device: code.value }));
+        await ask({ device: code.value });
         showRestart(t('Getting your messages …'));
       } catch (error) {
         // The digits have replaced this form.

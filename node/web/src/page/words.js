@@ -58,6 +58,9 @@ export const capitalised = (text) => text.replace(/^[¿¡]?./u, (start) => start
  */
 export const listed = (parts) => parts.filter(Boolean).join(' · ');
 
+/** @param {string} text Keyboards differ in their apostrophes. The node takes the same ones for equal. */
+const straight = (text) => text.replace(/[‘’ʻʼ]/g, "'");
+
 /**
  * Whether a name begins with what the user has typed. Its spelling may be longer, by the marks on each letter.
  * @type {(name: string, typed: string) => boolean}
@@ -65,7 +68,7 @@ export const listed = (parts) => parts.filter(Boolean).join(' · ');
 export function beginsWith(name, typed) {
   const longest = Math.min(name.length, 4 * typed.length);
   for (let end = 0; end <= longest; end++) {
-    if (ALIKE.compare(name.slice(0, end), typed) === 0) return true;
+    if (ALIKE.compare(straight(name.slice(0, end)), straight(typed)) === 0) return true;
   }
   return false;
 }

@@ -2,24 +2,25 @@
 
 import { showAnswer } from './answers.js';
 import { attachmentsOf, fileRefused, fileSent, preparing, sendAttachments } from './attachments.js';
+import { askToDelete, edit } from './changes.js';
 import { $ } from './dom.js';
 import { downloadExport } from './download.js';
 import { draftOf, insert, setContext, setDraft } from './drafts.js';
 import { chooseEmoji } from './emoji.js';
 import { showInvitation } from './invite.js';
-import { t } from './language.js';
+import { sentences, t } from './language.js';
 import { named, titled } from './names.js';
 import { close, notice } from './notices.js';
 import { post } from './outbox.js';
 import { findMessage, me } from './scene.js';
-import { command, report } from './sheet.js';
+import { report } from './sheet.js';
 import { changed, open, shut, toEnd, view } from './view.js';
 import { isolated } from './words.js';
 
 /** @import { Answer } from './answers.js' */
 /** @import { Chosen } from './drafts.js' */
 /** @import { Failure } from './link.js' */
-/** @import { Entry } from './outbox.js' */
+/** @import { Change, Entry } from './outbox.js' */
 
 /** @param {string[]} texts */
 const inLines = (...texts) => texts.filter(Boolean).join('\n');
@@ -48,13 +49,11 @@ function submit(chat) {
   $('#line').focus();
 }
 
-/** @type {(chat: string, message: Chosen, text: string) => Promise<void>} */
-async function saveEdit(chat, message, text) {
-  if (!text.trim()) return;
+/** @type {(chat: string, message: Chosen, text: string) => void} */
+function saveEdit(chat, message, text) {
+  if (!text.trim()) return askToDelete(chat, message, () => setContext({}, chat));
   setContext({});
-  if (text === message.text || await command(`!edit ${message.key} ${text}`, chat)) return;
-  setContext({ edits: message }, chat);
-  setDraft(chat, text);
+  edit(chat, message, text);
 }
 
 /**
@@ -73,7 +72,7 @@ export function understood(entry, meaning) {
 export function answered(entry, answer) {
   if (entry.file) fileSent(entry, answer.number);
   else if (entry.as === 'change') arrive(answer);
-  else if (entry.as === 'command') show(entry, answer);
+  else if (entry.as === 'command' && !entry.change) show(entry, answer);
 }
 
 /**
@@ -83,7 +82,11 @@ export function answered(entry, answer) {
 function arrive({ group, with: user }) {
   // The user may have chosen another conversation meanwhile, and be typing there.
   if (view.chat || (!group && !user)) return;
-  const chat = group ? `#${group}` : `@${user}`;
+  reopen(group ? `#${group}` : `@${user}`);
+}
+
+/** @param {string} chat It gets what the user has typed while none was open. */
+function reopen(chat) {
   setDraft(chat, inLines(draftOf(chat).text, draftOf('').text));
   open(chat);
 }
@@ -102,25 +105,45 @@ function show({ chat, text }, answer) {
   else showAnswer(answer, Boolean(me.host));
 }
 
+/** @param {Entry} entry One that the user has given up. What she has written beside a file stays. */
+export function cancelled(entry) {
+  const { file, how } = entry;
+  if (file && (how.caption || how.reply_to)) giveBack({ ...entry, text: how.caption ?? '' });
+}
+
+/** @type {(entry: Entry, change: Change, error: Failure) => void} */
+function changeRefused({ chat, text }, { kind, key }, error) {
+  // An earlier attempt, or another screen, has deleted it.
+  if (kind === 'unsend' && error.code === 'no_such_message') return;
+  report(error);
+  if (kind !== 'edit') return;
+  if (draftOf(chat).edits || error.code === 'no_such_message') return showUnsent(text);
+  setContext({ edits: findMessage(key) ?? { key, author: me.user } }, chat);
+  setDraft(chat, text);
+}
+
 /**
  * Says why a line was not sent, and asks what to do if it may be meant as text.
- * @type {(entry: Entry, error: Failure) => void}
+ * @type {(entry: Entry, error: Failure, followers: Entry[]) => void}
  */
-export function refused(entry, error) {
+export function refused(entry, error, followers) {
   const { chat, text, how } = entry;
+  if (entry.change) return changeRefused(entry, entry.change, error);
   if (entry.file) {
     fileRefused(entry);
-    if (how.caption || how.reply_to) giveBack({ ...entry, text: how.caption ?? '' }, chat);
+    cancelled(entry);
     return notice({ kind: 'file', user: text, text: `${isolated(text)}: ${error.page_text ?? error.text}` });
   }
-  const isShut = entry.as === 'change' && !view.chat;
-  if (isShut) shut({ title: t('No conversation is open'), text: t('So your next line cannot reach the wrong people. Correct the line, or choose a conversation.') });
-  const back = isShut ? '' : chat;
-  giveBack(entry, back);
+  // The join has closed the conversation, unless the user has chosen another one since.
+  if (entry.as === 'change' && !view.chat) {
+    if (chat) reopen(chat);
+    else shut({ title: t('No conversation is open'), text: t('Correct the line, or choose a conversation.') });
+  }
+  for (const line of [entry, ...followers]) giveBack({ ...line, chat });
   /** @type {(line: string, again: Entry['how']) => () => void} */
   const instead = (line, again) => () => {
-    draftOf(back).answers = undefined;
-    setDraft(back, draftOf(back).text.replace(text, '').replace(/^\n+$/, ''));
+    draftOf(chat).answers = undefined;
+    setDraft(chat, draftOf(chat).text.replace(text, '').replace(/^\n+$/, ''));
     if (chat) open(chat);
     post(chat, line, again);
   };
@@ -128,21 +151,26 @@ export function refused(entry, error) {
   if (error.code === 'looks_like_invitation') {
     const warning = t('This looks like an invitation, and was not sent. Everyone who reads it can join its group.');
     notice({ kind: 'question', stays: true, text: warning, choices: [!me.host && [t('Join'), instead(`!j ${text}`, {})], send] });
-  } else if (send && (error.code === 'looks_like_command' || (how.pasted && error.code === 'bad_command'))) {
-    notice({ kind: 'question', stays: true, text: error.typed_text ?? error.text, choices: [send] });
+  } else if (send && (error.code === 'looks_like_command' || (error.code === 'bad_command' && /^[!/]/.test(text)))) {
+    // Only the advice about a mistyped command is worth its English.
+    const advice = error.code === 'bad_command' && (error.typed_text ?? error.text);
+    notice({ kind: 'question', stays: true, text: sentences(t('This looks like a command, and was not sent.'), advice), choices: [send] });
   } else if (/^[!/]/.test(text)) {
     // A user who types commands gets advice about commands.
     notice({ ...error, text: error.typed_text ?? error.text });
   } else report(error);
 }
 
+/** @param {string} text One that no line can take back. */
+const showUnsent = (text) => notice({ kind: 'unsent', stays: true, severity: 'warning', user: text, title: t('Not sent:'), text: isolated(text) });
+
 /**
  * Returns a line to a draft. Such lines keep their order, ahead of what was typed since.
- * @type {(entry: Entry, chat: string) => void}
+ * @param {Entry} entry
  */
-function giveBack({ text, how }, chat) {
+function giveBack({ chat, text, how }) {
   const draft = draftOf(chat);
-  if (draft.edits || (!chat && view.chat)) return notice({ kind: 'unsent', stays: true, severity: 'warning', user: text, title: t('Not sent:'), text: isolated(text) });
+  if (draft.edits || (!chat && view.chat)) return showUnsent(text);
   const earlier = draft.returned && draft.text.startsWith(draft.returned) ? draft.returned : '';
   const since = earlier ? draft.text.slice(earlier.length).replace(/^\n/, '') : draft.text;
   draft.returned = inLines(earlier, text);
