@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use decury::base::id::{MessageId, UserName};
+use decury_model::messages::erasure::Erasure;
 use decury_model::messages::rows::{Key, Receipt};
 use decury_model::payload;
 use decury_model::payload::extra::Extra;
@@ -23,6 +24,8 @@ pub(crate) struct Ledger {
     durable: BTreeSet<MessageCopy>,
     /// The edit that has given a message this text.
     edits: BTreeMap<(MessageId, Bytes), MessageId>,
+    /// What each user has deleted. Her node confirms an edit of such a message, and drops it.
+    erasures: Vec<(UserName, Chat, Erasure)>,
     /// The users who have ever blocked a correspondent. They confirm private messages that they drop, to hide that.
     blocks: BTreeSet<(UserName, Chat)>,
     /// The receipts that each author has seen last.
@@ -71,6 +74,9 @@ impl Ledger {
                 }
             }
         }
+        if let StoreTask::Append(JournalRecord::Erased(chat, erasure, _)) = task {
+            self.erasures.push((user, *chat, Erasure::clone(erasure)));
+        }
         self.received.extend(copies_in(user, task));
     }
 
@@ -117,7 +123,7 @@ impl Ledger {
             if edit.is_some() {
                 *self.reached.entry("ticks of edits").or_default() += 1;
             }
-            let id = edit.unwrap_or(id);
+            let (target, id) = (id, edit.unwrap_or(id));
             let is_for_all = message.delivery == Some(Delivery::Delivered);
             if is_for_all && message.receipts.is_empty() {
                 return Err(("marks are true", format!("{id} is delivered, but to no one")));
@@ -126,6 +132,12 @@ impl Ledger {
                 let copy @ (_, there, _) = copy_at(receiver, (user, chat, id));
                 let is_claimed = is_for_all || receipt == Receipt::Delivered;
                 if !is_claimed || copies.contains(&copy) {
+                    continue;
+                }
+                let has_deleted = |(user, chat, erasure): &(UserName, Chat, Erasure)| {
+                    *user == receiver.unmarked() && erasure.takes(*chat, target, &Bytes::new())
+                };
+                if edit.is_some() && self.erasures.iter().any(has_deleted) {
                     continue;
                 }
                 // Promised: "his node has confirmed the message, even if he has blocked you"
