@@ -111,6 +111,18 @@ test('each button that is pressed while Decury is off acts once after its start,
   }
 });
 
+test('a line that has waited for a group that its writer is no longer in stays in sight', async () => {
+  const { page, stop, start } = await camp();
+  await stop();
+  await write(page, 'still there?');
+  await page.close();
+  const ann = await start();
+  ann.types('!e camp');
+  await ann.says(/"event":"left"/);
+  const reopened = await world.page(ann, { beside: page });
+  await reopened.getByRole('status').getByText(/Not sent: .?still there/).waitFor();
+});
+
 test('a cancelled photo gives its caption back, a change can be cancelled, and an empty edit offers to delete', async () => {
   const { page, stop } = await camp();
   await write(page, 'typo');

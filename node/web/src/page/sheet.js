@@ -3,7 +3,7 @@
 import { $, make, update } from './dom.js';
 import { t } from './language.js';
 import { ask } from './link.js';
-import { notice } from './notices.js';
+import { close, notice } from './notices.js';
 import { capitalised, direction } from './words.js';
 
 /** @import { Failure } from './link.js' */
@@ -90,6 +90,7 @@ export const field = (label, { value, placeholder }, save, words = t('Save')) =>
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
+    close(({ kind }) => kind === 'error');
     save(input.value.trim());
   };
   return make('form', { class: 'row', onsubmit }, make('label', {}, label, input), make('button', {}, words));

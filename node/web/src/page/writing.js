@@ -139,6 +139,8 @@ export function refused(entry, error, followers) {
     if (chat) reopen(chat);
     else shut({ title: t('No conversation is open'), text: t('Correct the line, or choose a conversation.') });
   }
+  // A group that the user is not in has no line.
+  if (error.code === 'not_a_member' && entry.as === 'text') return showUnsent(text);
   for (const line of [entry, ...followers]) giveBack({ ...line, chat });
   /** @type {(line: string, again: Entry['how']) => () => void} */
   const instead = (line, again) => () => {

@@ -130,6 +130,16 @@ impl KnownGroup {
         }
     }
 
+    /// Ends a member's offer if that member has removed the user from the continuation with this id.
+    pub(super) fn end_offer(&mut self, core: &mut Core, group: GroupName, by: UserKey, id: GroupId) {
+        let offer = self.stored.continuations.get_mut(&by).filter(|offer| offer.id == id);
+        if offer.and_then(|offer| offer.key.take()).is_some() {
+            self.stored.terms.remove(&by);
+            self.save(core, group);
+            self.report_move(core, group, by);
+        }
+    }
+
     /// Forgets a member's earlier move if the member has gone on from there. An invitation to it must not split the group again.
     fn abandon(&mut self, by: UserKey, ids: &[GroupId], to: GroupId) {
         let is_left = |moved: &&Continuation| moved.id != to && ids.contains(&moved.id);

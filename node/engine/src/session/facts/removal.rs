@@ -242,6 +242,7 @@ impl Facts {
                 core.report_change(None, PeopleNotice::Expelled(group, core.config.name));
                 core.push(Effect::Expelled(group));
             }
+            known.end_offer(core, group, by, id);
         }
     }
 

@@ -25,6 +25,8 @@ pub(crate) enum Fate<'a> {
     Erased,
     /// It is deleted for both sides. Otherwise sync would deliver it later.
     Withdrawn,
+    /// An edit or a reaction is given up. Nothing shows in its place, since it was no line.
+    Cancelled,
     /// It was written to a key that has turned out to be another person's. Neither of the two gets it.
     Failed,
     /// It still goes to its person, but not to the key for which its copies are sealed.
@@ -72,7 +74,11 @@ fn fate<'a>(why: &'a Recall, keys: &BTreeSet<UserKey>, message: &PrivateMessage)
     // A withdrawal has no text, and is itself the way to take something back.
     let is_withdrawal = payload::withdrawn_by(chat, text).is_some();
     match why {
-        Recall::Blocked | Recall::Removed => (!is_withdrawal).then_some(Fate::Withdrawn),
+        Recall::Blocked | Recall::Removed if is_withdrawal => None,
+        Recall::Blocked | Recall::Removed => match payload::hidden(chat, text) {
+            Some(Extra::Amendment(_) | Extra::Void) => Some(Fate::Cancelled),
+            _ => Some(Fate::Withdrawn),
+        },
         // Another admin's decision does not end this user's conversation.
         Recall::RemovedByOther => None,
         // It is not stored yet, has no copies, and is written to no key so far.
@@ -128,9 +134,11 @@ impl PrivateMessages {
             (Fate::Replaced(content), _) => self.replace(core, message, content),
             // The writer sends its text again at its next start. A receiver who has got this in its place drops that as a duplicate.
             (Fate::Erased, Writer::Away) => self.replace(core, message, &Extra::Void.encode()),
-            (Fate::Withdrawn, Writer::Away) if payload::is_erased(Chat::User(to), &message.text) => {}
-            (Fate::Withdrawn, Writer::Away) => {
-                self.replace(core, message, &Extra::Withdrawn.encode());
+            (Fate::Withdrawn | Fate::Cancelled, Writer::Away)
+                if payload::is_erased(Chat::User(to), &message.text) => {}
+            (Fate::Withdrawn | Fate::Cancelled, Writer::Away) => {
+                let content = if fate == Fate::Withdrawn { Extra::Withdrawn } else { Extra::Void };
+                self.replace(core, message, &content.encode());
                 core.record_fate(to, id, Receipt::Failed);
                 report_lost(core, message, |said| {
                     sentence!("{said} may not have reached {to}, and is given up")
@@ -140,7 +148,7 @@ impl PrivateMessages {
                 self.queues.settle(to, id);
                 core.append(JournalRecord::Settled { id });
             }
-            (Fate::Withdrawn, Writer::Here) => {
+            (Fate::Withdrawn | Fate::Cancelled, Writer::Here) => {
                 self.abandon(core, message, |said| sentence!("{said} has not reached {to}, and is deleted"));
                 if message.status != KnownStatus::Nothing && is_line(message) {
                     self.withdraw(core, to, id);

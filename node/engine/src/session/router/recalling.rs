@@ -63,7 +63,7 @@ impl Session {
 fn replacement(message: &Recalled<'_>) -> Option<(MessageId, Option<Extra>)> {
     match message.fate {
         Fate::Replaced(_) => None,
-        Fate::Erased => Some((message.id, Some(Extra::Void))),
+        Fate::Erased | Fate::Cancelled => Some((message.id, Some(Extra::Void))),
         Fate::Withdrawn => Some((message.id, Some(Extra::Withdrawn))),
         Fate::Failed | Fate::Redirected => Some((message.id, None)),
     }

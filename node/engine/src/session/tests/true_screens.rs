@@ -7,7 +7,7 @@ use decury_model::{Chat, DisplayName, PeopleCommand};
 use serde_json::{Value, json};
 
 use super::devices::{second, unread};
-use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, remove, start, stop};
+use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, noticed, remove, start, stop};
 use super::stories::{has_notice, run, typed};
 use super::timeline::open;
 use super::who_is_who::{accept_key, second_bob};
@@ -252,4 +252,33 @@ fn a_newcomer_can_prove_the_messages_from_before_a_removal() {
     let unproven =
         scene.items.iter().filter_map(|item| item.message()).map(|it| it.flags.contains(&Flag::Unproven));
     assert_eq!(Vec::from_iter(unproven), [false; 90]);
+}
+
+#[test]
+fn an_edit_that_a_removal_cancels_shows_as_no_deleted_message() {
+    let mut world = camp();
+    run(&mut world, ANN, "!p bob meet at 5");
+    stop(&mut world, BOB);
+    run(&mut world, ANN, "!edit last meet at 6");
+    remove(&mut world, ANN, "bob");
+    let bob = come_back(&mut world, BOB, None);
+    world.pass(10 * SECOND);
+    let scene = open(&mut world, bob, "@ann");
+    let texts = scene.items.iter().filter_map(|item| Some(item.message()?.text.as_str()));
+    assert_eq!(Vec::from_iter(texts), ["meet at 5"]);
+}
+
+#[test]
+fn a_removal_ends_the_offer_to_follow() {
+    let mut world = camp();
+    let dee = enter(&mut world, "dee", ANN, None);
+    stop(&mut world, ANN);
+    run(&mut world, BOB, "!secret ann");
+    run(&mut world, dee, "!follow");
+    stop(&mut world, CID);
+    remove(&mut world, BOB, "cid");
+    let cid = come_back(&mut world, CID, None);
+    world.pass(10 * SECOND);
+    assert_eq!(noticed(&world, cid, "left_behind"), ["bob"]);
+    assert_eq!(code(&run(&mut world, cid, "!follow")), Some(ErrorCode::BadCommand));
 }
