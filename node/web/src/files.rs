@@ -124,8 +124,17 @@ mod tests {
 
     #[test]
     fn no_language_makes_the_compressed_page_much_larger() {
-        let later =
-            ["rarer-formats", "photo-boxes", "photo-gif", "photo-heif", "photo-jxl", "photo-webp", "video"];
+        let later = [
+            "rarer-formats",
+            "photo-boxes",
+            "photo-gif",
+            "photo-heif",
+            "photo-jxl",
+            "photo-webp",
+            "video",
+            "welcome",
+            "backups",
+        ];
         let is_loaded_first =
             |name: &&str| crate::site::is_code(name) && !later.contains(&name.trim_end_matches(".js"));
         for language in Language::all() {

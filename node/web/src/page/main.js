@@ -26,13 +26,12 @@ import { drawPreviews, takePreviews } from './previews.js';
 import { apply, confirmAfter, groupOf, hasScene, isGroup, knockedHere, me, scene, subscribe } from './scene.js';
 import { drawSearch } from './search.js';
 import { hadVisit, isScanned, keepCodeForInstalledPage, scannedGroup } from './secrets.js';
-import { applyTheme } from './settings.js';
+import { applyTheme, backups } from './settings.js';
 import { drawSheet, report } from './sheet.js';
 import { byTime, drawSidebar } from './sidebar.js';
 import { changed, draw, narrow, open, shut, view } from './view.js';
 import { drawViewer } from './viewer.js';
 import { drawRecording } from './voice.js';
-import { showDigits, showWelcome } from './welcome.js';
 import { answered, cancelled, refused, understood } from './writing.js';
 
 const CHOOSE = t('Choose a conversation, or join a group.');
@@ -62,8 +61,9 @@ let hasEnded = false;
 
 /** @type {Record<string, (event: any) => void>} */
 const INSIDE = {
-  welcome: showWelcome,
-  digits: showDigits,
+  // A phone on a thin link never needs these.
+  welcome: async (event) => (await import('./welcome.js')).showWelcome(event),
+  digits: async (event) => (await import('./welcome.js')).showDigits(event),
   ready({ user, local, visitor, visitors = [], visits, page }) {
     if (followVersion(page)) return;
     // A visitor who comes again is another user, and a restored backup has other messages.
@@ -81,6 +81,7 @@ const INSIDE = {
     keepCodeForInstalledPage(false);
     // Programs in JSON mode may rely on a page to turn this on.
     if (!visitor) query('!progress on');
+    if (me.isLocal) backups();
   },
   timeline(update) {
     const began = performance.now();

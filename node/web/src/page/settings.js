@@ -2,7 +2,6 @@
 
 import { showHelp } from './answers.js';
 import { isNotifying, switchNotifications } from './attention.js';
-import { showBackup, showRestore } from './backups.js';
 import { addComputer, replaceKey, showPairing } from './computers.js';
 import { make } from './dom.js';
 import { showQuit } from './door.js';
@@ -30,6 +29,9 @@ const ALERTS = [['all', t('All')], ['mentions', t('Mentions')], ['off', t('Off')
 let startsAtLogin;
 /** The size of the data that restores have moved aside. */
 let replacedBytes = 0;
+
+/** Loads what only a page on Decury's own computer needs. */
+export const backups = () => import('./backups.js');
 
 export function applyTheme() {
   document.documentElement.dataset.theme = recall('theme') ?? '';
@@ -91,7 +93,7 @@ function securityItems() {
   return [
     me.host ? readersOfVisitor(named(me.host)) : paragraph(readersOfOwner(), 'soft'),
     me.isLocal && heading(t('Backups')),
-    me.isLocal && actions([t('Make a backup'), showBackup], [t('Restore a backup'), showRestore]),
+    me.isLocal && actions([t('Make a backup'), async () => (await backups()).showBackup()], [t('Restore a backup'), async () => (await backups()).showRestore()]),
     !me.host && heading(t('If a computer is lost or stolen')),
     !me.host && action(t('Replace my key'), replaceKey),
     heading(t('Blocked people')),
