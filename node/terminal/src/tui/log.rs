@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use decury::base::id::MessageId;
 use decury_model::messages::rows::{Key, Quote};
-use decury_model::timeline::{Content, Delivery, File, Flag, Item, Message, Transfer};
+use decury_model::timeline::{Content, Delivery, File, Flag, GroupInvitation, Item, Message, Transfer};
 use decury_model::{Chat, FileState, size};
 use jiff::civil::Date;
 use ratatui::layout::Rect;
@@ -223,7 +223,7 @@ impl<'a> Log<'a> {
             }
             None => match &message.invitation {
                 Some(invitation) => {
-                    spans.push(format!("Invitation to {}", invitation.name).into());
+                    spans.push(invitation_in_words(invitation).into());
                     if message.delivery.is_none() && !invitation.is_spent {
                         spans.push(hint("join", is_chosen).dim());
                     }
@@ -357,8 +357,15 @@ fn links_in(item: &Item, rows: &[Line<'_>]) -> Vec<Vec<Link>> {
 
 /// Names a message of the open conversation by its author and its beginning.
 pub(super) fn summary(state: &State, id: MessageId) -> String {
-    let summary = |message: &Message| format!("{}: {}", state.name(message.author), plain(message));
+    let summary = |message: &Message| {
+        let words = message.invitation.as_ref().map_or_else(|| plain(message), invitation_in_words);
+        format!("{}: {words}", state.name(message.author))
+    };
     state.viewport.message(id).map_or(UNKNOWN.to_owned(), summary)
+}
+
+fn invitation_in_words(invitation: &GroupInvitation) -> String {
+    format!("Invitation to {}", invitation.name)
 }
 
 /// Returns a message's text without its markup.

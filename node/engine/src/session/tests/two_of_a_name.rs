@@ -150,7 +150,9 @@ fn a_stranger_nearby_is_asked_about_only_once_he_writes_and_a_wrong_no_can_be_co
     let stranger = people.find(|person| person.name == "bob (2)").unwrap();
     run(&mut world, ANN, &stranger.could_be[0].command);
     press(&mut world, ANN, "The codes match");
-    assert_eq!(typed(&mut world, other, "@ann"), ["hello", "a letter"]);
+    let lines = typed(&mut world, other, "@ann");
+    assert_eq!(lines[..2], ["hello", "a letter"]);
+    assert!(matches!(&lines[2..], [last] if last.starts_with("Invitation to “#camp”")), "{lines:?}");
 }
 
 #[test]

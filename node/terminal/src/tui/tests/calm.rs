@@ -100,7 +100,7 @@ fn only_a_doubtful_message_has_a_mark() {
     stage.shows("two (unproven)");
     stage.types("\t\r");
     stage.shows("passed it on");
-    stage.shows("Written earlier");
+    stage.shows("Fetched afterwards");
 }
 
 #[test]

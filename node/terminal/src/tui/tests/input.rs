@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use decury::base::time::Instant;
 use decury::endpoint::Cause;
+use decury_model::timeline::GroupInvitation;
 use decury_model::{Change, ErrorCode, MessageRef, PeopleCommand, PeopleNotice, Response};
 use termina::event::{MouseButton, MouseEvent, MouseEventKind};
 
@@ -391,4 +392,19 @@ fn the_code_of_a_new_key_is_confirmed_in_a_menu() {
     stage.key(KeyCode::Down);
     stage.key(KeyCode::Enter);
     assert!(matches!(stage.last_command(), Command::Verify { code: Some(_), person: Some(_), .. }));
+}
+
+#[test]
+fn a_reply_to_an_invitation_does_not_show_its_code() {
+    let mut stage = Stage::after(0);
+    let code = invitation();
+    stage.stores(group("camp"), "bob", &code).invitation = Some(GroupInvitation {
+        chat: group("plot"),
+        name: "Plot".to_owned(),
+        code: code.clone(),
+        is_spent: true,
+    });
+    stage.settle();
+    stage.types("\t\r\r");
+    stage.shows("Reply to bob: Invitation to Plot");
 }
