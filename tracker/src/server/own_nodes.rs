@@ -44,10 +44,10 @@ impl<S: DirectoryStore> Server<S> {
         self.end_standby(stream);
         let Some(session) = self.directory.session_of(name, key) else { return };
         let mut others = Vec::from_iter(self.standbys(name).map(|(stream, it)| (stream, it.contact.clone())));
-        let Some(connection) = self.connections.get_mut(&stream).filter(|_| others.len() < STANDING_BY_MAX)
-        else {
+        if others.len() >= STANDING_BY_MAX {
             return;
-        };
+        }
+        let Some(connection) = self.connections.get_mut(&stream) else { return };
         connection.stands_by = Some(name);
         let contact = TrackerContact { incarnation, name, addresses };
         if session.is_elsewhere() && is_new {

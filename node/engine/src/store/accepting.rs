@@ -310,7 +310,7 @@ impl Batch<'_> {
                 };
                 // Anyone can sign under any name.
                 if keys.get(&from).is_none_or(|key| Some(*key) == run.author()) {
-                    let proof = run.proof.filter(|_| Some(id) == last).map(Arc::new);
+                    let proof = if Some(id) == last { run.proof.map(Arc::new) } else { None };
                     let message =
                         StoredMessage { proof, ..StoredMessage::direct(id, from, row.payload.clone()) };
                     self.prove(&accepted, &message)?;

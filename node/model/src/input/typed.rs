@@ -46,7 +46,10 @@ impl Typed<'_> {
         }
         let commands = text.lines().skip(1).filter(|line| !(is_on_page && line_kind::is_shorthand(line)));
         let is_doubtful = !is_text && text_for(&command, chat).is_some();
-        Some(input::held_lines(commands).filter(|_| is_doubtful).unwrap_or(command))
+        if is_doubtful && let Some(held) = input::held_lines(commands) {
+            return Some(held);
+        }
+        Some(command)
     }
 }
 

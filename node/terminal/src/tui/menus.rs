@@ -135,8 +135,10 @@ pub(super) fn message(state: &State, id: MessageId, message: &Message) -> Menu {
     if message.delivery.is_some_and(|delivery| delivery != Delivery::Unknown) {
         let lines = message.receipts.iter().map(|(&user, &receipt)| {
             let why = state.person(user).and_then(|person| person.why_waiting.clone());
-            why.filter(|_| message.delivery == Some(Delivery::Pending))
-                .unwrap_or_else(|| receipt_line(&state.name(user), receipt))
+            match (why, message.delivery) {
+                (Some(why), Some(Delivery::Pending)) => why,
+                _ => receipt_line(&state.name(user), receipt),
+            }
         });
         let text = lines.reduce(|text, line| text + "\n" + &line);
         items

@@ -119,7 +119,8 @@ impl Ledger {
             let (Key::Message(id), Content::Message(message)) = (item.key, &item.content) else { continue };
             // The ticks are about the text that stands beside them.
             let is_edit = message.author == user && message.flags.contains(&Flag::Edited);
-            let edit = self.edits.get(&(id, message.text.clone().into())).copied().filter(|_| is_edit);
+            let edit =
+                if is_edit { self.edits.get(&(id, message.text.clone().into())).copied() } else { None };
             if edit.is_some() {
                 *self.reached.entry("ticks of edits").or_default() += 1;
             }

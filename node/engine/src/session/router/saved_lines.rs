@@ -130,7 +130,7 @@ impl SavedLines {
 }
 
 fn waits_for_group(line: &UnsentLine) -> Option<GroupName> {
-    line.chat.group().filter(|_| line.sent_at.is_none())
+    if line.sent_at.is_none() { line.chat.group() } else { None }
 }
 
 fn is_of_this_run(core: &Core, id: MessageId) -> bool {
