@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { chromium } from 'playwright-core';
-import { button, isAccessible, says, world, write } from './steps.js';
+import { button, isAccessible, isRemembered, says, world, write } from './steps.js';
 import { BROWSER, LIGHT_BROWSER, World } from './world.js';
 
 test('a page offers a reload once the browser has forgotten its consent to the certificate', async (t) => {
@@ -22,8 +22,7 @@ test('a page offers a reload once the browser has forgotten its consent to the c
     await consent(true);
   };
   const page = await strict.page(ann, { prepare });
-  await write(page, 'before');
-  await says(page, 'before');
+  await isRemembered(page);
 
   await consent(false);
   await ann.kill();

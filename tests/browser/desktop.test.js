@@ -240,12 +240,8 @@ await isolate('Decury works by mouse alone', import.meta.url, async () => {
     const bookmark = { url: ann.url() };
     assert.ok(!bookmark.url.includes('#'));
     await Promise.all([isRefused(opened.url), isRefused(bookmark.url)]);
-    const { secret } = await (await ann.waitForFunction(() => {
-      const run = JSON.parse(localStorage.getItem('decury/run /'));
-      return run.hasKey && run;
-    })).jsonValue();
-    await write(ann, 'before');
-    await says(ann, 'before');
+    await steps.isRemembered(ann);
+    const { secret } = await ann.evaluate(() => JSON.parse(localStorage.getItem('decury/run /')));
 
     await own.run('stop');
     await own.open();

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { button, changingUpdates, isAccessible, says, sees, showOrder, world, write } from './steps.js';
+import { button, changingUpdates, isAccessible, isRemembered, says, sees, showOrder, world, write } from './steps.js';
 
 const about = (page, text) => page.locator('header').getByText(text).waitFor();
 
@@ -60,6 +60,7 @@ test('after a quit and a start, the page sends what has waited, and keeps its dr
   const node = await world.decury('ann', '--join', 'camp');
   const ann = await world.page(node);
   await sees(ann, 'ann');
+  await isRemembered(ann);
   node.types('!q');
   await ann.getByRole('status').getByText('Decury has ended').waitFor();
   await node.kill();

@@ -28,6 +28,13 @@ export async function write(page, text) {
   else await page.keyboard.press('Enter');
 }
 
+/** Waits until the node has the key by which its next run lets this page in. It has that before it answers a later line. */
+export async function isRemembered(page) {
+  await page.waitForFunction(() => JSON.parse(localStorage.getItem('decury/run /'))?.hasKey);
+  await write(page, 'before');
+  await says(page, 'before');
+}
+
 /** Attaches files, as `setFiles` takes them, and sends them. */
 export async function attach(page, files, caption = '') {
   const chosen = page.waitForEvent('filechooser');

@@ -143,6 +143,8 @@ test('a double click sends nothing, and a recording without a duration gets one'
     performance.now = () => at;
   });
   await record(page).click();
+  // Until the microphone is on, "Send" is the button beside the line.
+  await page.getByRole('timer').waitFor();
   await button(page, 'Send').click();
   await page.getByRole('status').getByText('too short, and was not sent').waitFor();
   assert.equal(await page.locator('#log .msg').count(), 0);
