@@ -40,7 +40,7 @@ pub(super) struct Deliveries {
     waiting_size: usize,
     /// Size of the waiting items that were there when the current view began, in fragments.
     backlog: usize,
-    catch_up: Option<CatchUp>,
+    pub(super) catch_up: Option<CatchUp>,
     /// Messages that this node knew when it joined, from an earlier stay in the group.
     former: Known,
     /// The delivered messages that follow a missing one. Members send them again, and the store may have dropped them by then.

@@ -20,6 +20,7 @@ use std::time::Duration;
 use super::answers::HistoryAnswers;
 use super::check::HistoryCheck;
 use super::comparison::{Comparing, Listed};
+use super::lineage;
 use super::settings::HistorySettings;
 use super::store::History;
 use super::stored::StoredMessage;
@@ -481,7 +482,13 @@ impl Group {
         let is_unread = self.deliveries.has_event() && !self.deliveries.history.is_empty();
         if may_answer && !(is_unread && self.deliveries.history.labels.are_awaited(now, request.view)) {
             let history = &mut self.deliveries.history;
-            self.membership.send_history(from, || history.answer(now, request, comparison));
+            self.membership.send_history(from, || {
+                let mut chunk = history.answer(now, request, comparison);
+                if request.scope == HistoryScope::Latest {
+                    lineage::attach(&mut chunk, &self.earlier);
+                }
+                chunk
+            });
         }
     }
 
@@ -492,6 +499,15 @@ impl Group {
         from: Incarnation,
         chunk: HistoryChunk,
     ) {
+        // With the id of another group, a stranger could pass that group's messages off as this one's.
+        let is_member = self.membership.view().is_some_and(|view| view.rank_of_node(from).is_some());
+        if self.is_secret() && is_member {
+            lineage::learn(&chunk, &mut self.earlier);
+            let lineage = self.lineage();
+            if let Some(catch_up) = &mut self.deliveries.catch_up {
+                catch_up.check.lineage = lineage;
+            }
+        }
         self.deliveries.handle_history_chunk(now, from, chunk);
         self.learn_counts();
     }

@@ -12,7 +12,7 @@ use crate::membership::{View, latest};
 #[derive(Clone, Debug)]
 pub(in crate::group) struct HistoryCheck {
     /// The group's id, and those that it had under earlier keys.
-    lineage: Vec<GroupId>,
+    pub(super) lineage: Vec<GroupId>,
     /// The keys of the members of the requester's view, which have proven them.
     keys: BTreeMap<MemberId, UserKey>,
     /// The positions of each author's messages since its last signature.

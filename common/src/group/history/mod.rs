@@ -7,6 +7,7 @@ mod answers;
 pub(super) mod catch_up;
 pub(super) mod check;
 mod comparison;
+mod lineage;
 pub(super) mod merge;
 pub(super) mod proofs;
 pub(super) mod settings;

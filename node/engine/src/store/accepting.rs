@@ -1,7 +1,6 @@
 //! Stores messages, by whichever route they have come.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use decury::base::id::{MessageId, UserName};
 use decury::endpoint::StoredMessage;
@@ -9,17 +8,14 @@ use decury::identity::UserKey;
 use decury_model::messages::times::{self, Times};
 use decury_model::payload::extra::Extra;
 use decury_model::payload::{self, group_codec};
-use decury_model::records::journal_record::{Lineage, Misplaced};
+use decury_model::records::journal_record::Misplaced;
 use decury_model::records::private::UnconfirmedMessage;
-use decury_model::records::sync::NAMED_MAX;
 use decury_model::{Accepted, Chat, Origin, StoreReply};
 use rusqlite::{Error, OptionalExtension as _, params};
 
 use super::batch::Batch;
 use super::offers::OfferMessage;
-use super::row::{
-    BACKFILLED, BY_ID, SIGNED_BY, bytes, id_columns, message_id, parsed, proof_column, time_column,
-};
+use super::row::{BACKFILLED, BY_ID, SIGNED_BY, bytes, id_columns, message_id, proof_column, time_column};
 use super::trimming::MESSAGE_COST;
 
 impl Batch<'_> {
@@ -285,39 +281,6 @@ impl Batch<'_> {
             OR (incarnation, joined, count) IN (SELECT incarnation, joined, count FROM messages WHERE number >> 40 = ?6))";
         let [since, until] = [during.start, during.end].map(u64::cast_signed);
         talk.execute(sql, params![author.as_str(), talk.number, holder.as_str(), since, until, own])
-    }
-
-    /// Checks the latest unproven messages again. A newcomer gets the history before he learns under which ids it was signed.
-    pub(super) fn check_proofs(&mut self, Lineage { group, ids, keys }: &Lineage) -> Result<(), Error> {
-        let chat = Chat::Group(*group);
-        let Some(talk) = self.talk(chat)? else { return Ok(()) };
-        let mut unproven = talk.unproven(NAMED_MAX)?;
-        unproven.sort_unstable();
-        let origin = Origin::Synced { is_fresh: false };
-        let accepted = Accepted {
-            chat,
-            correspondent: None,
-            origin,
-            messages: Vec::new(),
-            hidden: Vec::new(),
-            offers: Vec::new(),
-        };
-        for run in talk.runs(&unproven)?.into_iter().filter(|run| run.is_signed(ids)) {
-            let last = run.ids().last();
-            for (id, row) in run.ids().zip(&run.rows) {
-                let Some(from) = talk.message(id, "sender", |row| parsed::<UserName>(row, 0))? else {
-                    continue;
-                };
-                // Anyone can sign under any name.
-                if keys.get(&from).is_none_or(|key| Some(*key) == run.author()) {
-                    let proof = if Some(id) == last { run.proof.map(Arc::new) } else { None };
-                    let message =
-                        StoredMessage { proof, ..StoredMessage::direct(id, from, row.payload.clone()) };
-                    self.prove(&accepted, &message)?;
-                }
-            }
-        }
-        Ok(())
     }
 
     /// Replaces an unproven copy of a message. What is erased stays so.

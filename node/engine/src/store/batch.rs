@@ -231,7 +231,6 @@ impl<'a> Batch<'a> {
                 self.talk(Chat::Group(group))?.map_or(Ok(()), |talk| talk.give_up(self.me, key, cutoff))
             }
             &JournalRecord::Filed(known, user) => self.file(known, user),
-            JournalRecord::Lineage(lineage) => self.check_proofs(lineage),
             JournalRecord::Misplaced(misplaced) => self.reattribute(misplaced),
             JournalRecord::Recanted(recantation) => self.recanted(recantation),
             JournalRecord::Retired(retirement) => self.retired(retirement),

@@ -81,10 +81,7 @@ pub(super) fn compare(talk: Option<Talk<'_>>, comparison: &Comparison) -> Result
                 }
             }
         }
-        Theirs::Proofs => {
-            difference.wanted =
-                talk.map(|talk| talk.unproven(UNPROVEN_ASKED)).transpose()?.unwrap_or_default()
-        }
+        Theirs::Proofs => difference.wanted = talk.map(Talk::unproven).transpose()?.unwrap_or_default(),
         &Theirs::Withdrawals { floor } => {
             let end = floor.max(difference.horizon);
             difference.wanted = talk.map(|talk| talk.standing_before(end)).transpose()?.unwrap_or_default();
@@ -154,15 +151,15 @@ impl Talk<'_> {
         Ok(standing)
     }
 
-    /// Returns the latest messages that a proof could still help.
-    pub(super) fn unproven(self, limit: usize) -> Result<Vec<MessageId>, Error> {
+    /// Returns the latest messages for which another store may have a proof.
+    fn unproven(self) -> Result<Vec<MessageId>, Error> {
         let mut select = self.db.prepare_cached(
             "SELECT incarnation, joined, count, text FROM messages INDEXED BY unproven
              WHERE proven = 0 AND number >= ? AND number < ? ORDER BY number DESC LIMIT ?",
         )?;
         let mut rows = select.query([self.whole().start, self.whole().end, UNPROVEN_SEEN])?;
         let mut ids = Vec::new();
-        while ids.len() < limit
+        while ids.len() < UNPROVEN_ASKED
             && let Some(row) = rows.next()?
         {
             if !payload::is_erased(self.chat, &bytes(row, 3)?) {

@@ -74,16 +74,6 @@ impl Talk<'_> {
         Ok(exchange.unwrap_or_default())
     }
 
-    /// Returns messages of a group, each with all others under the same signature.
-    pub(super) fn runs(self, ids: &[MessageId]) -> Result<Vec<Run>, Error> {
-        let first_row = self.first_shared_row()?;
-        let source = Source { talk: self, floor: 0, keys: None, has_keyless: false, is_own: true, first_row };
-        let Answer::Messages { runs, .. } = source.messages(ids, usize::MAX, false)? else {
-            return Ok(Vec::new());
-        };
-        Ok(runs.to_vec())
-    }
-
     /// Returns the lowest row number of the present group. Earlier messages belong to another one of its name.
     pub(super) fn first_shared_row(self) -> Result<i64, Error> {
         Ok((self.number << COUNT_BITS) + self.column::<i64>("since")?)

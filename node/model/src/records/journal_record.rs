@@ -100,8 +100,6 @@ pub enum JournalRecord {
     NewKey(Box<(UserSecret, Retirement)>),
     /// A secret group continues under a new key, with its history.
     Rekeyed { group: GroupName, key: GroupKey },
-    /// A group has had further ids, under which its unproven messages may be signed.
-    Lineage(Box<Lineage>),
     /// What is known about a group that this node is in.
     Facts { group: GroupName, facts: Box<StoredFacts> },
     /// What is known about a person.
@@ -257,16 +255,6 @@ pub enum ErasedOn {
     AnotherComputer,
 }
 
-/// What it takes to check the signatures in a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lineage {
-    pub group: GroupName,
-    /// Its ids under earlier keys.
-    pub ids: Vec<GroupId>,
-    /// The key behind each known handle.
-    pub keys: BTreeMap<UserName, UserKey>,
-}
-
 /// The messages that a user has written while being taken for another one, as far as release 0.7.0 has stored them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misplaced {
@@ -299,7 +287,6 @@ impl JournalRecord {
             | Self::Attributed(group, ..)
             | Self::Voided(group, ..)
             | Self::Trusted(group, ..) => Some(Chat::Group(group)),
-            Self::Lineage(ref lineage) => Some(Chat::Group(lineage.group)),
             Self::Misplaced(ref misplaced) => Some(Chat::User(misplaced.holder)),
             Self::Accepted(Accepted { chat, .. })
             | Self::Moved(chat, _)

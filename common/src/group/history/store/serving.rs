@@ -104,7 +104,8 @@ impl History {
     /// Adds the first of these messages to a chunk, as many as fit.
     fn fill(&self, chunk: &mut HistoryChunk, mut news: impl Iterator<Item = StoredMessage>) {
         let mut bytes = 0;
-        while bytes < PAST_BYTES && chunk.said.len() + 2 <= PAST_MESSAGES_MAX {
+        // A message may have a label, and the group's earlier ids take one more place.
+        while bytes < PAST_BYTES && chunk.said.len() + 3 <= PAST_MESSAGES_MAX {
             let Some(entry) = news.next() else { return };
             for entry in self.labels.attach(entry) {
                 bytes += entry.weight();

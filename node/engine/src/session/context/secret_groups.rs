@@ -11,7 +11,6 @@ use decury::identity::{GroupKey, SecretRng, UserKey};
 use decury::order::Order;
 use decury_model::groups::charter::Charter;
 use decury_model::payload::note::GroupIds;
-use decury_model::records::journal_record::Lineage;
 use decury_model::{JournalRecord, Subscription};
 
 use super::config::SessionConfig;
@@ -48,15 +47,6 @@ impl Core {
     /// Returns all ids that a group which this node is in has had, as far as it knows.
     pub(crate) fn known_ids(&self, group: GroupName) -> GroupIds {
         self.rosters.id(group).into_iter().chain(self.secrets.earlier(group).iter().copied()).collect()
-    }
-
-    /// Has the store check unproven messages against the group's earlier ids. Catching up only knows the present one.
-    pub(crate) fn check_earlier_proofs(&mut self, group: GroupName) {
-        let ids = self.secrets.earlier(group).to_vec();
-        if !ids.is_empty() {
-            let keys = self.people.iter().collect();
-            self.append(JournalRecord::Lineage(Box::new(Lineage { group, ids, keys })));
-        }
     }
 
     /// Returns the group that has had one of these ids, and in which the user with this key is a member.

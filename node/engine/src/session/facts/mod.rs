@@ -84,11 +84,7 @@ fn reader(core: &Core, user: UserName) -> Option<(Correspondent, UserKey)> {
 impl KnownGroup {
     fn publish(&self, core: &mut Core, group: GroupName) {
         self.publish_title(core, group);
-        let has_grown = core.secrets.earlier(group).len() < self.stored.facts.earlier.len();
         core.secrets.set_lineage(group, self.stored.facts.earlier.iter().copied().collect(), self.entitled());
-        if has_grown {
-            core.check_earlier_proofs(group);
-        }
         let departed = self.stored.presences.values().filter(|presence| !presence.is_in);
         core.rosters.set_departed(group, departed.map(|presence| presence.user).collect());
         core.rosters.set_visitors(group, self.stored.facts.details.visits.keys().copied().collect());

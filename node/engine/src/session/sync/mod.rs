@@ -302,7 +302,6 @@ impl StoreSync {
         }
         while let Some((group, from)) = core.sort_times.poll_caught_up() {
             self.share_foreign_times(core, group, from);
-            core.check_earlier_proofs(group);
         }
         self.send_news(core);
         for node in Vec::from_iter(self.pulls.keys().copied()) {
