@@ -6,6 +6,7 @@
 
 use decury::base::id::{MessageId, UserName};
 use decury_model::base::line_number::LineNumber;
+use decury_model::groups::invitation_line::is_follow_text;
 use decury_model::input::command_table;
 use decury_model::json_mode::JsonMode;
 use decury_model::messages::markup::{self, Style, StyledPart};
@@ -193,7 +194,8 @@ fn about_message(
     if markup::applies_to(text) {
         fields.extend(parts(&safe));
     }
-    if let Some(line) = text.invitation() {
+    // The page asks whether to join. A continuation has a question of its own, and the node may have followed it already.
+    if let Some(line) = text.invitation().filter(|_| !is_follow_text(safe.as_bytes())) {
         let about =
             json!({ "name": line.screen_name().worded(&language), "code": line.invitation.to_string() });
         fields.insert("invitation".to_owned(), about);

@@ -392,6 +392,11 @@ impl Drawing<'_> {
             let known = message.receipts.entry(user).or_insert(live);
             *known = live.max(*known);
         }
+        // The ticks wait for no one who will never get the message.
+        let gone = &self.present.gone;
+        message
+            .receipts
+            .retain(|&user, receipt| *receipt == Receipt::Delivered || !gone.contains(&(chat, user)));
         for (user, receipt) in &mut message.receipts {
             let pages = &self.present.pages_seen;
             if pages.lacks(*user, entry, me) || row.edit.is_some_and(|(_, at)| pages.is_closed_at(*user, at))

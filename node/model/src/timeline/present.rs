@@ -11,7 +11,7 @@ use super::pages_seen::PagesSeen;
 use crate::groups::roster::AwayMember;
 use crate::messages::rows::Receipt;
 use crate::records::files::FileRoom;
-use crate::{AlertRules, FileReport, MemberSummary, Names, ScreenNames, Title};
+use crate::{AlertRules, Chat, FileReport, MemberSummary, Names, ScreenNames, Title};
 
 /// What the session knows at this moment.
 #[derive(Debug)]
@@ -67,6 +67,8 @@ pub struct Present {
     pub held: BTreeMap<GroupName, Vec<HeldMessage>>,
     /// The members that lack the followed messages.
     pub lacking: Vec<(MessageId, UserName, Receipt)>,
+    /// The users who have left a group, or were removed from it.
+    pub gone: BTreeSet<(Chat, UserName)>,
     /// The user's offers whose messages are not stored.
     pub unsent_files: Vec<FileReport>,
     /// The folder of the kept files.

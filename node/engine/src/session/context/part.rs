@@ -1,5 +1,6 @@
 //! The interface between a session and its parts.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use bytes::Bytes;
@@ -100,6 +101,8 @@ pub(crate) enum Effect {
     Outdated(SocketAddr),
     /// A group has a new key, and this node must join it under that key.
     Follow(GroupName, Order),
+    /// The founder of a group's continuation has invited these members too.
+    CarriedOver(GroupName, BTreeSet<UserKey>),
     /// A group has a new key, or other users are entitled to it.
     Rekeyed(GroupName),
     /// This node's user has been removed from a group.

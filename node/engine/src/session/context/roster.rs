@@ -647,6 +647,17 @@ impl Core {
         }
     }
 
+    /// Whether a user has left a group or was removed from it, and so gets none of its messages any more.
+    pub(crate) fn has_gone(&self, group: GroupName, user: UserName) -> bool {
+        let Some(key) = self.people.key(user).filter(|key| *key != self.me) else { return false };
+        // The messages for a retired key wait for its successor.
+        let is_removed = self.secrets.contains(group)
+            && !self.secrets.is_entitled(group, key)
+            && !self.people.is_retired(key)
+            && self.rosters.get(group, key).is_none();
+        is_removed || self.rosters.departed(group).any(|departed| departed == key)
+    }
+
     /// Whether the user with this name is expected back.
     pub(crate) fn is_expected(&self, group: GroupName, user: UserName) -> bool {
         self.rosters

@@ -303,6 +303,7 @@ impl Facts {
         core.expect_back(group, by, true);
         core.report_change(re, MembershipNotice::Followed(group, founder));
         if let Some(Terms { invited, .. }) = terms {
+            core.push(Effect::CarriedOver(group, invited.iter().map(|(key, _)| *key).collect()));
             let others = invited
                 .iter()
                 .filter(|(key, _)| *key != core.me)

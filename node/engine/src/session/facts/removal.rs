@@ -354,6 +354,14 @@ impl Facts {
                 core.report_change(re, PeopleNotice::Removed(group, user));
                 let why = if by == core.me { Recall::Removed } else { Recall::RemovedByOther };
                 core.push(Effect::Recall(user, removal.key, why));
+                // Whoever has not followed yet knows none of the continuation's admins, and believes only its founder.
+                if let Some(founding) = &known.stored.founding
+                    && by != core.me
+                    && !founding.arrived.contains(&removal.key)
+                {
+                    let note = Note::Removed(founding.key.group(order));
+                    core.push(Effect::Announce(removal.name, removal.key, Box::new(note)));
+                }
             }
         }
     }

@@ -21,13 +21,15 @@ pub(super) struct Company {
     members: BTreeMap<UserName, Option<UserKey>>,
     /// Whether this node is new in the group. The first roster that it gets lists those who were there before.
     awaits_roster: bool,
+    /// The members who are invited to the continuation that this node has followed, until its roster lists them again.
+    carried_over: BTreeSet<UserKey>,
 }
 
 impl Company {
     /// Begins with the members whom this node finds in a group.
     pub(super) fn new(view: &ViewInfo, awaits_roster: bool) -> Company {
         let members = view.members.iter().map(|member| (member.name, member.key)).collect();
-        Company { members, awaits_roster }
+        Company { members, awaits_roster, carried_over: BTreeSet::new() }
     }
 
     pub(super) fn remove(&mut self, user: UserName) {
@@ -36,6 +38,11 @@ impl Company {
 }
 
 impl Groups {
+    /// Notes the members of a continuation. They don't join it, since they were there before.
+    pub(crate) fn carry_over(&mut self, group: GroupName, members: BTreeSet<UserKey>) {
+        self.company.entry(group).or_default().carried_over = members;
+    }
+
     /// Records who has joined or left with a view. The roster must not have that view yet.
     pub(crate) fn record_presence(
         &mut self,
@@ -53,7 +60,7 @@ impl Groups {
             self.company.insert(group, Company::new(view, true));
             return;
         }
-        let members = &mut self.company.entry(group).or_default().members;
+        let Company { members, carried_over, .. } = self.company.entry(group).or_default();
         if !matches!(cause, Cause::Merge | Cause::Suspected) {
             for &user in left {
                 if members.remove(&user).is_some() && !core.is_expected(group, user) {
@@ -69,7 +76,8 @@ impl Groups {
             members.insert(member.name, member.key);
             let entry = member.key.and_then(|key| core.rosters.get(group, key));
             let is_expected = entry.is_some_and(|entry| !entry.has_left);
-            if !is_expected && before.get(&member.name) != Some(&member.key) {
+            let is_carried_over = member.key.is_some_and(|key| carried_over.remove(&key));
+            if !is_expected && !is_carried_over && before.get(&member.name) != Some(&member.key) {
                 core.append(JournalRecord::Line { group, line: SystemLine::Joined(member.name) });
             }
         }
@@ -90,7 +98,10 @@ impl Groups {
             return;
         }
         for (key, entry) in Vec::from_iter(core.rosters.entries(group)) {
-            if core.rosters.is_here(group, key) || removed.contains(&key) {
+            // Some members may still list a key that is replaced, and one with the user's name may be the user's lost one.
+            let is_former = core.people.is_retired(key) || entry.name.is_of(core.config.name);
+            let is_carried_over = company.carried_over.remove(&key);
+            if core.rosters.is_here(group, key) || removed.contains(&key) || is_former || is_carried_over {
                 continue;
             }
             let user = core.people.name_of(entry.name, key);

@@ -55,7 +55,13 @@ impl People {
 
     /// Returns the names of all known people, and of `others`, each with what its card says, if that is at hand.
     pub(crate) fn screen_names(&self, mut others: BTreeMap<UserName, Option<String>>) -> ScreenNames {
-        let (mut owners, retired) = (self.former_names(), self.retired_names());
+        let (mut owners, mut retired) = (self.former_names(), self.retired_names());
+        // Whoever has started afresh has retired no key himself. An admin's word is enough for a name.
+        for key in self.replaced_keys().filter(|key| *key != self.me && self.is_known(self.name, *key)) {
+            let user = self.name_of(self.name, key);
+            owners.entry(user).or_insert(self.name);
+            retired.insert(user);
+        }
         // A retired key stands under the person who has had it, or whose place it has claimed.
         for it in self.keys.iter().filter(|it| it.old != self.me) {
             let user = self.name_of(it.name, it.old);

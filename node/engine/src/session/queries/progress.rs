@@ -38,6 +38,7 @@ pub(crate) struct Progress {
 struct AskedInfo {
     re: Option<u64>,
     id: MessageId,
+    group: Option<GroupName>,
     members: Vec<(UserName, Receipt)>,
     /// Whether those states lack nothing. The store then only says when the message came, which decides if a visitor has it.
     is_complete: bool,
@@ -82,7 +83,8 @@ impl Progress {
         let Some(group) = core.groups.joined().find(|group| {
             core.endpoint.has_delivered(*group, id) || !spread(core, keeper, *group, id).is_empty()
         }) else {
-            return self.ask_store(core, AskedInfo { re, id, members: Vec::new(), is_complete: false });
+            let info = AskedInfo { re, id, group: None, members: Vec::new(), is_complete: false };
+            return self.ask_store(core, info);
         };
         if lacks_news(core, group, id) {
             core.endpoint.ask_for_spread(core.now, group);
@@ -105,7 +107,8 @@ impl Progress {
             Vec::from_iter(spread(core, keeper, group, id).into_iter().map(|(user, it)| (user, it.into())));
         // Members beside another computer of the user confirm through that, and so only to the store.
         if core.endpoint.is_past(group, id) || core.company_elsewhere(group).next().is_some() {
-            return self.ask_store(core, AskedInfo { re, id, members, is_complete: false });
+            return self
+                .ask_store(core, AskedInfo { re, id, group: Some(group), members, is_complete: false });
         }
         for away in core.away(group) {
             if members.iter().all(|(user, _)| *user != away.name) {
@@ -114,7 +117,8 @@ impl Progress {
         }
         let PagesSeen(visitors) = core.pages_seen();
         if members.iter().any(|(user, _)| visitors.contains_key(user)) {
-            return self.ask_store(core, AskedInfo { re, id, members, is_complete: true });
+            return self
+                .ask_store(core, AskedInfo { re, id, group: Some(group), members, is_complete: true });
         }
         core.emit(SessionEvent::Info { re, id, members, at_host: Vec::new() });
     }
@@ -131,7 +135,9 @@ impl Progress {
         mut receipts: BTreeMap<UserName, Receipt>,
         message: Option<&HistoryEntry>,
     ) {
-        let Some(AskedInfo { re, id, mut members, is_complete }) = self.asked.pop_front() else { return };
+        let Some(AskedInfo { re, id, group, mut members, is_complete }) = self.asked.pop_front() else {
+            return;
+        };
         let (me, pages) = (core.config.name, core.pages_seen());
         if !is_complete {
             receipts.remove(&me);
@@ -140,6 +146,9 @@ impl Progress {
                 *known = live.max(*known);
             }
             members = receipts.into_iter().collect();
+        }
+        if let Some(group) = group {
+            members.retain(|&(user, receipt)| receipt == Receipt::Delivered || !core.has_gone(group, user));
         }
         let delivered =
             members.iter().filter(|(_, receipt)| *receipt == Receipt::Delivered).map(|(user, _)| *user);

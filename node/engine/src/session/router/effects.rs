@@ -184,6 +184,7 @@ impl Session {
             Effect::ShareSubscribers => self.devices.share_subscribers(core),
             Effect::StepAside(group) => self.groups.step_aside(core, group),
             Effect::Follow(group, order) => self.groups.follow(core, group, order),
+            Effect::CarriedOver(group, members) => self.groups.carry_over(group, members),
             Effect::Rekeyed(group) => {
                 self.facts.limit_roster(core, group);
                 self.keeper.handle_rekeyed(core, group);

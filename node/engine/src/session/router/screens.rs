@@ -1,6 +1,6 @@
 //! Connects the timeline with screens, the store, and the parts that know the present.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use decury::base::id::GroupName;
@@ -133,6 +133,13 @@ impl Session {
         let users = core.people.iter().map(|(user, _)| user).chain(core.users_in_reach());
         let candidates = users.map(|user| (user, core.people.candidates(user)));
         let nearby = core.endpoint.known_groups().into_iter();
+        let mut gone = BTreeSet::new();
+        for &group in groups.keys() {
+            let users = core.people.iter().map(|(user, _)| user);
+            gone.extend(
+                users.filter(|user| core.has_gone(group, *user)).map(|user| (Chat::Group(group), user)),
+            );
+        }
         let present = Present {
             me: core.config.name,
             is_visitor: core.config.host.is_some(),
@@ -169,6 +176,7 @@ impl Session {
             groups,
             removed: core.stays.removed.clone(),
             lacking,
+            gone,
             unsent_files: core.offer_numbers.unsent().to_vec(),
             kept: self.files.kept_folder(),
             file_room: self.files.room(),

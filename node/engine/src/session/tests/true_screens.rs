@@ -2,7 +2,7 @@
 
 use decury_model::input::forms::Form;
 use decury_model::messages::rows::Receipt;
-use decury_model::timeline::{Delivery, Flag, Membership, Scene};
+use decury_model::timeline::{Content, Delivery, Flag, Item, Membership, Scene};
 use decury_model::{Chat, DisplayName, PeopleCommand};
 use serde_json::{Value, json};
 
@@ -10,7 +10,7 @@ use super::devices::{second, unread};
 use super::people::{ANN, BOB, CID, ask, camp, come_back, enter, noticed, remove, start, stop};
 use super::stories::{has_notice, run, typed};
 use super::timeline::open;
-use super::who_is_who::{accept_key, second_bob};
+use super::who_is_who::{accept_key, press, second_bob};
 use super::world::{SessionWorld, group};
 use super::*;
 
@@ -252,6 +252,17 @@ fn a_newcomer_can_prove_the_messages_from_before_a_removal() {
     let unproven =
         scene.items.iter().filter_map(|item| item.message()).map(|it| it.flags.contains(&Flag::Unproven));
     assert_eq!(Vec::from_iter(unproven), [false; 90]);
+
+    // Line mode prints each event at once. Dee has never had the earlier key, and is the only source for Eve.
+    stop(&mut world, ANN);
+    let eve = enter(&mut world, "eve", dee, None);
+    for node in [dee, eve] {
+        let proven = world.nodes[node].events.iter().filter_map(|event| match event {
+            SessionEvent::Message(arrival) => Some(arrival.message.proven),
+            _ => None,
+        });
+        assert_eq!(Vec::from_iter(proven), [true; 90]);
+    }
 }
 
 #[test]
@@ -281,4 +292,100 @@ fn a_removal_ends_the_offer_to_follow() {
     world.pass(10 * SECOND);
     assert_eq!(noticed(&world, cid, "left_behind"), ["bob"]);
     assert_eq!(code(&run(&mut world, cid, "!follow")), Some(ErrorCode::BadCommand));
+}
+
+#[test]
+fn a_removal_by_another_admin_ends_the_offer_to_follow() {
+    let mut world = camp();
+    let dee = enter(&mut world, "dee", ANN, None);
+    stop(&mut world, ANN);
+    run(&mut world, BOB, "!secret ann");
+    run(&mut world, dee, "!follow");
+    run(&mut world, BOB, "!admin dee");
+    remove(&mut world, dee, "cid");
+    world.pass(10 * SECOND);
+    assert_eq!(noticed(&world, CID, "left_behind"), ["bob"]);
+    assert_eq!(code(&run(&mut world, CID, "!follow")), Some(ErrorCode::BadCommand));
+}
+
+#[test]
+fn the_ticks_wait_for_no_one_who_has_gone() {
+    for is_removed in [true, false] {
+        let mut world = camp();
+        let SessionEvent::Sent { id, .. } = run(&mut world, ANN, "at five") else { panic!() };
+        stop(&mut world, CID);
+        run(&mut world, ANN, "!edit last at six");
+        let SessionEvent::Sent { id: later, .. } = run(&mut world, ANN, "bring a tent") else { panic!() };
+        if is_removed {
+            remove(&mut world, ANN, "cid");
+        } else {
+            // Cid leaves while no one who has the messages is there.
+            stop(&mut world, ANN);
+            stop(&mut world, BOB);
+            let cid = come_back(&mut world, CID, None);
+            run(&mut world, cid, "!e camp");
+        }
+        let ann = if is_removed { ANN } else { come_back(&mut world, ANN, None) };
+        world.pass(30 * SECOND);
+        let scene = open(&mut world, ann, "#camp");
+        let messages = Vec::from_iter(scene.items.iter().filter_map(|item| item.message()));
+        let only_bob = [("bob".parse().unwrap(), Receipt::Delivered)];
+        assert_eq!(messages.len(), 2);
+        for message in messages {
+            assert_eq!((message.delivery, &message.receipts), (Some(Delivery::Delivered), &only_bob.into()));
+        }
+        for (id, count) in [(id, 2), (later, 1)] {
+            let SessionEvent::Info { members, .. } = world.answer(ann, &format!("!info {id}")) else {
+                panic!()
+            };
+            assert_eq!(members.len(), count, "{members:?}");
+        }
+    }
+}
+
+/// Returns the lines of a node's log, from the first message on.
+fn log_of(world: &mut SessionWorld, node: usize) -> Vec<String> {
+    let scene = open(world, node, "#camp");
+    let name = |user| scene.people.iter().find(|it| it.user == user).unwrap().name.clone();
+    let line = |item: &Item| match &item.content {
+        Content::Message(message) => Some(format!("{}: {}", name(message.author), message.text)),
+        Content::System(text) | Content::Gap(text) => Some(text.replace(['\u{2068}', '\u{2069}'], "")),
+        Content::UnreadMarker => None,
+    };
+    scene.items.iter().skip_while(|item| item.message().is_none()).filter_map(line).collect()
+}
+
+/// Lets a member write, lose the computer, and come back with another key, which the inviter accepts.
+fn start_afresh(world: &mut SessionWorld, (node, name): (usize, &str), inviter: usize) -> usize {
+    run(world, node, "old words");
+    stop(world, node);
+    let fresh = enter(world, name, inviter, None);
+    world.pass(5 * SECOND);
+    accept_key(world, inviter, name);
+    fresh
+}
+
+#[test]
+fn no_one_joins_a_continuation_who_was_a_member_before() {
+    let mut world = camp();
+    let fresh = start_afresh(&mut world, (ANN, "ann"), BOB);
+    press(&mut world, fresh, "That was me");
+    accept_key(&mut world, CID, "ann");
+    world.pass(30 * SECOND);
+    let founded = "#camp continues as your secret group; a private invitation goes to bob, cid";
+    assert_eq!(log_of(&mut world, fresh), ["ann (old key): old words", founded]);
+    for (node, other) in [(BOB, "cid"), (CID, "bob")] {
+        let followed = format!(
+            "you have followed ann to the new #camp. the members of #camp are now ann, {other} and you"
+        );
+        assert_eq!(log_of(&mut world, node), ["ann: old words", "ann (new key) joined", &followed]);
+    }
+}
+
+#[test]
+fn whoever_starts_afresh_reads_his_old_messages_under_his_old_key() {
+    let mut world = camp();
+    let fresh = start_afresh(&mut world, (BOB, "bob"), ANN);
+    world.pass(30 * SECOND);
+    assert_eq!(log_of(&mut world, fresh)[0], "bob (old key): old words");
 }
