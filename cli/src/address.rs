@@ -2,6 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
 
+use decury::base::address::check_host;
+
 /// Returns the addresses of `HOST:PORT`, or of `HOST` with the default port. There is at least one.
 pub fn look_up(text: &str, default_port: u16) -> Result<Vec<SocketAddr>, String> {
     const EXPECTED: &str = "expected HOST or HOST:PORT, as in 127.0.0.1 or [::]:7400";
@@ -23,16 +25,14 @@ pub fn split(text: &str) -> Result<(&str, Option<u16>), &'static str> {
     fn bare(host: &str) -> &str {
         host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
     }
-    match text.rsplit_once(':').filter(|_| bare(text).parse::<IpAddr>().is_err()) {
-        _ if text.contains("://") => Err("this is a URL"),
-        // The system would take a bare port for an IPv4 address.
-        None if text.bytes().all(|byte| byte.is_ascii_digit()) => Err("the host is missing"),
-        Some((host, port)) => match port.parse() {
-            Ok(port) => Ok((bare(host), Some(port))),
-            Err(_) => Err("a port is a number up to 65535"),
-        },
-        None => Ok((bare(text), None)),
-    }
+    let (host, port) = match text.rsplit_once(':').filter(|_| bare(text).parse::<IpAddr>().is_err()) {
+        _ if text.contains("://") => return Err("this is a URL"),
+        None if text.bytes().all(|byte| byte.is_ascii_digit()) => return Err("the host is missing"),
+        Some((host, port)) => (bare(host), Some(port.parse().map_err(|_| "a port is a number up to 65535")?)),
+        None => (bare(text), None),
+    };
+    check_host(host)?;
+    Ok((host, port))
 }
 
 /// Whether a word that stands by itself looks like an address or a port.
@@ -58,6 +58,8 @@ mod tests {
             (":7400", "the host is missing"),
             ("127.0.0.1:99999", "up to 65535"),
             ("tcp://127.0.0.1:1", "this is a URL"),
+            ("127.0.0.010", "without leading zeros"),
+            ("127.1:7400", "four numbers"),
             ("a b:1", "cannot find a host named 'a b'"),
         ] {
             let error = look_up(text, 7).unwrap_err();

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use decury::base::address::check_host;
 use decury_files::small_text;
 use ureq::http::Uri;
 
@@ -56,7 +57,7 @@ fn url(text: &str) -> Result<String, String> {
         // An authority that is longer than its host has a port.
         let has_port = url.authority().is_some_and(|authority| authority.as_str() != authority.host());
         matches!(url.scheme_str(), Some("http" | "https"))
-            && url.host().is_some_and(|host| !host.is_empty())
+            && url.host().is_some_and(|host| !host.is_empty() && check_host(host).is_ok())
             && (!has_port || url.port().is_some())
             && url.query().is_none()
     };

@@ -1,6 +1,6 @@
 //! IP addresses in the one form that every layer writes and compares.
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use arrayvec::ArrayVec;
 
@@ -9,6 +9,23 @@ use super::limits::ADDRESSES_MAX;
 
 /// The addresses at which a node may be reached.
 pub type Addresses = ArrayVec<SocketAddr, ADDRESSES_MAX>;
+
+/// Refuses a host that consists of numbers, but is no IPv4 address. Every host that a user writes passes here.
+///
+/// The system would make an address of it: 0.0.28.233 of the port `7401`, and 192.168.1.8 of `192.168.1.010`.
+#[doc(hidden)]
+pub fn check_host(host: &str) -> Result<(), &'static str> {
+    let is_number = |part: &str| match part.to_ascii_lowercase().strip_prefix("0x") {
+        Some(digits) => digits.bytes().all(|byte| byte.is_ascii_hexdigit()),
+        None => part.bytes().all(|byte| byte.is_ascii_digit()),
+    };
+    if !host.is_empty() && host.split('.').all(is_number) && host.parse::<Ipv4Addr>().is_err() {
+        return Err(
+            "not an IP address or a host name; IPv4 has four numbers up to 255, without leading zeros",
+        );
+    }
+    Ok(())
+}
 
 /// The unit in which limits per address are counted: an IPv4 address, or the first 64 bits of an IPv6 address.
 ///

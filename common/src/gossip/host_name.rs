@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use thiserror::Error;
 
-use crate::base::address::canonical;
+use crate::base::address::{canonical, check_host};
 
 /// The longest host name in bytes (RFC 1035).
 const HOST_MAX: usize = 253;
@@ -48,7 +48,7 @@ impl FromStr for HostName {
         let is_name = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_');
         let is_valid = !name.is_empty() && name.len() <= HOST_MAX && name.chars().all(is_name);
         match port.parse::<u16>() {
-            Ok(1..) if is_valid => Ok(HostName::Name(text.to_owned())),
+            Ok(1..) if is_valid && check_host(name).is_ok() => Ok(HostName::Name(text.to_owned())),
             _ => Err(BadHost),
         }
     }

@@ -6,6 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 
 use super::waker::Waker;
+use crate::base::address::check_host;
 
 /// A host name with its port, and the system's result.
 pub type ResolvedName = (String, io::Result<Vec<SocketAddr>>);
@@ -15,6 +16,8 @@ pub(crate) type LookUp = fn(&str) -> io::Result<Vec<SocketAddr>>;
 
 /// Asks the system for the addresses of a host name with its port.
 pub(crate) fn ask_system(name: &str) -> io::Result<Vec<SocketAddr>> {
+    let host = name.rsplit_once(':').map_or(name, |(host, _)| host);
+    check_host(host).map_err(|why| io::Error::new(io::ErrorKind::InvalidInput, why))?;
     name.to_socket_addrs().map(Iterator::collect)
 }
 

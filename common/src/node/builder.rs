@@ -1,7 +1,7 @@
 //! The settings of a [`Node`], and its start.
 
 use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv6Addr, SocketAddr};
 use std::sync::{Arc, Mutex, RwLock};
 use std::time::Duration;
 
@@ -213,12 +213,6 @@ impl NodeBuilder {
         if let Ok(ip) = text.trim_matches(['[', ']']).parse() {
             return Ok(vec![SocketAddr::new(ip, 0)]);
         }
-        let host = text.rsplit_once(':').map_or(text, |(host, _)| host);
-        if is_mistyped_ipv4(host) {
-            let why =
-                "not an IP address or a host name; IPv4 has four numbers up to 255, without leading zeros";
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
-        }
         let port = if text.contains(':') { "" } else { ":0" };
         (self.look_up)(&format!("{text}{port}"))
     }
@@ -242,17 +236,6 @@ impl NodeBuilder {
         }
         Err(failure.unwrap_or_else(|| unknown(io::Error::other("the name has no address"))))
     }
-}
-
-/// Whether a host consists of numbers, but is no IPv4 address.
-///
-/// The system would make one of it: 0.0.28.233 of the port `7401`, and 192.168.1.8 of `192.168.1.010`.
-fn is_mistyped_ipv4(host: &str) -> bool {
-    let is_number = |part: &str| match part.to_ascii_lowercase().strip_prefix("0x") {
-        Some(digits) => digits.bytes().all(|byte| byte.is_ascii_hexdigit()),
-        None => part.bytes().all(|byte| byte.is_ascii_digit()),
-    };
-    host.split('.').all(is_number) && host.parse::<Ipv4Addr>().is_err()
 }
 
 #[cfg(test)]
