@@ -13,7 +13,7 @@ use thiserror::Error;
 use crate::data::{DataPlace, KeyError, is_own_file, operator_keys, scratch_file};
 use crate::protocol::frame_stream::StreamProtection;
 use crate::protocol::messages::{TrackerAnswer, TrackerRefusal, TrackerRequest};
-use crate::protocol::status::TrackerStatus;
+use crate::protocol::status::{TrackerMetrics, TrackerStatus};
 use crate::protocol::token::TrackerToken;
 use crate::query::{Query, QueryError};
 use crate::tcp::Streams;
@@ -108,6 +108,14 @@ pub fn status(trackers: &[SocketAddr], token: Option<TrackerToken>) -> Result<Tr
     match answers[..] {
         [TrackerAnswer::Status(status)] => Ok(status),
         _ => Err(AskError::Trouble { trackers: trackers.to_vec(), trouble: QueryError::NoTracker }),
+    }
+}
+
+/// Returns a tracker's metrics.
+pub(crate) fn metrics(tracker: SocketAddr, token: Option<TrackerToken>) -> Result<TrackerMetrics, AskError> {
+    match ask(&[tracker], KeyPair::from_bytes(random_bytes()?), token, TrackerRequest::Metrics)?[..] {
+        [TrackerAnswer::Metrics(metrics)] => Ok(metrics),
+        _ => Err(AskError::Trouble { trackers: vec![tracker], trouble: QueryError::NoTracker }),
     }
 }
 

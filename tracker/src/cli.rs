@@ -37,8 +37,8 @@ pub struct Cli {
     #[arg(long, value_name = "DIR", env = "DECURY_TRACKER_DATA", global = true)]
     data: Option<PathBuf>,
 
-    /// File with a secret line of text, the token. Only those who have it can sign in, or read the status and the
-    /// reports [default: the tracker is open to everyone]
+    /// File with a secret line of text, the token. Only those who have it can sign in, or read the status, the groups
+    /// and the reports [default: the tracker is open to everyone]
     #[arg(long, value_name = "FILE", env = "DECURY_TRACKER_TOKEN_FILE", global = true)]
     token_file: Option<PathBuf>,
 
@@ -68,6 +68,8 @@ enum TrackerCommand {
     Reports(QuestionArgs),
     /// Show the status of a running tracker: users, accounts, groups, waiting messages
     Status(QuestionArgs),
+    /// List the open groups of a running tracker, with their orders and members
+    Groups(QuestionArgs),
     /// Copy the accounts and mailboxes of a running tracker to a file
     Backup {
         /// The file, which is replaced if it exists. The tracker writes it, so it is on the tracker's machine. - is the
@@ -141,22 +143,14 @@ struct ResolvedAddresses(Vec<SocketAddr>);
 pub enum TrackerTask {
     /// Run a tracker.
     Serve(Box<TrackerOptions>),
-    /// List the runs reported to a tracker.
-    Reports {
+    /// Ask what everyone who may sign in may know.
+    Ask {
+        question: Question,
         /// The trackers to ask, in this order, until one answers.
         trackers: Vec<SocketAddr>,
         /// The token of a closed tracker.
         token: Option<TrackerToken>,
         /// Whether to print one JSON object per line instead of a table.
-        json: bool,
-    },
-    /// Show a tracker's status.
-    Status {
-        /// The trackers to ask, in this order, until one answers.
-        trackers: Vec<SocketAddr>,
-        /// The token of a closed tracker.
-        token: Option<TrackerToken>,
-        /// Whether to print a JSON object instead of lines.
         json: bool,
     },
     /// Do something that only a tracker's operator may do.
@@ -168,6 +162,15 @@ pub enum TrackerTask {
         /// Whether to print a JSON object instead of a sentence.
         json: bool,
     },
+}
+
+/// What a subcommand wants to know.
+#[derive(Clone, Copy, Debug)]
+pub enum Question {
+    /// The runs that nodes have reported.
+    Reports,
+    Status,
+    Groups,
 }
 
 /// An operation that needs the tracker's own key.
@@ -193,7 +196,7 @@ Helps nodes find each other: they join, leave and list groups here, over TCP.
 
   tracker status             count its users, groups and waiting messages
   tracker reports            show the figures that nodes reported as they ended
-  tracker users              list who has an account or is signed in
+  tracker groups | users     list the open groups with members, or the users
   tracker ban | unban NAME   shut a user out, or let them in again
   tracker forget NAME        remove an account, so that the name is free
   tracker backup FILE        save the accounts and mailboxes
@@ -243,14 +246,9 @@ impl Cli {
         };
         match self.command.take() {
             None => self.options().map(Box::new).map(TrackerTask::Serve),
-            Some(TrackerCommand::Reports(QuestionArgs { tracker, json })) => Ok(TrackerTask::Reports {
-                trackers: to_ask(tracker, self.listen),
-                token: self.token()?,
-                json,
-            }),
-            Some(TrackerCommand::Status(QuestionArgs { tracker, json })) => {
-                Ok(TrackerTask::Status { trackers: to_ask(tracker, self.listen), token: self.token()?, json })
-            }
+            Some(TrackerCommand::Reports(args)) => self.ask(Question::Reports, args),
+            Some(TrackerCommand::Status(args)) => self.ask(Question::Status, args),
+            Some(TrackerCommand::Groups(args)) => self.ask(Question::Groups, args),
             Some(TrackerCommand::Backup { file, tracker }) => {
                 Ok(operate(OperatorTask::Backup(file), tracker))
             }
@@ -262,6 +260,14 @@ impl Cli {
             Some(TrackerCommand::Unban { user, tracker }) => Ok(operate(OperatorTask::Unban(user), tracker)),
             Some(TrackerCommand::Other(words)) => Err(unknown(words.first().map_or("", String::as_str))),
         }
+    }
+
+    fn ask(
+        &self,
+        question: Question,
+        QuestionArgs { tracker, json }: QuestionArgs,
+    ) -> Result<TrackerTask, clap::Error> {
+        Ok(TrackerTask::Ask { question, trackers: to_ask(tracker, self.listen), token: self.token()?, json })
     }
 
     fn token(&self) -> Result<Option<TrackerToken>, clap::Error> {
@@ -294,7 +300,7 @@ fn unknown(command: &str) -> clap::Error {
         ));
     }
     refused(format_args!(
-        "unknown command `{command}`; the commands are reports, status, users, ban, unban, backup and forget"
+        "unknown command `{command}`; the commands are reports, status, groups, users, ban, unban, backup and forget"
     ))
 }
 
@@ -408,7 +414,7 @@ mod tests {
             (&["--listen", "[::]:1", "reports"], &["127.0.0.1:1", "[::1]:1"], false),
             (&["reports", "--json", "--tracker", "10.0.0.1:1,[::1]:2"], &["10.0.0.1:1", "[::1]:2"], true),
         ] {
-            let Ok(TrackerTask::Reports { trackers: asked, json, .. }) = task(arguments) else { panic!() };
+            let Ok(TrackerTask::Ask { trackers: asked, json, .. }) = task(arguments) else { panic!() };
             assert_eq!(asked.iter().map(SocketAddr::to_string).collect::<Vec<_>>(), trackers);
             assert_eq!(json, as_json);
         }

@@ -19,6 +19,8 @@ pub mod directory;
 #[cfg(feature = "io")]
 mod etcd_args;
 #[cfg(feature = "io")]
+mod groups;
+#[cfg(feature = "io")]
 pub mod host;
 #[cfg(feature = "io")]
 mod limit_args;

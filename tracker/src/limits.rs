@@ -103,6 +103,8 @@ pub const STREAM_FRAME_MAX: usize = 16 * 1024;
 pub const LISTING_MAX: usize = 200;
 /// Entries in one part of the operator's list of users, which has their keys too.
 pub const ROSTER_PAGE_MAX: usize = 128;
+/// Names of groups and members after which a part of their list ends. With one more group, the longest ones fill a frame.
+pub const NAMES_IN_PAGE: usize = 200;
 
 /// Run reports that a tracker keeps. New reports replace the oldest ones.
 pub const RUNS_MAX: usize = 1_000;

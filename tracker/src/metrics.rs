@@ -13,8 +13,8 @@ use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimePrinter;
 use ureq::http::Uri;
 
-use crate::ask::{AskError, status};
-use crate::protocol::status::TrackerStatus;
+use crate::ask::{AskError, metrics};
+use crate::protocol::status::TrackerMetrics;
 use crate::protocol::token::TrackerToken;
 
 /// Longest time for a request to arrive, and for the response to leave.
@@ -53,7 +53,7 @@ fn answer(mut client: TcpStream, tracker: SocketAddr, token: Option<TrackerToken
             0 => return Ok(()),
             count => request.extend_from_slice(&part[..count]),
         }
-        if let Some(response) = respond(&request, || status(&[tracker], token)) {
+        if let Some(response) = respond(&request, || metrics(tracker, token)) {
             break response;
         }
     };
@@ -72,7 +72,7 @@ fn read_until(client: &mut TcpStream, part: &mut [u8], deadline: Instant) -> io:
 }
 
 /// Returns the response to a request, or `None` while that is incomplete.
-fn respond(bytes: &[u8], status: impl FnOnce() -> Result<TrackerStatus, AskError>) -> Option<String> {
+fn respond(bytes: &[u8], status: impl FnOnce() -> Result<TrackerMetrics, AskError>) -> Option<String> {
     let mut fields = [httparse::EMPTY_HEADER; FIELDS_MAX];
     let mut request = httparse::Request::new(&mut fields);
     let (code, text) = match request.parse(bytes) {
@@ -107,7 +107,7 @@ fn is_page(target: &str) -> bool {
     target.parse::<Uri>().is_ok_and(|target| target.path() == "/metrics")
 }
 
-fn page(status: &TrackerStatus) -> String {
+fn page(status: &TrackerMetrics) -> String {
     let mut page = String::new();
     for (name, help, value) in status.figures() {
         let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
@@ -119,6 +119,7 @@ fn page(status: &TrackerStatus) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::status::TrackerStatus;
 
     #[test]
     #[ignore = "slow: .ci/run"]
@@ -136,7 +137,8 @@ mod tests {
 
     #[test]
     fn the_page_has_each_figure_with_its_kind() {
-        let status = || Ok(TrackerStatus { users: 3, requests: 7, ..TrackerStatus::default() });
+        let status = TrackerStatus { users: 3, requests: 7, ..TrackerStatus::default() };
+        let status = || Ok(TrackerMetrics { status, ..TrackerMetrics::default() });
         let response = respond(b"GET /metrics HTTP/1.1\r\n\r\n", status).unwrap();
         assert!(response.starts_with("HTTP/1.1 200 OK\r\n"), "{response}");
         let body = response.split_once("\r\n\r\n").unwrap().1;
@@ -147,7 +149,7 @@ mod tests {
     }
 
     fn response(request: &str) -> Option<String> {
-        respond(request.as_bytes(), || Ok(TrackerStatus::default()))
+        respond(request.as_bytes(), || Ok(TrackerMetrics::default()))
     }
 
     #[test]

@@ -11,12 +11,12 @@ use serde_json::json;
 use thiserror::Error;
 
 use crate::ask::{AskError, back_up, back_up_to_pipe, ban, operate, status};
-use crate::cli::{Cli, OperatorTask, TrackerTask};
+use crate::cli::{Cli, OperatorTask, Question, TrackerTask};
 use crate::data::DataPlace;
 use crate::host::{StartError, Tracker, TrackerOptions};
 use crate::protocol::messages::TrackerRequest;
 use crate::protocol::token::TrackerToken;
-use crate::{logger, reports, users};
+use crate::{groups, logger, reports, users};
 
 /// The reason why the tracker ended by itself, or a query failed.
 #[derive(Debug, Error)]
@@ -37,11 +37,14 @@ pub fn main(arguments: Vec<OsString>) -> ExitCode {
     logger::install();
     let done = match task {
         TrackerTask::Serve(options) => run(*options),
-        TrackerTask::Reports { trackers, token, json } => {
-            let out = &mut BufWriter::new(io::stdout().lock());
-            reports::show(&trackers, token, json, out).map_err(TrackerFailure::from)
+        TrackerTask::Ask { question, trackers, token, json } => {
+            let out = &mut BufWriter::new(io::stdout());
+            match question {
+                Question::Reports => reports::show(&trackers, token, json, out).map_err(TrackerFailure::from),
+                Question::Groups => groups::show(&trackers, token, json, out).map_err(TrackerFailure::from),
+                Question::Status => show_status(&trackers, token, json),
+            }
         }
-        TrackerTask::Status { trackers, token, json } => show_status(&trackers, token, json),
         TrackerTask::Operate { operation, trackers, data, json } => {
             run_operation(operation, &trackers, &data, json)
         }

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::limits::{NAMES_MAX, ROSTER_PAGE_MAX, RUNS_MAX, USERS_MAX};
+use crate::limits::{ALL_GROUPS_MAX, NAMES_MAX, ROSTER_PAGE_MAX, RUNS_MAX, USERS_MAX};
 use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
@@ -30,6 +30,9 @@ const BACKUP_WITHIN: Duration = Duration::from_secs(10 * 60);
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
 /// Parts of a list of users: enough for all accounts and guests, and as many bans.
 const ROSTER_PAGES_MAX: usize = 2 * (NAMES_MAX + USERS_MAX) / ROSTER_PAGE_MAX;
+
+/// Parts of a list of groups. Each has at least eight.
+const GROUP_PAGES_MAX: usize = ALL_GROUPS_MAX / 8;
 
 /// The reason why there is no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -190,6 +193,11 @@ impl Query {
             let last = users.last().filter(|_| self.answers.len() < ROSTER_PAGES_MAX);
             let after = last.map(RosterEntry::position).ok_or(QueryError::NoTracker)?;
             return Ok(Some(TrackerRequest::Roster { after: Some(after) }));
+        }
+        if let TrackerAnswer::OpenGroups { groups, more: true } = answer {
+            let last = groups.last().filter(|_| self.answers.len() < GROUP_PAGES_MAX);
+            let after = last.ok_or(QueryError::NoTracker)?.name;
+            return Ok(Some(TrackerRequest::OpenGroups { after: Some(after) }));
         }
         let TrackerAnswer::Runs { runs, more } = answer else { return Ok(None) };
         let numbers = self.answers.iter().chain([answer]).flat_map(run_numbers);

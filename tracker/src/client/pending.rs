@@ -137,6 +137,8 @@ impl PendingQuestion {
             | TrackerAnswer::Admitted { .. }
             | TrackerAnswer::Roster { .. }
             | TrackerAnswer::Status(_)
+            | TrackerAnswer::Metrics(_)
+            | TrackerAnswer::OpenGroups { .. }
             | TrackerAnswer::Runs { .. }
             | TrackerAnswer::CountedRuns { .. } => Some(Reply::Done),
             TrackerAnswer::Joined(joined) => Some(Reply::Joined(joined)),

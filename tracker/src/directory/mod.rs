@@ -34,8 +34,8 @@ use std::ops::Bound;
 use crate::limits::LISTING_MAX;
 use crate::protocol::figures::Figures;
 use crate::protocol::messages::{
-    GroupEntry, GroupReport, Joined, SignIn, TrackerAnswer, TrackerContact, TrackerNotice, TrackerRefusal,
-    UserEntry,
+    GroupEntry, GroupReport, Joined, OpenGroup, SignIn, TrackerAnswer, TrackerContact, TrackerNotice,
+    TrackerRefusal, UserEntry,
 };
 use crate::protocol::status::TrackerStatus;
 use decury::base::address::Addresses;
@@ -46,7 +46,7 @@ use decury::base::member::NamedNode;
 use decury::identity::{Certificate, UserKey};
 use decury::order::Order;
 
-use crate::limits::{ALL_GROUPS_MAX, USERS_MAX};
+use crate::limits::{ALL_GROUPS_MAX, NAMES_IN_PAGE, USERS_MAX};
 use accounts::Accounts;
 use bans::Bans;
 use group::TrackedGroup;
@@ -135,9 +135,31 @@ impl Directory {
     }
 
     /// Returns the groups after `after`, sorted by name, without the secret ones.
-    pub fn groups(&self, after: Option<GroupName>) -> TrackerAnswer {
+    fn listed(&self, after: Option<GroupName>) -> impl Iterator<Item = (&GroupName, &TrackedGroup)> {
         let behind = self.groups.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
-        let mut behind = behind.filter(|(name, _)| !name.is_alias());
+        behind.filter(|(name, _)| !name.is_alias())
+    }
+
+    /// Returns the first of them with the names of their members.
+    pub fn open_groups(&self, after: Option<GroupName>) -> TrackerAnswer {
+        let mut behind = self.listed(after);
+        let mut groups = Vec::new();
+        let mut names = 0;
+        while names < NAMES_IN_PAGE
+            && let Some((&name, group)) = behind.next()
+        {
+            let group =
+                OpenGroup { name, order: group.order, members: self.members(group).into_iter().collect() };
+            names += 1 + group.members.len();
+            groups.push(group);
+        }
+        let groups = groups.into_iter().collect();
+        TrackerAnswer::OpenGroups { groups, more: behind.next().is_some() }
+    }
+
+    /// Returns the first of them with the numbers of their members.
+    pub fn groups(&self, after: Option<GroupName>) -> TrackerAnswer {
+        let mut behind = self.listed(after);
         let entry = |(name, group): (&GroupName, &TrackedGroup)| {
             let members = u8::try_from(self.members(group).len()).unwrap_or(u8::MAX);
             GroupEntry { name: *name, id: group.id, order: group.order, members }

@@ -12,10 +12,10 @@ use thiserror::Error;
 use super::figures::{Figures, ReportedRun, RunCounts};
 use super::mail::{LetterPart, MailPage};
 use super::roster::RosterEntry;
-use super::status::TrackerStatus;
+use super::status::{TrackerMetrics, TrackerStatus};
 use super::stream::{StreamError, decode};
 use super::token::TokenProof;
-use crate::limits::{LISTING_MAX, MAIL_PAGE_MAX, PATH_MAX, ROSTER_PAGE_MAX};
+use crate::limits::{LISTING_MAX, MAIL_PAGE_MAX, NAMES_IN_PAGE, PATH_MAX, ROSTER_PAGE_MAX};
 use decury::base::address::Addresses;
 use decury::base::id::{GroupId, GroupName, Incarnation, MemberId, UserName};
 use decury::base::limits::{CONTACTS_MAX, DATAGRAM_MAX, GROUPS_MAX, MEMBERS_MAX};
@@ -159,6 +159,13 @@ pub enum TrackerRequest {
         /// The senders in the ids of those letters.
         senders: List<MemberId, MAIL_PAGE_MAX>,
     },
+    /// Lists the open groups with their members, without a sign-in. Answer: [`TrackerAnswer::OpenGroups`].
+    OpenGroups {
+        /// Lists only names after this one: the last of the previous answer, if that had `more`.
+        after: Option<GroupName>,
+    },
+    /// Asks for all that `--metrics` shows. Answer: [`TrackerAnswer::Metrics`].
+    Metrics,
 }
 
 impl TrackerRequest {
@@ -284,7 +291,9 @@ pub enum TrackerAnswer {
     /// A user's node, which is connected to the tracker.
     Found(FoundUser),
     /// The user has an account, but is not connected. Letters can be sealed for this key.
-    Away { key: UserKey },
+    Away {
+        key: UserKey,
+    },
     /// A part of a mailbox's content.
     Mail {
         items: MailPage,
@@ -318,6 +327,13 @@ pub enum TrackerAnswer {
         /// Whether there are more after the last.
         more: bool,
     },
+    OpenGroups {
+        /// The groups, sorted by name.
+        groups: List<OpenGroup, NAMES_IN_PAGE>,
+        /// Whether there are more after the last.
+        more: bool,
+    },
+    Metrics(TrackerMetrics),
 }
 
 impl TrackerAnswer {
@@ -385,6 +401,15 @@ pub struct GroupEntry {
     pub order: Order,
     /// Number of members, including nodes that are joining.
     pub members: u8,
+}
+
+/// A group in the operator's list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenGroup {
+    pub name: GroupName,
+    pub order: Order,
+    /// The members, sorted by name, including nodes that are joining.
+    pub members: List<UserName, CONTACTS_MAX>,
 }
 
 /// A user in a list.

@@ -42,3 +42,27 @@ impl TrackerStatus {
         ]
     }
 }
+
+/// The status, and the counters that only a monitor needs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrackerMetrics {
+    pub status: TrackerStatus,
+    /// Sign-ins since the start that were refused.
+    pub refused_sign_ins: u64,
+    /// Users since the start whose leases have run out.
+    pub lapsed_leases: u64,
+}
+
+impl TrackerMetrics {
+    /// Returns the numbers with their names and meanings, as Prometheus knows them.
+    pub fn figures(&self) -> impl Iterator<Item = (&'static str, &'static str, u64)> {
+        self.status.figures().into_iter().chain([
+            ("refused_sign_ins_total", "Sign-ins that were refused.", self.refused_sign_ins),
+            (
+                "lapsed_leases_total",
+                "Users who were dropped because their leases ran out.",
+                self.lapsed_leases,
+            ),
+        ])
+    }
+}

@@ -50,8 +50,8 @@ impl<S: DirectoryStore> Server<S> {
             (ShownToken::None, _) => TrackerRefusal::TokenNeeded,
             (ShownToken::Wrong, _) => TrackerRefusal::WrongToken,
         };
-        if matches!(request, TrackerRequest::SignIn(_)) {
-            log::info!("refused a sign-in from {}: {refusal}", connection.peer);
+        if let TrackerRequest::SignIn(sign_in) = request {
+            self.note_refusal(sign_in.certificate.name, connection.peer, refusal);
         }
         Err(refusal)
     }

@@ -34,7 +34,7 @@ use crate::protocol::frame_stream::{FrameStream, StreamItem, StreamProtection};
 use crate::protocol::messages::{
     Closing, TrackerAnswer, TrackerFrame, TrackerNotice, TrackerRefusal, TrackerRequest, TrackerRequestFrame,
 };
-use crate::protocol::status::TrackerStatus;
+use crate::protocol::status::{TrackerMetrics, TrackerStatus};
 use crate::protocol::stream::{self, StreamError};
 use crate::protocol::token::TrackerToken;
 use crate::stream_machine::{StreamAction, StreamId, StreamMachine};
@@ -131,6 +131,8 @@ pub struct Server<S = MemoryStore> {
     origin_us: u64,
     /// The counters of the tracker's status.
     counted: TrackerStatus,
+    refused_sign_ins: u64,
+    lapsed_leases: u64,
 }
 
 impl Server {
@@ -171,6 +173,8 @@ impl<S: DirectoryStore> Server<S> {
             actions: VecDeque::new(),
             origin_us: 0,
             counted: TrackerStatus::default(),
+            refused_sign_ins: 0,
+            lapsed_leases: 0,
         }
     }
 
@@ -240,6 +244,12 @@ impl<S: DirectoryStore> Server<S> {
             TrackerRequest::SignIn(sign_in) => self.sign_in(now, stream, *sign_in),
             TrackerRequest::Runs { after } => Ok(self.directory.runs(after)),
             TrackerRequest::Status => Ok(TrackerAnswer::Status(self.status(now))),
+            TrackerRequest::Metrics => Ok(TrackerAnswer::Metrics(TrackerMetrics {
+                status: self.status(now),
+                refused_sign_ins: self.refused_sign_ins,
+                lapsed_leases: self.lapsed_leases,
+            })),
+            TrackerRequest::OpenGroups { after } => Ok(self.directory.open_groups(after)),
             TrackerRequest::Token(_) => {
                 Ok(TrackerAnswer::Admitted { is_closed: self.config.token.is_some() })
             }
@@ -564,7 +574,9 @@ impl<S: DirectoryStore> StreamMachine for Server<S> {
                 self.close(now, stream, Closing::Silent);
             }
             // This is refused if the user has signed in again on another connection, which is fine.
-            let _ = self.apply(now, stream, DirectoryChange::Expire);
+            if self.apply(now, stream, DirectoryChange::Expire).is_ok() {
+                self.lapsed_leases += 1;
+            }
         }
     }
 

@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use decury::base::address::{Addresses, IpNetwork};
+use decury::base::id::UserName;
 use decury::base::time::Instant;
 
 use super::{ACTIVITY, Server, ServerConfig, millis};
@@ -19,6 +20,14 @@ impl<S: DirectoryStore> Server<S> {
         key.is_none_or(|key| key.incarnation() == sign_in.incarnation && sign_in.certificate.is_for(key))
     }
 
+    /// Logs and counts a refused sign-in. A user's further computer that stands by is no trouble.
+    pub(super) fn note_refusal(&mut self, name: UserName, peer: SocketAddr, refusal: TrackerRefusal) {
+        log::info!(target: ACTIVITY, "refused to sign in {name} from {peer}: {refusal}");
+        if refusal != TrackerRefusal::SignedInElsewhere {
+            self.refused_sign_ins += 1;
+        }
+    }
+
     pub(super) fn sign_in(
         &mut self,
         now: Instant,
@@ -31,19 +40,20 @@ impl<S: DirectoryStore> Server<S> {
         let name = sign_in.certificate.name;
         if !self.is_proven(stream, &sign_in) {
             log::warn!("refused to sign in {name} from {peer}: the node's keys are invalid");
+            self.refused_sign_ins += 1;
             return Err(TrackerRefusal::NotProven);
         }
         if !self.has_room_for_name(stream, &sign_in.certificate) {
-            log::info!("refused to sign in {name} from {peer}: the key has reached --user-names");
+            log::info!(target: ACTIVITY, "refused to sign in {name} from {peer}: the key has reached --user-names");
+            self.refused_sign_ins += 1;
             return Err(TrackerRefusal::TrackerFull);
         }
         add_observed(&mut sign_in.addresses, observed);
         let result = if self.is_standing_by(stream, name) {
             Err(TrackerRefusal::SignedInElsewhere)
         } else {
-            self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in.clone()))).inspect_err(
-                |refusal| log::info!(target: ACTIVITY, "refused to sign in {name} from {peer}: {refusal}"),
-            )
+            self.apply(now, stream, DirectoryChange::SignIn(Box::new(sign_in.clone())))
+                .inspect_err(|&refusal| self.note_refusal(name, peer, refusal))
         };
         match result {
             Err(TrackerRefusal::SignedInElsewhere) => self.stand_by(stream, sign_in),

@@ -259,3 +259,21 @@ fn a_long_roster_has_each_user_once() {
     }
     assert!(world.roster().iter().map(|user| user.name.as_str()).eq(&names));
 }
+
+#[test]
+fn refused_sign_ins_are_counted() {
+    let refused = |world: &mut SealedWorld| match world.operate(TrackerRequest::Metrics) {
+        Ok(TrackerAnswer::Metrics(metrics)) => metrics.refused_sign_ins,
+        other => panic!("{other:?}"),
+    };
+    let mut closed = SealedWorld::new(Some("sesame"));
+    assert_eq!(closed.sign_in("ann", 1, false), Err(TrackerRefusal::TokenNeeded));
+    assert_eq!(refused(&mut closed), 1);
+
+    let mut open = SealedWorld::new(None);
+    open.sign_in("ann", 1, false).unwrap();
+    assert_eq!(open.sign_in("ann", 2, false), Err(TrackerRefusal::NameTaken));
+    open.operate(TrackerRequest::Ban { user: user("ann") }).unwrap();
+    assert_eq!(open.sign_in("ann", 1, false), Err(TrackerRefusal::Banned));
+    assert_eq!(refused(&mut open), 2);
+}

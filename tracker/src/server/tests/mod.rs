@@ -233,6 +233,13 @@ fn a_silent_client_is_dropped_with_its_lease_and_hinted_at() {
     let gone = TrackerNotice::MemberGone { group: group("lobby"), incarnation: Incarnation(1) };
     assert_eq!(world.told(3), [TrackerFrame::Notice(gone)]);
     assert_eq!(world.ask(3, TrackerRequest::Users { after: None }), users(&["bob"]));
+
+    // A connection that has never signed in is no user, and a user lapses once.
+    world.open(5);
+    world.pass(Duration::from_secs(60));
+    world.open(7);
+    let Ok(TrackerAnswer::Metrics(metrics)) = world.ask(7, TrackerRequest::Metrics) else { panic!() };
+    assert_eq!((metrics.lapsed_leases, metrics.refused_sign_ins), (2, 0));
 }
 
 fn none() -> TrackerAnswer {

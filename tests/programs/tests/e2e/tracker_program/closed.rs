@@ -32,7 +32,7 @@ fn status_and_reports_need_the_token_and_the_metrics_do_not() {
     let config = write(&files, "tracker.toml", format!("token-file = '{plain}'"));
     let tracker = TrackerProgram::start(&["--token-file", &windows, "--metrics", "127.0.0.1:0"]);
     let at = tracker.address.to_string();
-    for command in ["status", "reports"] {
+    for command in ["status", "reports", "groups"] {
         let ask = |options: &[&str]| run(&[&[command, "--tracker", &at], options].concat());
         for (options, cause) in [(&[][..], "needs its token"), (&["--token-file", &wrong], "another token")] {
             let (code, text) = ask(options);
