@@ -19,6 +19,9 @@ use super::model::{Model, SharedModel};
 pub use super::status_lines::LineSettings;
 use super::status_lines::{StatusLines, is_about_presence, marks, place};
 
+/// Begins each line of a text that has several. A tab stops at every eighth column, so this indentation moves none.
+const BLOCK: &str = "\n        ";
+
 /// The front end for plain terminals and pipes.
 #[derive(Debug)]
 pub struct LineMode<M, T> {
@@ -59,15 +62,22 @@ impl<M: Write, T: Write> LineMode<M, T> {
         if self.lines.settings.interactive {
             text = self.model.read(|model| model.names().with_mentions(&text).into_owned()).into();
         }
+        // For a person, all lines begin in one column, so that a table stays one.
+        let is_for_person = self.lines.settings.interactive || self.lines.settings.colours;
+        let (start, next) =
+            if is_for_person && text.contains('\n') { (BLOCK, BLOCK) } else { ("", "\n    ") };
         if !is_styled {
-            return text.replace('\n', "\n    ");
+            return format!("{start}{}", text.replace('\n', next));
         }
         // The sender's name makes the line left-to-right, so a text of the other direction needs an isolate.
         let (open, close) = match unicode_bidi::get_base_direction_full(&*text) {
             Direction::Rtl => ("\u{2067}", "\u{2069}"),
             Direction::Ltr | Direction::Mixed => ("", ""),
         };
-        format!("{open}{}{close}", markup::styled(&text).replace('\n', &format!("{close}\n    {open}")))
+        format!(
+            "{start}{open}{}{close}",
+            markup::styled(&text).replace('\n', &format!("{close}{next}{open}"))
+        )
     }
 
     /// Formats a message's text behind what it answers.

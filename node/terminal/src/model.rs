@@ -328,7 +328,14 @@ mod tests {
         assert_eq!(model.current(), Some(a));
         let joined = vec!["bob".parse().unwrap()];
         let view = view(&["ann", "bob"]);
-        model.apply(&SessionEvent::View { group: a, view, joined, left: vec![], cause: Cause::Join });
+        model.apply(&SessionEvent::View {
+            group: a,
+            view,
+            joined,
+            left: vec![],
+            away: vec![],
+            cause: Cause::Join,
+        });
         assert_eq!(model.group(a).unwrap().members.len(), 2);
         model.apply(&SessionEvent::Current { re: None, group: Some(b) });
         model.apply(&SessionEvent::Left { re: None, group: a });

@@ -61,6 +61,8 @@ pub(super) struct StatusLines {
     members: BTreeMap<GroupName, Vec<ViewMember>>,
     /// The members that have said that they leave for good, and are still in the view.
     leaving: BTreeSet<(GroupName, UserName)>,
+    /// The members who have quit, of which no line has told.
+    quit: BTreeSet<(GroupName, UserName)>,
     /// The summary of a pause of this node, while its consequences are not complete.
     absence: Option<AbsenceSummary>,
     standing: StandingNotices,
@@ -75,6 +77,7 @@ impl StatusLines {
             following: BTreeMap::new(),
             members: BTreeMap::new(),
             leaving: BTreeSet::new(),
+            quit: BTreeSet::new(),
             absence: None,
             standing: StandingNotices::default(),
         }
@@ -132,9 +135,14 @@ impl StatusLines {
             SessionEvent::Left { group, .. } => {
                 self.members.remove(group);
                 self.following.remove(group);
+                self.quit.retain(|(its, _)| its != group);
+            }
+            SessionEvent::Notice { notice: Notice::MemberLeft { group, user }, .. } => {
+                self.quit.remove(&(*group, *user));
             }
             // One who is invited again joins like a newcomer.
             SessionEvent::Notice { notice: Notice::People(PeopleNotice::Removed(group, user)), .. } => {
+                self.quit.remove(&(*group, *user));
                 for members in
                     [self.members.get_mut(group), self.following.get_mut(group)].into_iter().flatten()
                 {
@@ -187,8 +195,14 @@ impl StatusLines {
             SessionEvent::Joined { group, view, current, is_open, .. } => {
                 joined(model, *group, view.order, *current, *is_open)
             }
-            SessionEvent::View { group, view, joined, left, cause } => {
-                self.changes(model, (*group, view), joined, left, *cause)?
+            SessionEvent::View { group, view, joined, left, away, cause } => {
+                let (told_joined, told_left) = self.without_quiet(*group, (joined, left), away, *cause);
+                let is_quiet =
+                    told_joined.is_empty() && told_left.is_empty() && joined.len() + left.len() > 0;
+                if is_quiet {
+                    return None;
+                }
+                self.changes(model, (*group, view), &told_joined, &told_left, *cause)?
             }
             // Only a command leaves a group for good, perhaps after the question about a successor.
             SessionEvent::Left { re: None, group }
@@ -285,6 +299,26 @@ impl StatusLines {
             SessionEvent::File { file, .. } => self.files.line(at, model.me(), file)?,
             SessionEvent::Nearby { users, groups } => self.nearby.line(model, users, groups)?,
         })
+    }
+
+    /// Returns who has joined and left, except members who have quit and those who are back from that.
+    ///
+    /// They miss nothing, and a cron job comes and goes with each of its posts.
+    fn without_quiet(
+        &mut self,
+        group: GroupName,
+        (joined, left): (&[UserName], &[UserName]),
+        away: &[UserName],
+        cause: Cause,
+    ) -> (Vec<UserName>, Vec<UserName>) {
+        let (mut joined, mut left) = (joined.to_vec(), left.to_vec());
+        if cause > Cause::Suspected {
+            for user in left.extract_if(.., |user| away.contains(user)) {
+                self.quit.insert((group, user));
+            }
+        }
+        joined.retain(|&user| !self.quit.remove(&(group, user)));
+        (joined, left)
     }
 
     /// Formats a new view, unless it only repeats that members have left for good.

@@ -114,7 +114,7 @@ fn fields(object: &mut Object<impl Write>, event: &SessionEvent, names: &Names) 
             object.field("members", Vec::from_iter(view.names())).field("open", is_open);
         }
         SessionEvent::Nearby { users, groups } => object.field("users", users).list("groups", groups, group),
-        SessionEvent::View { group, view, joined, left, cause } => {
+        SessionEvent::View { group, view, joined, left, cause, .. } => {
             let cause = match cause {
                 Cause::Merge => "merge",
                 Cause::Suspected => "suspected",

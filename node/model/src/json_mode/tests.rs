@@ -52,7 +52,7 @@ fn views_have_their_names_and_causes() {
     );
     let (joined, left) = (vec![name("bob")], vec![name("cid")]);
     assert_eq!(
-        line(&SessionEvent::View { group, view, joined, left, cause: Cause::Suspected }),
+        line(&SessionEvent::View { group, view, joined, left, away: vec![], cause: Cause::Suspected }),
         r#"{"event":"view","at":7,"group":"lobby","view":"2@000000000000000a.0","#.to_owned()
             + r#""members":["ann","bob"],"joined":["bob"],"left":["cid"],"cause":"suspected"}"#
             + "\n"

@@ -66,6 +66,8 @@ pub enum SessionEvent {
         view: ViewInfo,
         joined: Vec<UserName>,
         left: Vec<UserName>,
+        /// Those among them who remain members, and are only away.
+        away: Vec<UserName>,
         /// The reason for the change.
         cause: Cause,
     },

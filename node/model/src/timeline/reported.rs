@@ -55,7 +55,7 @@ impl Reported {
                     Group { order: view.order, is_secret: !is_open, members, ..Group::default() },
                 );
             }
-            SessionEvent::View { group, view, joined, left, cause } => {
+            SessionEvent::View { group, view, joined, left, cause, .. } => {
                 let group = self.group(*group);
                 group.members = view.names().collect();
                 group.absent.extend(left.iter().filter(|_| *cause <= Cause::Suspected));

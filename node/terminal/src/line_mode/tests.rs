@@ -261,7 +261,8 @@ fn view_changes_are_shown_in_words() {
     ] {
         let SessionEvent::Joined { group, view, .. } = self::joined(&["ann", "bob"], true) else { panic!() };
         let names = |names: &[&str]| names.iter().map(|text| name(text)).collect();
-        let view = SessionEvent::View { group, view, joined: names(joined), left: names(left), cause };
+        let view =
+            SessionEvent::View { group, view, joined: names(joined), left: names(left), away: vec![], cause };
         assert_eq!(shown(true, &[view]).1, words);
     }
 }
@@ -298,7 +299,25 @@ fn the_user_has_left_a_group_after_the_question_about_a_successor() {
 fn view(members: &[&str], joined: &[&str], left: &[&str], cause: Cause) -> SessionEvent {
     let SessionEvent::Joined { group, view, .. } = self::joined(members, true) else { panic!() };
     let names = |names: &[&str]| names.iter().map(|text| name(text)).collect();
-    SessionEvent::View { group, view, joined: names(joined), left: names(left), cause }
+    SessionEvent::View { group, view, joined: names(joined), left: names(left), away: vec![], cause }
+}
+
+#[test]
+fn a_member_who_quits_and_returns_gets_no_lines_but_a_crash_does() {
+    let comes = view(&["ann", "cron"], &["cron"], &[], Cause::Join);
+    let goes = |cause| {
+        let mut event = view(&["ann"], &[], &["cron"], cause);
+        let SessionEvent::View { away, .. } = &mut event else { panic!() };
+        away.push(name("cron"));
+        event
+    };
+    let mut events = vec![joined(&["ann"], false)];
+    for cause in [Cause::Leave, Cause::Leave, Cause::Leave, Cause::Suspected] {
+        events.extend([comes.clone(), goes(cause)]);
+    }
+    let status = shown(true, &events).1;
+    let lines = Vec::from_iter(status.lines().filter(|line| line.contains("cron")));
+    assert_eq!(lines, ["cron joined #lobby (2 here)", "cron disconnected from #lobby (1 here)"]);
 }
 
 #[test]
@@ -503,7 +522,10 @@ fn a_reply_shows_what_it_answers_and_further_lines_are_indented() {
 fn a_right_to_left_text_keeps_its_direction_at_a_terminal_and_is_unchanged_in_a_pipe() {
     let events = [message("bob", "שלום Ann\nמה נשמע?"), message("bob", "Say שלום")];
     let (terminal, _) = shown_with(true, true, &events);
-    assert!(terminal.contains(": \u{2067}שלום Ann\u{2069}\n    \u{2067}מה נשמע?\u{2069}\n"), "{terminal:?}");
+    assert!(
+        terminal.contains("\n        \u{2067}שלום Ann\u{2069}\n        \u{2067}מה נשמע?\u{2069}\n"),
+        "{terminal:?}"
+    );
     assert!(terminal.ends_with(": Say שלום\n"), "{terminal:?}");
     assert_eq!(shown(false, &events).0, "#lobby bob: שלום Ann\n    מה נשמע?\n#lobby bob: Say שלום\n");
 }
@@ -578,6 +600,7 @@ fn only_the_same_member_meets_the_user_again() {
         let mut events = vec![joined(&["ann", "bob"], true), joined(&["ann"], true)];
         events.extend(notice);
         events.push(SessionEvent::View {
+            away: vec![],
             group,
             view,
             joined: vec![name("bob")],

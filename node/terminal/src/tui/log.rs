@@ -368,7 +368,7 @@ fn invitation_in_words(invitation: &GroupInvitation) -> String {
     format!("Invitation to {}", invitation.name)
 }
 
-/// Returns a message's text without its markup.
+/// Returns a message's text as the log shows it, without styles.
 pub(super) fn plain(message: &Message) -> String {
     styled(message).into_iter().map(|span| span.content).collect()
 }

@@ -106,13 +106,18 @@ pub(super) fn colour_of(user: UserName) -> Style {
     }))
 }
 
-/// Returns a message's text with its markup applied.
+/// Returns a message's text with the styles of its markup. The delimiters stay, as in [`markup::styled`].
 pub(super) fn styled(message: &Message) -> Vec<Span<'_>> {
     if message.parts.is_empty() {
         return vec![Span::raw(&message.text)];
     }
-    let spans = message.parts.iter().map(|(text, styles)| {
-        styles.iter().fold(Span::raw(text), |span, style| match *style {
+    let mut spans = Vec::new();
+    let mut shown = 0;
+    // The message's own parts have names in the place of keys, but no positions.
+    for (part, (text, styles)) in markup::parts(&message.text).into_iter().zip(&message.parts) {
+        spans.push(Span::raw(&message.text[shown..part.range.start]));
+        shown = part.range.end;
+        spans.push(styles.iter().fold(Span::raw(text), |span, style| match *style {
             markup::Style::Bold => span.bold(),
             markup::Style::Italic => span.italic(),
             markup::Style::Code | markup::Style::Block => span.reversed(),
@@ -120,7 +125,8 @@ pub(super) fn styled(message: &Message) -> Vec<Span<'_>> {
             markup::Style::Link | markup::Style::Www | markup::Style::Email => span.underlined(),
             markup::Style::Colour([red, green, blue]) => span.fg(Color::Rgb(red, green, blue)),
             markup::Style::Size(_) => span,
-        })
-    });
-    spans.collect()
+        }));
+    }
+    spans.push(Span::raw(&message.text[shown..]));
+    spans
 }

@@ -161,8 +161,8 @@ fn tab_completes_names_and_up_recalls_earlier_lines() {
     ann.until_line("lobby> !p bob psst");
     ann.press(&format!("{CTRL_C}\r{UP} again\r"));
     bob.hears("lobby", "ann", "said again");
-    bob.types("!q");
-    ann.until("his end", |above, _| above.iter().any(|row| row.contains("bob went away from #lobby")));
+    bob.types("!e");
+    ann.until("his end", |above, _| above.iter().any(|row| row.contains("bob has left #lobby")));
     ann.press("!q\r");
     assert_eq!(ann.ended(), 0);
     let kept = world.data("ann").join("input-history");

@@ -126,7 +126,7 @@ fn line_mode_over_pipes_has_messages_on_stdout_and_the_rest_on_stderr() {
     ann.counts(1..=2);
     ann.close_input();
     let ann = ann.ended();
-    bob.until("her end", |said| said.errors.iter().find(|line| line.contains("ann went away")).cloned());
+    bob.until("her words", |said| (said.lines.len() == 3).then_some(()));
     bob.types("!q");
     let bob = bob.ended();
     for ended in [&ann, &bob] {

@@ -23,7 +23,7 @@ impl SessionHost {
                 self.maybe_keep(group, context);
                 self.on_view(group, view, None, context);
             }
-            SessionEvent::View { group, view, joined, left, cause } => {
+            SessionEvent::View { group, view, joined, left, cause, .. } => {
                 self.on_view(group, view, Some(ViewDifference { joined, left, cause }), context);
             }
             SessionEvent::Left { re, group } => {

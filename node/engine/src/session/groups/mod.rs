@@ -362,8 +362,8 @@ impl Groups {
         for group in core.groups.joined() {
             let view = core.endpoint.view(group);
             if let Some(view) = view.filter(|view| view.names().any(|member| name.is_of(member))) {
-                let (joined, left, cause) = (Vec::new(), Vec::new(), Cause::Join);
-                core.emit(SessionEvent::View { group, view, joined, left, cause });
+                let [joined, left, away] = Default::default();
+                core.emit(SessionEvent::View { group, view, joined, left, away, cause: Cause::Join });
             }
         }
     }

@@ -66,7 +66,8 @@ impl Session {
                 core.enrol_view(group, Some(&view));
                 core.note_met(group, &view, |name| joined.contains(name));
                 self.note_view(group, &view, if cause == Cause::Leave { &left } else { &[] });
-                self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, cause });
+                let away = left.iter().copied().filter(|user| self.core.is_expected(group, *user)).collect();
+                self.core.emit(SessionEvent::View { group, view: view.clone(), joined, left, away, cause });
                 if self.core.groups.is_member(group) {
                     self.facts.handle_view(&mut self.core, group, &view);
                 }

@@ -142,9 +142,14 @@ pub fn parts_with(text: &str, addresses: Addresses) -> Vec<StyledPart> {
 }
 
 /// Formats a text for a terminal. No style reaches over a line break.
+///
+/// The delimiters stay, since people copy commands from there, and `rm -r *tmp*` is not `rm -r tmp`.
 pub fn styled(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
+    let mut shown = 0;
     for StyledPart { range, styles } in parts(text) {
+        out.push_str(&text[shown..range.start]);
+        shown = range.end;
         let codes = styles.into_iter().filter_map(escape_code).collect::<Vec<_>>().join(";");
         for piece in text[range].split_inclusive('\n') {
             let line = piece.trim_end_matches('\n');
@@ -155,6 +160,7 @@ pub fn styled(text: &str) -> String {
             };
         }
     }
+    out.push_str(&text[shown..]);
     out
 }
 

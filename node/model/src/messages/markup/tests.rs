@@ -28,10 +28,11 @@ fn the_examples_look_as_the_table_says() {
 
 #[test]
 fn a_terminal_shows_styles_and_ends_them() {
-    assert_eq!(styled("so *very _good_*!"), "so \x1b[1mvery \x1b[0m\x1b[1;3mgood\x1b[0m!");
-    assert_eq!(styled("[color=ff8000]x[/color]"), "\x1b[38;2;255;128;0mx\x1b[0m");
-    assert_eq!(styled("[size=30]x[/size]"), "x");
-    assert_eq!(styled("```\na\n\n b\n```"), "\x1b[7ma\x1b[0m\n\n\x1b[7m b\x1b[0m");
+    assert_eq!(styled("so *very _good_*!"), "so *\x1b[1mvery \x1b[0m_\x1b[1;3mgood\x1b[0m_*!");
+    assert_eq!(styled("rm -r *tmp*"), "rm -r *\x1b[1mtmp\x1b[0m*");
+    assert_eq!(styled("[color=ff8000]x[/color]"), "[color=ff8000]\x1b[38;2;255;128;0mx\x1b[0m[/color]");
+    assert_eq!(styled("[size=30]x[/size]"), "[size=30]x[/size]");
+    assert_eq!(styled("```\na\n\n b\n```"), "```\n\x1b[7ma\x1b[0m\n\n\x1b[7m b\x1b[0m\n```");
     let many = "*".repeat(60_000);
     assert_eq!(styled(&many), many);
 }

@@ -19,7 +19,14 @@ fn a_group_that_has_gone_on_is_not_said_to_wait() {
     stage.is_told(Notice::WaitingFor { group, user: user("cid") });
     stage.shows("is waiting for cid");
     let (view, cause) = (view(&["ann", "bob"]), decury::endpoint::Cause::Suspected);
-    stage.hears(SessionEvent::View { group, view, joined: vec![], left: vec![user("cid")], cause });
+    stage.hears(SessionEvent::View {
+        group,
+        view,
+        joined: vec![],
+        left: vec![user("cid")],
+        away: vec![],
+        cause,
+    });
     stage.lacks("is waiting for cid");
 }
 

@@ -220,7 +220,14 @@ fn both_sides_of_a_removal_are_told_the_truth() {
     let (mut stage, camp) = (Stage::after(0), "camp".parse().unwrap());
     stage.joins("camp", &["ann"]);
     let (view, joined) = (view(&["ann", "bob"]), vec![user("bob")]);
-    stage.hears(SessionEvent::View { group: camp, view, joined, left: vec![], cause: Cause::Join });
+    stage.hears(SessionEvent::View {
+        group: camp,
+        view,
+        joined,
+        left: vec![],
+        away: vec![],
+        cause: Cause::Join,
+    });
     stage.shows("bob met you again in #camp");
 
     stage.camp().membership = Membership::Removed;

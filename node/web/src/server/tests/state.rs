@@ -26,6 +26,7 @@ fn view(number: u64, names: &[UserName]) -> SessionEvent {
     let members = names.iter().map(|&name| ViewMember { id: ANN, name, key: None }).collect();
     let view = ViewInfo { id: ViewId { number, coordinator: ANN }, order: Order::Causal, members };
     SessionEvent::View {
+        away: vec![],
         group: name("lobby"),
         view,
         joined: names[1..].to_vec(),
