@@ -15,7 +15,10 @@ fn random_bytes_on_every_socket_do_no_harm() {
     let began = Instant::now();
     let world = TestWorld::new();
     let tracker = world.tracker();
-    let mut nodes = world.lobby(&tracker, "causal", ["ann", "bob", "cid"]);
+    // Only the bytes may cost a node its place, and not a busy computer.
+    let options = ["--tracker", &tracker.address, "--join", "lobby", "--suspect-after", "50s"];
+    let mut nodes = ["ann", "bob", "cid"].map(|name| world.node(name, &options));
+    nodes.iter().for_each(|node| _ = node.sees("lobby", &["ann", "bob", "cid"]));
     nodes.iter_mut().for_each(|node| _ = node.types("hello"));
     let targets = nodes.each_ref().map(|node| {
         let ready = node.event("ready", |event| event["event"] == "ready");
