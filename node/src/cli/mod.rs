@@ -377,6 +377,11 @@ impl NodeArgs {
         if let Some(meant) = options.get(1).and_then(|word| task_args::meant_subcommand(word)) {
             decury_cli::end(&decury_cli::refused(format!("there is no such command; did you mean {meant}?")));
         }
+        if task_args::has_text_with_hyphen(&subcommand) {
+            let why =
+                "a text that begins with a hyphen needs -- before it, as in: send GROUP -- '-5 degrees'";
+            decury_cli::end(&decury_cli::refused(why));
+        }
         let mut arguments = values::with_whole_invitation(options);
         let device = values::take_device_code(&mut arguments);
         arguments.extend(subcommand);

@@ -44,6 +44,9 @@ pub enum TaskCommand {
         /// Offer a photo or video even if it tells where it was taken
         #[arg(long, requires = "file")]
         original: bool,
+        /// Post each line of the input as a message of its own, as soon as it comes
+        #[arg(long, conflicts_with_all = ["file", "file_name", "text"])]
+        lines: bool,
         /// Time to wait until someone has the message, as in 500ms or 60s
         #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = parse_duration)]
         wait: Duration,
@@ -94,6 +97,19 @@ pub(super) fn meant_subcommand(word: &OsStr) -> Option<String> {
     let (word, defined) = (word.to_str()?, NodeArgs::command());
     let mut names = defined.get_subcommands().map(|command| command.get_name());
     names.find(|name| strsim::osa_distance(name, word) == 1).map(str::to_owned)
+}
+
+/// Whether `send` has a text such as "-5 degrees", which would be read as an unknown option.
+pub(super) fn has_text_with_hyphen(subcommand: &[OsString]) -> bool {
+    let is_text = |word: &OsString| {
+        let word = word.to_string_lossy();
+        let name = word.split('=').next().unwrap_or_default();
+        let is_long =
+            |name: &str| name.starts_with(char::is_alphabetic) && !name.contains(char::is_whitespace);
+        word.starts_with('-') && !matches!(name, "-" | "-h") && !name.strip_prefix("--").is_some_and(is_long)
+    };
+    let mut words = subcommand.iter().take_while(|word| *word != "--");
+    words.next().is_some_and(|name| name == "send") && words.any(is_text)
 }
 
 impl Parts {

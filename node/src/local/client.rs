@@ -16,6 +16,7 @@ use thiserror::Error;
 use super::address::{self, PROCESS_FILE};
 use super::frames::{self, Call, Reply, Task};
 pub(crate) use super::frames::{Exit, NOT_YET, REFUSED};
+use super::lines::PipedLines;
 use super::terminal::AttachedTerminal;
 
 /// Time for a program that has locked the data directory to open its socket, or to notice that it is gone.
@@ -169,7 +170,8 @@ impl Client {
         }
         let has_screen = matches!(self.task, Task::Screen { .. });
         let terminal = has_screen.then(|| AttachedTerminal::take(self.socket.clone())).transpose()?;
-        let exit = loop {
+        let mut lines = None;
+        let mut exit = loop {
             let written = match (self.next()?, &terminal) {
                 (Reply::Exit(exit), _) => break exit,
                 (Reply::Output(text), Some(terminal)) => terminal.write(text.as_bytes()),
@@ -177,6 +179,14 @@ impl Client {
                 (Reply::Suspend, Some(terminal)) => terminal.suspend(),
                 (Reply::Page(url), _) => {
                     open(&url);
+                    Ok(())
+                }
+                (Reply::Reading, _) => {
+                    lines = Some(PipedLines::start(self.socket.clone())?);
+                    Ok(())
+                }
+                (Reply::Sent, _) => {
+                    lines.as_ref().inspect(|lines| lines.handle_sent());
                     Ok(())
                 }
                 (Reply::Accepted | Reply::Ending | Reply::Suspend, _) => Ok(()),
@@ -188,6 +198,9 @@ impl Client {
             }
         };
         drop(terminal);
+        if lines.is_some_and(|lines| lines.has_refused()) {
+            exit.code = REFUSED;
+        }
         if exit.ends_node {
             _ = io::copy(&mut self.replies, &mut io::sink());
         }
@@ -197,7 +210,7 @@ impl Client {
     fn next(&mut self) -> Result<Reply, ClientError> {
         frames::read(&mut self.replies).map_err(|error| match (error.kind(), &self.task) {
             (ErrorKind::InvalidData, _) => ClientError::Newer,
-            (_, Task::Send { .. }) => {
+            (_, Task::Send { .. } | Task::SendLines { .. }) => {
                 ClientError::Lost("; decury tail shows whether it has kept the message")
             }
             _ => ClientError::Lost("; start it again"),

@@ -18,6 +18,9 @@ pub(crate) const REFUSED: u8 = 1;
 /// The exit code of `send` for a message that waits on this computer, and of `status` without a node.
 pub(crate) const NOT_YET: u8 = 3;
 
+/// The number of lines of `send --lines` that may wait for the node. Twice as many can wait in a session.
+pub(super) const LINES_AHEAD: usize = 32;
+
 /// A client's first line.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Call {
@@ -60,15 +63,23 @@ pub(crate) enum Task {
         json: bool,
         colours: bool,
     },
+    SendLines {
+        to: String,
+        wait: Duration,
+    },
 }
 
-/// The further lines of a client with a screen.
+/// The further lines of a client with a screen, or of `send --lines`.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Input {
     Keys(Vec<u8>),
     /// The terminal has this size, and may have lost its picture.
     Size(u16, u16),
+    /// A message, with its number in the input.
+    Line(u64, String),
+    /// No more messages follow.
+    End,
 }
 
 /// A line of the node.
@@ -86,6 +97,10 @@ pub(super) enum Reply {
     /// The address of the page.
     Page(String),
     Exit(Exit),
+    /// The task takes lines from now on.
+    Reading,
+    /// The oldest line is sent, or kept.
+    Sent,
 }
 
 /// The result of a task.

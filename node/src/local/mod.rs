@@ -18,6 +18,7 @@ mod connection;
 mod fixed_tests;
 mod frames;
 pub(crate) mod launch;
+mod lines;
 mod screen;
 mod send;
 mod server;

@@ -44,6 +44,7 @@ pub(super) fn run(
                 screen.handle_size((columns, rows));
                 Some(Duration::ZERO)
             }
+            Ok(Arrival::Input(Input::Line(..) | Input::End)) => return Err(Stop::ClientGone),
             Ok(Arrival::Update(update)) => {
                 screen.handle_update(*update);
                 Some(FRAME)

@@ -1,4 +1,4 @@
-//! `decury send`: posts a text or offers a file, and waits until someone else has it.
+//! `decury send`: posts a text, the lines of a pipe or a file, and waits until someone else has it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -10,7 +10,7 @@ use decury_model::messages::rows::Receipt;
 use decury_model::{Chat, Command, ErrorCode, FileReport, FileState, MessageRef, SessionEvent};
 
 use super::connection::{Arrival, Connection, Stop};
-use super::frames::{Exit, NOT_YET, REFUSED};
+use super::frames::{Exit, Input, LINES_AHEAD, NOT_YET, REFUSED, Reply};
 use super::surroundings::Surroundings;
 
 /// The first pause between two questions about a group message. Each further one is longer, up to a limit.
@@ -30,6 +30,8 @@ struct Posting {
     unfetched: Option<(u64, Option<u32>)>,
     /// Whether someone fetches that file now.
     is_transferring: bool,
+    /// Whether this task has missed events, and perhaps a receipt.
+    has_gap: bool,
 }
 
 pub(super) fn run(
@@ -63,17 +65,58 @@ pub(super) fn run(
     if let Some(message) = message {
         posting.open.insert(connection.run(message), None);
     }
-    // The answer shows that the session has taken the message, even if that has to wait for its group.
-    let line = connection.run(Command::Figures);
-    posting.await_answer(connection, chat, line)?;
-    match posting.follow(connection, chat, deadline) {
-        // What a node could not save ends with it.
-        Err(Stop::NodeEnded) if connection.surroundings.is_store_in_trouble && !posting.open.is_empty() => {
-            Ok(unsaved())
+    posting.finish(connection, chat, deadline)
+}
+
+/// Posts each line that the client passes on. Only the last one awaits its confirmation, since messages keep their order.
+pub(super) fn run_lines(connection: &mut Connection<'_>, to: &str, wait: Duration) -> Result<Exit, Stop> {
+    let chat = named_chat(connection, to)?;
+    let mut posting = Posting::default();
+    // The commands without an answer, each with the number of its line in the input.
+    let mut unsent = BTreeMap::new();
+    let mut stalled_at = None;
+    connection.reply(&Reply::Reading)?;
+    loop {
+        let arrival = connection.next(stalled_at)?;
+        match &arrival {
+            Arrival::Input(Input::End) => return posting.finish(connection, chat, Instant::now() + wait),
+            Arrival::Input(Input::Line(number, text)) => {
+                let line = connection.run(input::as_text(text, Some(chat)));
+                posting.open.retain(|_, id| id.is_none());
+                posting.open.insert(line, None);
+                unsent.insert(line, *number);
+            }
+            Arrival::Event(_, event) => {
+                if let SessionEvent::Sent { re: Some(line), .. }
+                | SessionEvent::PrivateSent { re: Some(line), .. } = **event
+                    && unsent.remove(&line).is_some()
+                {
+                    connection.reply(&Reply::Sent)?;
+                }
+            }
+            Arrival::Deadline => {
+                let last = unsent.values().max().unwrap_or(&0);
+                let fact = format!("the lines up to {last} are kept, and no later one is sent");
+                return Err(Stop::Refused(explained(connection, chat, &fact).unwrap_or(fact)));
+            }
+            _ => {}
         }
-        Ok(()) | Err(Stop::NodeEnded) => Ok(posting.result(chat, &connection.surroundings)),
-        Err(stop) => Err(stop),
+        posting.handle(chat, arrival, connection)?;
+        // Slow readers may hold a pipe up for as long as they like. A group that cannot be joined must not.
+        let is_outside =
+            chat.group().is_some_and(|group| connection.surroundings.model.group(group).is_none());
+        if is_outside && unsent.len() == LINES_AHEAD {
+            stalled_at.get_or_insert(Instant::now() + wait.max(DECIDED_WITHIN));
+        } else {
+            stalled_at = None;
+        }
     }
+}
+
+/// Puts the reason behind a fact, if something is in the way of a conversation. A node that has ended names none.
+fn explained(connection: &mut Connection<'_>, chat: Chat, fact: &str) -> Option<String> {
+    let obstacle = connection.scene().ok()?.obstacle(chat)?;
+    Some(format!("{fact}: {obstacle}"))
 }
 
 /// Returns the conversation that an argument names: a person, a group with that handle, or else one with that title.
@@ -109,6 +152,26 @@ fn has_it((_, receipt): &(UserName, Receipt)) -> bool {
 }
 
 impl Posting {
+    /// Waits until someone has all that is posted, or until the deadline.
+    fn finish(
+        mut self,
+        connection: &mut Connection<'_>,
+        chat: Chat,
+        deadline: Instant,
+    ) -> Result<Exit, Stop> {
+        // The answer shows that the session has taken the message, even if that has to wait for its group.
+        let line = connection.run(Command::Figures);
+        self.await_answer(connection, chat, line)?;
+        match self.follow(connection, chat, deadline) {
+            // What a node could not save ends with it.
+            Err(Stop::NodeEnded) if connection.surroundings.is_store_in_trouble && !self.open.is_empty() => {
+                Ok(unsaved())
+            }
+            Ok(()) | Err(Stop::NodeEnded) => Ok(self.result(connection, chat)),
+            Err(stop) => Err(stop),
+        }
+    }
+
     fn await_answer(&mut self, connection: &mut Connection<'_>, chat: Chat, line: u64) -> Result<(), Stop> {
         self.questions.insert(line);
         while self.questions.contains(&line) {
@@ -132,7 +195,7 @@ impl Posting {
             if ask_at >= deadline && !self.is_transferring && (!is_undecided || ask_at >= decided_by) {
                 break;
             }
-            if self.questions.is_empty() && chat.group().is_some() {
+            if self.questions.is_empty() && (chat.group().is_some() || self.has_gap) {
                 for &id in self.open.values().flatten() {
                     self.questions.insert(connection.run(Command::Info { message: MessageRef::Id(id) }));
                 }
@@ -144,6 +207,7 @@ impl Posting {
     }
 
     fn handle(&mut self, chat: Chat, arrival: Arrival, connection: &mut Connection<'_>) -> Result<(), Stop> {
+        self.has_gap |= matches!(arrival, Arrival::Gap);
         let Arrival::Event(_, event) = arrival else { return Ok(()) };
         if let Some(line) = event.re() {
             self.questions.remove(&line);
@@ -190,16 +254,23 @@ impl Posting {
         self.open.retain(|_, its| *its != Some(id));
     }
 
-    fn result(&self, chat: Chat, surroundings: &Surroundings) -> Exit {
+    fn result(&self, connection: &mut Connection<'_>, chat: Chat) -> Exit {
+        let Surroundings { is_store_in_trouble, is_transient, .. } = connection.surroundings;
+        let is_kept = !self.open.is_empty() && !is_store_in_trouble;
+        if is_kept
+            && let Some(words) = explained(connection, chat, "no one has the message yet, and it is kept")
+        {
+            return Exit::saying(NOT_YET, words);
+        }
         let words = match chat {
             _ if self.open.is_empty() && self.unfetched.is_none() => return Exit::default(),
             _ if self.open.is_empty() => {
                 "offered, but no one has fetched the file yet; they can while decury runs here"
             }
-            _ if surroundings.is_store_in_trouble && !surroundings.is_transient => {
+            _ if is_store_in_trouble && !is_transient => {
                 "no one has the message yet, and it cannot be saved here; the running node sends it when you meet someone"
             }
-            _ if surroundings.is_store_in_trouble => return unsaved(),
+            _ if is_store_in_trouble => return unsaved(),
             Chat::Group(_) => {
                 "no other member has confirmed the message yet; it is kept, and sent when you meet one"
             }

@@ -72,6 +72,8 @@ fn as_text(user: &str, scene: &Scene, notices: &[(&str, &str)]) -> String {
                 facts.push(format!("away: {}", away.join(", ")));
             }
         }
+        let person = scene.people.iter().find(|person| Some(person.user) == conversation.chat.user());
+        facts.extend(person.and_then(|person| person.why_waiting.clone()));
         let title = match conversation.chat {
             Chat::Group(group) => conversation.title.clone().unwrap_or_else(|| format!("#{group}")),
             Chat::User(other) => format!("@{}", name_of(other.as_str())),

@@ -108,7 +108,7 @@ impl Reception {
     fn admit(&self, task: &Task) -> Result<Option<Slot>, String> {
         let (slots, what) = match task {
             Task::Screen { .. } | Task::Tail { .. } => (&self.readers, "screens and tail commands"),
-            Task::Send { .. } => (&self.senders, "send commands"),
+            Task::Send { .. } | Task::SendLines { .. } => (&self.senders, "send commands"),
             Task::Start | Task::Stop | Task::Status { .. } | Task::Page => return Ok(None),
         };
         match slots.take_within(TURN_WITHIN) {
@@ -210,6 +210,7 @@ fn run(connection: &mut Connection<'_>, Call { task, joins, desktop, .. }: Call)
         Task::Send { to, text, file, wait, is_original } => {
             send::run(connection, &to, text, file, is_original, wait)
         }
+        Task::SendLines { to, wait } => send::run_lines(connection, &to, wait),
         Task::Tail { chat, last, follows, json, colours } => {
             tail::run(connection, chat.as_deref(), last, follows, tail::Format { json, colours })
         }

@@ -233,10 +233,14 @@ fn run_command(args: &NodeArgs, name: UserName, command: &TaskCommand) -> Result
                 colours: terminal::has_colours(),
             })
         }
-        TaskCommand::Send { to, text, file, file_name, original, wait } => {
-            let text = posting::text(text.as_ref(), file.as_deref())?;
+        TaskCommand::Send { to, text, file, file_name, original, lines, wait } => {
+            let text = if *lines { None } else { posting::text(text.as_ref(), file.as_deref())? };
             if !to.starts_with('@') {
                 check_data(args, name, &directory)?;
+            }
+            if *lines {
+                posting::begin_lines()?;
+                return serve(Task::SendLines { to: to.clone(), wait: *wait });
             }
             let piped = posting::piped_file(file.as_deref(), file_name.as_deref(), &directory)?;
             let file = piped.as_ref().map(|piped| &piped.path).or(file.as_ref()).map(|path| path.into());

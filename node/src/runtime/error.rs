@@ -71,6 +71,9 @@ pub(crate) enum RunError {
         them = if *.0 == 1 { "it" } else { "them" }
     )]
     Dropped(u64),
+    /// Messages or files of a script were refused.
+    #[error("line {first} was not sent{}", nor(*.count - 1))]
+    NotSent { first: u64, count: u64 },
     /// The rest of a script cannot be read.
     #[error("{0}")]
     Input(String),
@@ -81,4 +84,12 @@ pub(crate) enum RunError {
     /// A system call failed that usually succeeds.
     #[error("system error: {0}")]
     System(#[from] io::Error),
+}
+
+fn nor(others: u64) -> String {
+    match others {
+        0 => String::new(),
+        1 => ", nor was 1 more".to_owned(),
+        _ => format!(", nor were {others} more"),
+    }
 }

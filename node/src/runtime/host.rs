@@ -32,6 +32,7 @@ use super::guest;
 use super::main_loop::{LINES_PER_TURN, MainLoop, User};
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
+use super::script::ScriptMessages;
 use super::upkeep::{Caretaker, Restart};
 use crate::cli::remembered::Remembered;
 use crate::local::{LocalServer, Wish};
@@ -110,6 +111,7 @@ pub(super) struct Host {
     pub(super) waiting_since: Option<Instant>,
     /// How many messages the session had dropped when the input ended. The end is to blame for all further ones.
     pub(super) dropped_before_end: Option<u64>,
+    pub(super) script: ScriptMessages,
     /// Why the rest of a script cannot be read, if that has ended the run.
     pub(super) input_failure: Option<String>,
     /// The folders of files and the size of the cache, until the session has that.
@@ -273,6 +275,10 @@ impl Host {
                 (None, None) => return,
                 (None, Some(input)) => match input.take(node.session.names()) {
                     Read::Request(request) => request,
+                    Read::Message(request) => {
+                        self.script.expect(request.re);
+                        request
+                    }
                     Read::Nothing => return,
                     Read::End(why) => {
                         self.input = None;
@@ -413,6 +419,7 @@ impl Host {
     /// Does what follows from an event outside of the session.
     fn note(&mut self, node: &mut MainLoop, event: &mut SessionEvent) {
         self.own_tracker.handle_event(event);
+        self.script.handle_event(event);
         if self.offer_groups && knows_tracker(event) {
             self.offer_groups = false;
             self.first.push_back(Command::Groups);
@@ -495,6 +502,11 @@ impl Host {
             (OutputEnd::Complete, _) if !has_more => {}
             _ if is_kept => return Err(RunError::Unread("; the next start shows the messages")),
             _ => return Err(RunError::Unread("")),
+        }
+        // A person has seen each refusal, and a signal is no verdict on a script.
+        let has_script_ended = self.dropped_before_end.is_some() && !terminal::is_interactive();
+        if has_script_ended && let Some(failure) = self.script.failure() {
+            return Err(failure);
         }
         if let Some(why) = self.why {
             print_status(&format!("{}: {why}", self.program));

@@ -35,6 +35,7 @@ mod notifier;
 mod own_tracker;
 mod posting;
 pub mod program;
+mod script;
 mod slow_start;
 mod start;
 mod upkeep;

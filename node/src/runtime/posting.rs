@@ -3,7 +3,10 @@
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
 
+use crossbeam_channel::{RecvTimeoutError, bounded};
 use decury::base::limits::MESSAGE_MAX;
 use decury_cli::status::print_status;
 use decury_engine::user_files::PipedFile;
@@ -18,6 +21,8 @@ use thiserror::Error;
 const INPUT_MAX: usize = 8 * MESSAGE_MAX;
 /// The name under which the content of a pipe is offered, unless an option has one.
 const PIPE_NAME: &str = "input";
+/// The time after which an input that is still open may be a log that never ends.
+const HINT_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Error)]
 pub(super) enum PostingError {
@@ -64,6 +69,16 @@ pub(super) fn text(argument: Option<&OsString>, file: Option<&Path>) -> Result<O
 fn read_input() -> Result<String, PostingError> {
     pipe::claim_input().map_err(TextError::from)?;
     explain_typing("message");
+    let (_reading, has_ended) = bounded::<()>(0);
+    // The hint is no reason to fail.
+    _ = thread::Builder::new().name("hint".to_owned()).spawn(move || {
+        if has_ended.recv_timeout(HINT_AFTER) == Err(RecvTimeoutError::Timeout) && !io::stdin().is_terminal()
+        {
+            print_status(
+                "the input is sent as one message when it ends; add --lines to post each line as it comes",
+            );
+        }
+    });
     let mut bytes = Vec::new();
     io::stdin().take(INPUT_MAX as u64 + 1).read_to_end(&mut bytes).map_err(TextError::from)?;
     if bytes.len() > INPUT_MAX {
@@ -73,6 +88,13 @@ fn read_input() -> Result<String, PostingError> {
     // The code that ends a colour may follow the last line break.
     let text = without_styles(text.trim_start_matches(BOM));
     Ok(text.strip_suffix('\n').unwrap_or(&text).to_owned())
+}
+
+/// Prepares to read the input line by line.
+pub(super) fn begin_lines() -> Result<(), PostingError> {
+    pipe::claim_input().map_err(TextError::from)?;
+    explain_typing("messages");
+    Ok(())
 }
 
 fn explain_typing(what: &str) {

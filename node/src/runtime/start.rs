@@ -31,6 +31,7 @@ use super::main_loop::MainLoop;
 use super::network::MachineNetwork;
 use super::notifier::Notifier;
 use super::own_tracker::OwnTracker;
+use super::script::ScriptMessages;
 use super::slow_start::SlowStartWatch;
 use super::upkeep::Caretaker;
 use super::wake;
@@ -211,6 +212,7 @@ pub(super) fn prepare(mut args: NodeArgs, name: UserName) -> Result<ReadyNode, R
         stuck_since: None,
         waiting_since: None,
         dropped_before_end: None,
+        script: ScriptMessages::default(),
         input_failure: None,
         unopened_cache,
         data_checked_at: driver.now(),

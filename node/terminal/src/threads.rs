@@ -13,6 +13,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, bounded, unbounded};
 use decury::io::Waker;
 use decury_model::base::wake::LoopWaker;
+use decury_model::input::line_kind::may_send;
 use decury_model::input::line_reader::{InputText, LineReader};
 use decury_model::{Command, InputLine, Names, SessionEvent};
 use decury_model::{FrontEnd, input};
@@ -53,6 +54,8 @@ struct ReadAhead {
 pub enum Read {
     /// A line with a request.
     Request(InputLine),
+    /// A line of a script that is meant to send a text or a file.
+    Message(InputLine),
     /// No line is available at the moment.
     Nothing,
     /// The input has ended, with the reason if it has failed.
@@ -108,7 +111,8 @@ impl InputThread {
         match self.lines.try_recv() {
             Ok(mut queued) => {
                 self.ahead.remove(&queued);
-                if let (Read::Request(line), Some(source)) = (&mut queued.read, &queued.source)
+                if let (Read::Request(line) | Read::Message(line), Some(source)) =
+                    (&mut queued.read, &queued.source)
                     && let Some(command) = input::parse_script(InputText::Whole(source), names)
                 {
                     line.command = command;
@@ -154,7 +158,10 @@ impl ReadAhead {
 
 /// Estimates the memory that a queued line takes.
 fn size(queued: &Queued) -> usize {
-    let Read::Request(InputLine { command, .. }) = &queued.read else { return 0 };
+    let (Read::Request(InputLine { command, .. }) | Read::Message(InputLine { command, .. })) = &queued.read
+    else {
+        return 0;
+    };
     let text = match command {
         Command::Send { text, .. } | Command::Private { text, .. } => text.len(),
         Command::Help { text, .. } => text.len(),
@@ -167,12 +174,11 @@ fn size(queued: &Queued) -> usize {
 impl Requests {
     /// Passes a request on, and blocks while too many are queued. Returns false if no more are wanted.
     pub fn send(&self, request: InputLine) -> bool {
-        self.queue(request, None)
+        self.queue(Queued { read: Read::Request(request), source: None })
     }
 
-    fn queue(&self, request: InputLine, source: Option<Vec<u8>>) -> bool {
-        let quits = request.command == Command::Quit;
-        let queued = Queued { read: Read::Request(request), source };
+    fn queue(&self, queued: Queued) -> bool {
+        let quits = matches!(queued.read, Read::Request(InputLine { command: Command::Quit, .. }));
         self.ahead.add(&queued);
         let sent = self.sender.send(queued).is_ok();
         if quits {
@@ -205,11 +211,14 @@ fn read(input: impl io::Read + 'static, requests: &Requests) -> io::Result<()> {
     let mut lines = LineReader::new(input)?;
     while let Some((number, line)) = lines.next_line()? {
         let Some(command) = input::parse(line) else { continue };
-        let source = match line {
-            InputText::Whole(source) if !matches!(command, Command::Send { .. }) => Some(source.to_vec()),
-            _ => None,
+        let (source, is_message) = match line {
+            _ if matches!(command, Command::Send { .. }) => (None, true),
+            InputText::Whole(source) => (Some(source.to_vec()), may_send(&String::from_utf8_lossy(source))),
+            InputText::TooLong(_) => (None, true),
         };
-        if !requests.queue(InputLine { re: Some(number), command }, source) {
+        let request = InputLine { re: Some(number), command };
+        let read = if is_message { Read::Message(request) } else { Read::Request(request) };
+        if !requests.queue(Queued { read, source }) {
             break;
         }
     }
@@ -468,7 +477,7 @@ mod tests {
         until("the end", || input.ends_program(false));
         assert!(!input.ends_program(true));
         for number in 1..=10_000 {
-            assert!(matches!(input.take(&Names::default()), Read::Request(line) if line.re == Some(number)));
+            assert!(matches!(input.take(&Names::default()), Read::Message(line) if line.re == Some(number)));
         }
         assert_eq!(input.take(&Names::default()), Read::End(None));
         assert_eq!(*input.ahead.bytes.lock().unwrap(), 0);
@@ -487,7 +496,7 @@ mod tests {
         until("all lines", || {
             assert!(*input.ahead.bytes.lock().unwrap() < READ_AHEAD + 70_000);
             match input.take(&Names::default()) {
-                Read::Request(_) => taken += 1,
+                Read::Request(_) | Read::Message(_) => taken += 1,
                 Read::Nothing => {}
                 Read::End(why) => return why.is_none(),
             }

@@ -181,7 +181,7 @@ impl<'a> Arguments<'a> {
         }
     }
 
-    /// Parses a text in JSON's notation, perhaps behind its receiver.
+    /// Parses a text in JSON's notation, perhaps behind its receiver, or the id of the message that it answers.
     pub(super) fn quoted(&mut self) -> Result<Command, CommandError> {
         let has_receiver = !self.peek().starts_with(is_quote) && self.rest.split_whitespace().count() > 1;
         let receiver = if has_receiver { self.word() } else { None };
@@ -193,7 +193,10 @@ impl<'a> Arguments<'a> {
             serde_json::from_str(quoted).map_err(|why| self.wrong(&format!("invalid JSON: {why}")))?;
         match (without_margins(&text), receiver) {
             ("", _) => Err(self.wrong("no text given")),
-            (text, Some(receiver)) => private(receiver, text),
+            (text, Some(receiver)) => match receiver.parse() {
+                Ok(id) => Ok(Command::Reply { group: None, to: MessageRef::Id(id), text: safe_text(text)? }),
+                Err(_) => private(receiver, text),
+            },
             (text, None) => message(None, text),
         }
     }

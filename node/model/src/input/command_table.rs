@@ -31,6 +31,8 @@ pub(super) struct CommandSpec {
     /// Where its arguments name a user, so that a display name works there.
     user: Option<UserPlace>,
     readers: Readers,
+    /// Whether it sends a text or a file.
+    sends: bool,
     /// Whether a visitor may use it.
     is_for_visitors: bool,
     /// Whether it is about a path on this computer, which a page cannot name.
@@ -59,6 +61,7 @@ const fn parsed_by(parse: Parser) -> CommandSpec {
         everyday: None,
         user: None,
         readers: Readers::None,
+        sends: false,
         is_for_visitors: false,
         takes_path: false,
         parse,
@@ -135,6 +138,7 @@ static COMMANDS: &[CommandSpec] = &[
         user: Some(UserPlace::Addressee),
         readers: Readers::ThisLine,
         is_for_visitors: true,
+        sends: true,
         ..parsed_by(|arguments| arguments.private())
     },
     CommandSpec {
@@ -221,17 +225,20 @@ static COMMANDS: &[CommandSpec] = &[
         everyday: Some(7),
         user: Some(UserPlace::AuthorAfterGroup),
         is_for_visitors: true,
+        sends: true,
         ..parsed_by(|arguments| arguments.reply())
     },
     CommandSpec {
         names: &["text"],
         brief: "send text with line breaks",
-        usage: "!text [USER|#GROUP] \"JSON string\"",
-        about: "send text with line breaks (\\n) to USER or a group (default: the current one), as one message",
+        usage: "!text [USER|#GROUP|ID] \"JSON string\"",
+        about: "send text with line breaks (\\n) to USER or a group (default: the current one), as one message; \
+                with an ID (from json mode), it answers that message",
         example: "!text \"first line\\nsecond line\"",
         user: Some(UserPlace::FirstUnlessQuoted),
         readers: Readers::ThisLine,
         is_for_visitors: true,
+        sends: true,
         ..parsed_by(|arguments| arguments.quoted())
     },
     CommandSpec {
@@ -246,6 +253,7 @@ static COMMANDS: &[CommandSpec] = &[
         user: Some(UserPlace::First),
         is_for_visitors: true,
         takes_path: true,
+        sends: true,
         ..parsed_by(|arguments| arguments.send_file())
     },
     CommandSpec {
@@ -706,6 +714,11 @@ pub(super) fn is_path(line: &str) -> bool {
 /// Whether a command has this name.
 pub(super) fn is_known(name: &str) -> bool {
     find(name).is_some()
+}
+
+/// Whether the command with this name sends a text or a file.
+pub(super) fn sends(name: &str) -> bool {
+    find(name).is_some_and(|spec| spec.sends)
 }
 
 /// Whether the command with this name chooses who reads a text or the next lines.

@@ -52,6 +52,14 @@ pub(super) fn kind(line: &str) -> LineKind<'_> {
     exact
 }
 
+/// Whether a line may be meant to send a text or a file, even if it cannot.
+pub fn may_send(line: &str) -> bool {
+    match kind(line.trim_start_matches(['\u{feff}', '\r'])) {
+        LineKind::Command(_, rest) => command_table::sends(first_word(rest)),
+        LineKind::Text(_) | LineKind::Addressed(_) | LineKind::Stray(_) => true,
+    }
+}
+
 /// Whether a line may be meant to make another group current, however it is damaged.
 pub fn may_change_group(line: &str) -> bool {
     let changes = |line: &str| match head(line).strip_prefix(['!', '/']) {

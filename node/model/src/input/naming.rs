@@ -82,7 +82,7 @@ pub(super) enum UserPlace {
     FirstAndAs,
     /// They begin with a user, and a private text follows, so a doubtful name is refused.
     Addressee,
-    /// They begin with a user, unless they are one quoted text.
+    /// They begin with a user, unless they are one quoted text or begin with a message's id.
     FirstUnlessQuoted,
     /// They begin with a user, unless they begin with a number, `before` or `after`.
     FirstUnlessRange,
@@ -175,7 +175,10 @@ impl Naming<'_> {
             | UserPlace::Addressee
             | UserPlace::Whole
             | UserPlace::List => true,
-            UserPlace::FirstUnlessQuoted => serde_json::from_str::<String>(text).is_err(),
+            UserPlace::FirstUnlessQuoted => {
+                serde_json::from_str::<String>(text).is_err()
+                    && word.parse::<decury::base::id::MessageId>().is_err()
+            }
             UserPlace::FirstUnlessRange => {
                 word.parse::<usize>().is_err() && !is_keyword(word, "before") && !is_keyword(word, "after")
             }

@@ -384,6 +384,8 @@ fn replies_and_texts_with_line_breaks_name_their_receiver() {
     let two = |group| Command::Send { group, text: "a\nb\u{fffd}".into() };
     assert_eq!(parsed(r#"!text "a\nb\u001b""#), two(None));
     assert_eq!(parsed(r#"!text #lobby "a\r\nb\u001b\n""#), two(Some("lobby".parse().unwrap())));
+    let id = "00000000000000ab.0-1";
+    assert_eq!(parsed(&format!(r#"!text {id} "a\nb""#)), parsed(&format!("!re {id} a\nb")));
     for line in ["!re", "!re bob", "!re b/b x", "!re #lobby bob", "!text a", "!text \"\\n\"", "!text \"a"] {
         assert_eq!(refused(line.as_bytes()).0, ErrorCode::BadCommand, "{line}");
     }

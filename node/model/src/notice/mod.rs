@@ -51,7 +51,7 @@ pub enum Notice {
     Unreachable { group: GroupName, user: UserName, obstacle: Obstacle },
     /// The group has been waiting for a member for a while.
     WaitingFor { group: GroupName, user: UserName },
-    /// A tracker is set, and none has signed this node in since the start.
+    /// A tracker is set, and none has signed this node in since the start, or one refuses it now.
     NoTracker {
         trackers: Vec<HostName>,
         /// The reason, if one has answered.

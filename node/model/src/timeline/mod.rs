@@ -21,6 +21,7 @@ mod drawing;
 mod excerpt;
 mod item;
 pub mod lines;
+mod obstacle;
 mod overview;
 mod pages_seen;
 pub mod presence;

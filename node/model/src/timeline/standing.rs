@@ -169,7 +169,14 @@ fn is_ended_by_notice(standing: &Notice, news: &Notice) -> bool {
             | Notice::Device(DeviceNotice::SignedIn),
         )
         | (Notice::StoreTrouble { .. }, Notice::StoreBack { .. } | Notice::StoreTrouble { .. })
-        | (Notice::TrackerLost, Notice::SignedInElsewhere | Notice::Device(DeviceNotice::SignedIn))
+        | (
+            Notice::TrackerLost,
+            Notice::NoTracker { .. }
+            | Notice::TrackerFull { .. }
+            | Notice::NameTaken { .. }
+            | Notice::SignedInElsewhere
+            | Notice::Device(DeviceNotice::SignedIn),
+        )
         | (Notice::SignedInElsewhere, Notice::Device(DeviceNotice::Met))
         | (Notice::NoLocalPeers { .. }, Notice::PeerMet { .. }) => true,
         (Notice::Device(DeviceNotice::Asking(_)), Notice::Device(news)) => {

@@ -65,7 +65,8 @@ fn a_code_moves_a_person_and_both_computers_talk() {
     laptop.event("the answer", |event| event["text"] == "to both");
     assert_refused(world.decury("third", &[&code]), 1, "the code is used");
 
-    quit(desk);
+    desk.types("!q");
+    assert_eq!(desk.ended().code, Some(1), "the code was refused as a message");
     laptop.sees("camp", &["ann", "bob"]);
     for node in [&laptop, &bob] {
         let is_trouble = |event: &&serde_json::Value| {

@@ -108,7 +108,7 @@ fn messages_and_files_leave_the_spare_room_and_a_deletion_uses_it() {
             echo again; await 'largest_conversation.*#lobby'
             echo '!erase #lobby'; await '"kind":"erased"'
             rm ann/other
-        } | "$DECURY" --ui json --join lobby >events
+        } | "$DECURY" --ui json --join lobby >events 2>errors || grep 'line 1 was not sent$' errors
     "##;
     fs::write(world.data("script"), script).unwrap();
     ann.runs_script("unshare --map-root-user --mount sh script");

@@ -47,6 +47,7 @@ mod relays;
 mod release;
 mod remembered;
 mod resize;
+mod scripts;
 mod slow_start;
 mod store;
 mod sync;

@@ -22,14 +22,14 @@ const ENDS_WITHIN: Duration = Duration::from_secs(3);
 pub(crate) struct SignInStatus {
     pub(crate) signed_in_before: bool,
     has_heard_tracker: bool,
-    first_answer: FirstAnswer,
+    answer: TrackersAnswer,
     /// The last notice about it.
     reported: Option<Notice>,
 }
 
-/// What the trackers have answered before any has signed this node in.
+/// What the trackers have answered since the start, or since the last sign-in.
 #[derive(Clone, Debug, Default)]
-enum FirstAnswer {
+enum TrackersAnswer {
     #[default]
     Nothing,
     /// A refusal, a wrong key or another version. The words that explain it pass, and the state lasts.
@@ -46,18 +46,23 @@ impl SignInStatus {
         }
     }
 
-    /// Says that no tracker has signed this node in, unless the user knows that or the start still waits for one.
+    pub(crate) fn handle_signed_in(&mut self) {
+        self.signed_in_before = true;
+        self.answer = TrackersAnswer::Nothing;
+        self.reported = None;
+    }
+
+    /// Says that no tracker signs this node in, unless the user knows that or the start still waits for one.
     pub(crate) fn report_absence(&mut self, core: &mut Core) {
-        if self.signed_in_before
-            || core.config.trackers.is_empty()
-            || !matches!(core.phase, SessionPhase::Running)
-        {
+        if core.config.trackers.is_empty() || !matches!(core.phase, SessionPhase::Running) {
             return;
         }
-        let why = match &self.first_answer {
-            FirstAnswer::Nothing => None,
-            FirstAnswer::Unusable(why) => Some(why.clone()),
-            FirstAnswer::Explained => return,
+        let why = match &self.answer {
+            // The notice about the lost connection stands.
+            TrackersAnswer::Nothing if self.signed_in_before => return,
+            TrackersAnswer::Nothing => None,
+            TrackersAnswer::Unusable(why) => Some(why.clone()),
+            TrackersAnswer::Explained => return,
         };
         let notice =
             Notice::NoTracker { trackers: core.config.trackers.clone(), why, program: core.config.program };
@@ -69,7 +74,7 @@ impl SignInStatus {
 
     /// Reports that a tracker has too many connections.
     pub(crate) fn handle_full(&mut self, core: &mut Core, tracker: SocketAddr) {
-        self.first_answer = FirstAnswer::Explained;
+        self.answer = TrackersAnswer::Explained;
         core.notice(None, Notice::TrackerFull { tracker });
     }
 
@@ -94,7 +99,7 @@ impl SignInStatus {
 
     /// Reports why a tracker that has answered is of no use.
     pub(crate) fn handle_unusable(&mut self, core: &mut Core, why: String) {
-        self.first_answer = FirstAnswer::Unusable(why);
+        self.answer = TrackersAnswer::Unusable(why);
         self.report_absence(core);
     }
 
@@ -116,7 +121,7 @@ impl SignInStatus {
         let has_new_key = core.people.is_successor(core.me) || core.people.is_retired(core.me);
         if is_adopted || self.signed_in_before || core.has_optional_tracker || has_new_key {
             log::warn!("the tracker refused to sign {user} in: {refusal}");
-            self.first_answer = FirstAnswer::Explained;
+            self.answer = TrackersAnswer::Explained;
             match refusal {
                 TrackerRefusal::NameTaken => {
                     // Groups are entered now, and their messages must not wait for a sign-in that will not come.

@@ -364,6 +364,7 @@ impl PrivateMessages {
         }
         for PrivateMessage { re, to, id, text, .. } in self.queues.overflow() {
             core.give_up_private(to, id);
+            core.note_dropped(re);
             let text = private_codec::text(id, text).excerpt();
             let text = sentence!("{to} has not confirmed {text}; given up, because too many users are away");
             core.emit(SessionEvent::Error { re, code: ErrorCode::Abandoned, id: Some(id), text });

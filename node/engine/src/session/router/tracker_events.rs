@@ -68,7 +68,7 @@ impl Session {
     }
 
     fn handle_signed_in(&mut self, tracker: SocketAddr, observed: IpAddr, first: bool) {
-        self.sign_in.signed_in_before = true;
+        self.sign_in.handle_signed_in();
         self.addresses.observe(&mut self.core, observed);
         self.adoption.handle_signed_in(&mut self.core);
         let is_starting = matches!(self.core.phase, SessionPhase::Starting { .. });

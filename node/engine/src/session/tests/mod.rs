@@ -30,6 +30,7 @@ mod nearby;
 mod network;
 mod new_key;
 mod newcomers;
+mod obstacles;
 mod peers;
 mod people;
 mod private;

@@ -1,6 +1,6 @@
 //! Tests that a tracker which is down, closed or far away leaves a user no worse off than having none.
 
-use decury_model::in_private;
+use decury_model::{Chat, in_private};
 use decury_tracker::protocol::frame_stream::StreamProtection;
 use decury_tracker::server::{Server, ServerConfig};
 
@@ -203,4 +203,26 @@ fn a_tracker_that_was_full_for_a_moment_at_the_start_leaves_no_standing_notice()
     world.nodes[ann].session.core.notice(None, full);
     world.wait(ann, |event| is_notice(event, "tracker_back"));
     assert_eq!(super::timeline::open(&mut world, ann, "#lobby").notices, []);
+}
+
+#[test]
+fn a_refusal_after_a_sign_in_stands_with_its_cause() {
+    let mut world = with_accounts(&["ann"]);
+    world.join(0, "!j lobby");
+    for _ in 0..2 {
+        world.stop_tracker();
+        world.pass(30 * SECOND);
+        assert!(matches!(&standing(&mut world, 0)[..], [it] if it.contains("still trying")));
+        let config = ServerConfig { token: "sesame".parse().ok(), ..Default::default() };
+        world.tracker = Some(Server::new(config, StreamProtection::Plain));
+        world.pass(60 * SECOND);
+        let notices = standing(&mut world, 0);
+        assert!(matches!(&notices[..], [it] if it.contains("token")), "{notices:?}");
+        let scene = super::timeline::open(&mut world, 0, "#lobby");
+        assert_eq!(scene.obstacle(Chat::Group(group("lobby"))).as_ref(), notices.first());
+        world.stop_tracker();
+        world.start_tracker();
+        world.pass(120 * SECOND);
+        assert_eq!(standing(&mut world, 0), [""; 0]);
+    }
 }

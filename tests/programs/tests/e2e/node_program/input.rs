@@ -29,7 +29,7 @@ fn an_invalid_line_gets_an_error_with_its_line_number() {
         assert!(!answer["text"].as_str().unwrap().is_empty());
     }
     let ended = node.ended();
-    assert_eq!((ended.code(), &ended.last()["sent"]), (Some(0), &0.into()));
+    assert_eq!((ended.code(), &ended.last()["sent"]), (Some(1), &0.into()));
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn too_long_lines_and_invalid_utf8_are_rejected_as_a_whole() {
     node.type_bytes(b"\n\r\n!help j\r\n");
     let help = node.answer(7);
     assert_eq!((&help["event"], &help["command"]), (&"help".into(), &"j".into()));
-    assert_eq!(node.ended().code(), Some(0));
+    assert_eq!(node.ended().code(), Some(1));
 }
 
 #[test]

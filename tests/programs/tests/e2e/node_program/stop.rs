@@ -132,7 +132,8 @@ fn a_node_always_ends_after_a_short_input() {
         });
         for node in nodes.collect::<Vec<_>>() {
             let ended = node.ended_by_itself();
-            assert_eq!((ended.code(), &ended.last()["event"]), (Some(0), &"bye".into()), "{input:?}");
+            let code = i32::from(input == "hello");
+            assert_eq!((ended.code(), &ended.last()["event"]), (Some(code), &"bye".into()), "{input:?}");
             let heard = ended.events.iter().filter(|event| event["event"] == "message").count();
             assert_eq!(heard, usize::from(input.starts_with("!j")), "{input:?}");
         }
@@ -303,6 +304,7 @@ fn line_mode_keeps_stdout_for_messages() {
     stdin.write_all(b"hello?\n!q\n").unwrap();
     assert!(lines.next().unwrap().unwrap().starts_with("line 1: no current group"));
     assert_eq!(lines.next().unwrap().unwrap(), "bye: 0 sent, 0 delivered");
+    assert_eq!(lines.next().unwrap().unwrap(), "node: line 1 was not sent");
     let output = child.wait_with_output().unwrap();
-    assert_eq!((output.status.code(), &output.stdout[..]), (Some(0), &b""[..]));
+    assert_eq!((output.status.code(), &output.stdout[..]), (Some(1), &b""[..]));
 }

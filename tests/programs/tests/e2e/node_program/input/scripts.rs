@@ -17,7 +17,10 @@ fn run(script: &[u8], arguments: &[&str]) -> Vec<Value> {
     let mut node = NodeProgram::start("ann", &[&ALONE, arguments].concat());
     node.type_bytes(script);
     let ended = node.ended();
-    assert_eq!(ended.code(), Some(0), "{}", ended.stderr);
+    let is_refusal = |event: &Value| {
+        ["no_current_group", "no_such_user", "looks_like_command"].iter().any(|code| event["code"] == *code)
+    };
+    assert_eq!(ended.code(), Some(i32::from(ended.events.iter().any(is_refusal))), "{}", ended.stderr);
     ended.events
 }
 

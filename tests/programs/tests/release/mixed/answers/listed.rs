@@ -28,6 +28,18 @@ const LISTED: &[Listed] = &[
             difference(&without_own_paths(case.today), &without_own_paths(case.released)).is_none()
         },
     },
+    Listed {
+        upgrade_step: "A script exits with 1 if any of its messages or files was refused.",
+        applies: |case| {
+            let mut today = case.today.clone();
+            let failures = today.iter_mut().filter(|event| event["event"] == "exit" && event["code"] == 1);
+            failures.for_each(|exit| exit["code"] = 0.into());
+            // The end of Ann's input also counts the lines of earlier steps.
+            let has_refusal =
+                today.iter().any(|event| event["event"] == "error" || event["seen_by"] == "ann");
+            has_refusal && difference(&today, case.released).is_none()
+        },
+    },
 ];
 
 fn without_own_paths(outcome: &Outcome) -> Outcome {
